@@ -2806,6 +2806,11 @@ components:
           description: Absolute paths that commands may read, besides the programs of the machine. They must exist.
           maxItems: 1000
           items: {type: string, pattern: '^/[^\x00]*$'}
+        noSandbox:
+          type: boolean
+          description: >-
+            Whether commands run without a sandbox, as the user of the peer. They can then read its keys, and so become
+            its administrators. Otherwise they get the best sandbox that works, but never a weaker one than so far.
       required: [to]
       additionalProperties: false
 
@@ -2824,22 +2829,28 @@ components:
         user:
           type: string
           description: The user as which commands run.
-        sandbox:
-          type: string
-          description: >-
-            FULL closes files, processes and Unix sockets. PARTIAL leaves Unix sockets open. With NONE, commands run
-            only in containers.
-          enum: [FULL, PARTIAL, NONE]
-        containersOnly:
+        noSandbox:
           type: boolean
-          description: Whether each command has to name an image.
+          description: Whether the owner has asked for no sandbox.
+        sandbox:
+          type: object
+          description: How commands outside of containers run, or would run if the machine were lent. Each call tries it.
+          properties:
+            level:
+              type: [string, "null"]
+              description: Null if they cannot run.
+              enum: [isolated, restricted, none, null]
+            summary:
+              type: string
+              description: One line that says what the level means, or why there is none.
+            advice:
+              type: [string, "null"]
+              description: How to get a better level.
+          required: [level, summary, advice]
         containers:
           type: [string, "null"]
           description: The program that runs containers, docker or podman, if one answered when lending began.
-        warning:
-          type: [string, "null"]
-          description: What the owner should know, unless the sandbox is FULL.
-      required: [to, read, user, sandbox, containersOnly, containers, warning]
+      required: [to, read, user, noSandbox, sandbox, containers]
 
     Lenders:
       type: object

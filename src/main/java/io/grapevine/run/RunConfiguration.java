@@ -8,6 +8,7 @@ import io.grapevine.config.SettingsFiles;
 import io.grapevine.config.StartupException;
 import io.grapevine.config.StorageProperties;
 import io.grapevine.config.WorkerProperties;
+import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.membership.NetworkMembers;
@@ -19,6 +20,7 @@ import io.grapevine.run.worker.RunHandler;
 import io.grapevine.run.worker.RunPeer;
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,7 +84,11 @@ class RunConfiguration {
       WorkerProperties worker,
       ConfigurableEnvironment environment) {
     Path data = Objects.requireNonNull(identity.keyFile().toAbsolutePath().getParent());
-    List<Path> secrets = new ArrayList<>(List.of(data, Path.of("/etc/default/grapevine")));
+    List<Path> secrets = new ArrayList<>(List.of(data));
+    // Only if need be, since a secret in /etc makes the sandbox open each of its neighbours singly.
+    Optional.of(Path.of("/etc/default/grapevine"))
+        .filter(Files::isReadable)
+        .ifPresent(secrets::add);
     access.ifAvailable(keys -> secrets.add(keys.keyFile()));
     Optional.ofNullable(network.keyFile()).ifPresent(secrets::add);
     // The command grapevine: its records of runs, and the peer that it starts.
@@ -111,6 +117,11 @@ class RunConfiguration {
     String base = environment.getProperty(variable, "");
     String home = environment.getProperty("HOME", System.getProperty("user.home"));
     return (base.isEmpty() ? Path.of(home, standard) : Path.of(base)).resolve("grapevine");
+  }
+
+  @Bean
+  Finding.Check grapevineSandboxCheck(Lending lending) {
+    return lending::examine;
   }
 
   /** The peer needs its handlers, so the handler gets its peer only here. */

@@ -86,7 +86,7 @@ class RunCommandIT {
     Path box = data("box").resolve("peer.key");
     PrivateFiles.createDirectoryOf(laptop);
     PrivateFiles.createDirectoryOf(box);
-    assumeTrue(lending("box").sandbox() != Lending.Protection.NONE, "needs Landlock");
+    assumeTrue(Lendings.hasSandbox(), "this system has no sandbox");
     Membership.found(KeyFile.loadOrCreate(laptop), MembershipFile.beside(laptop));
     NetworkMembers members = start("laptop").getBean(NetworkMembers.class);
     Newcomer.join(members.invite(), KeyFile.loadOrCreate(box), MembershipFile.beside(box));

@@ -52,7 +52,7 @@ class RunDiskFaultIT implements DiskFaults.Workload {
   static void start() throws Exception {
     faults = new DiskFaults(scratch, RunDiskFaultIT::lendAsNormalUser);
     Lending lending = faults.worker().bean(Lending.class);
-    assumeTrue(lending.sandbox() != Lending.Protection.NONE, "needs Landlock");
+    assumeTrue(Lendings.hasSandbox(), "this system has no sandbox");
     lending.set(
         new Lending.Terms(List.of(faults.requester().bean(Peer.class).peerId()), List.of()));
     faults.requester().bean(Consent.class).trust(faults.worker().bean(Peer.class).peerId());

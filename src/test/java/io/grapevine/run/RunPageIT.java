@@ -37,7 +37,7 @@ class RunPageIT extends PageFixture {
   @Test
   void commandRunsWithItsFilesAndShowsNoSecret(@TempDir Path folder) throws Exception {
     Lending lending = peer("garage-pc").getBean(Lending.class);
-    assumeTrue(lending.sandbox() != Lending.Protection.NONE, "needs Landlock");
+    assumeTrue(Lendings.hasSandbox(), "this system has no sandbox");
     Files.writeString(folder.resolve("a b.txt"), HOSTILE);
     Files.writeString(folder.resolve(".env"), "private");
     Files.writeString(

@@ -11,11 +11,13 @@ import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Lending;
+import io.grapevine.run.worker.SandboxStatus;
 import io.grapevine.work.runner.JsonSchema;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
@@ -54,14 +56,14 @@ final class LendingController {
   @GetMapping("/lending")
   LendingView show() {
     Lending.Terms terms = lending.terms();
+    SandboxStatus status = lending.sandbox();
     return new LendingView(
         terms.to().stream().map(PeerId::toString).toList(),
         terms.read().stream().map(Path::toString).toList(),
         System.getProperty("user.name"),
-        lending.sandbox(),
-        lending.isContainersOnly(),
-        lending.containers().orElse(null),
-        lending.warning().orElse(null));
+        terms.noSandbox(),
+        new SandboxView(Objects.toString(status.level(), null), status.summary(), status.advice()),
+        lending.containers().orElse(null));
   }
 
   @PutMapping(path = "/lending", consumes = MediaType.APPLICATION_JSON_VALUE)
@@ -80,7 +82,8 @@ final class LendingController {
     set(
         new Lending.Terms(
             terms.path("to").valueStream().map(id -> Parameters.peerId(id.asString())).toList(),
-            terms.path("read").valueStream().map(path -> existing(path.asString())).toList()));
+            terms.path("read").valueStream().map(path -> existing(path.asString())).toList(),
+            terms.path("noSandbox").asBoolean(false)));
     return show();
   }
 
@@ -155,8 +158,9 @@ final class LendingController {
       List<String> to,
       List<String> read,
       String user,
-      Lending.Protection sandbox,
-      boolean containersOnly,
-      @Nullable String containers,
-      @Nullable String warning) {}
+      boolean noSandbox,
+      SandboxView sandbox,
+      @Nullable String containers) {}
+
+  record SandboxView(@Nullable String level, String summary, @Nullable String advice) {}
 }

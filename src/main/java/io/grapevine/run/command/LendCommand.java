@@ -18,11 +18,20 @@ record LendCommand(Terminal terminal, PeerClient peer) {
   private static final String LENDING = "/api/v1/lending";
 
   void run(Arguments arguments) throws IOException {
+    boolean isOff = arguments.has(RunOption.OFF);
+    boolean noSandbox = arguments.has(RunOption.NO_SANDBOX);
+    boolean isChange = arguments.has(RunOption.TO) || arguments.has(RunOption.READ) || noSandbox;
+    if (isOff && noSandbox) {
+      throw new UsageException(
+          "To get a sandbox again, lend without --no-sandbox: grapevine lend --to NAME");
+    }
+    if (isOff && !isChange) {
+      takeAllBack();
+      return;
+    }
     JsonNode lending = peer.call("GET", LENDING);
     Set<String> to = new LinkedHashSet<>(Json.strings(lending.path("to")));
     Set<String> read = new LinkedHashSet<>(Json.strings(lending.path("read")));
-    boolean isOff = arguments.has(RunOption.OFF);
-    boolean isChange = arguments.has(RunOption.TO) || arguments.has(RunOption.READ);
     for (String names : arguments.all(RunOption.TO)) {
       for (String name : names.split(",", -1)) {
         // The removal of a machine has ended the lending to it.
@@ -34,20 +43,35 @@ record LendCommand(Terminal terminal, PeerClient peer) {
     for (String path : arguments.all(RunOption.READ)) {
       change(read, terminal.folder().resolve(path).normalize().toString(), isOff);
     }
-    if (isOff && (!isChange || to.isEmpty())) {
-      peer.call("DELETE", LENDING);
-      terminal.out().println("No machine may run commands here now.");
-    } else if (to.isEmpty()) {
-      if (isChange) {
-        throw new UsageException("This machine is lent to no other one. Add --to MACHINE.");
-      }
+    if (!to.isEmpty()) {
+      // Taking something back keeps the level, and so does naming what was not lent.
+      boolean isSame =
+          to.size() + read.size() == lending.path("to").size() + lending.path("read").size();
+      boolean isNew = isChange && !(isOff && isSame);
+      Map<String, Object> terms =
+          Map.of(
+              "to",
+              to,
+              "read",
+              read,
+              "noSandbox",
+              isOff ? lending.path("noSandbox").asBoolean() : noSandbox);
+      print(isNew ? peer.call("PUT", LENDING, terms) : lending, isNew);
+    } else if (isOff) {
+      takeAllBack();
+    } else if (isChange) {
+      throw new UsageException("This machine is lent to no other one. Add --to MACHINE.");
+    } else {
       terminal
           .out()
           .println("No machine may run commands here. To let one: grapevine lend --to NAME");
-    } else {
-      print(
-          isChange ? peer.call("PUT", LENDING, Map.of("to", to, "read", read)) : lending, isChange);
+      printSandbox(lending.path("sandbox"));
     }
+  }
+
+  private void takeAllBack() throws IOException {
+    peer.call("DELETE", LENDING);
+    terminal.out().println("No machine may run commands here now.");
   }
 
   private static void change(Set<String> all, String one, boolean isOff) {
@@ -64,14 +88,23 @@ record LendCommand(Terminal terminal, PeerClient peer) {
         "%s may %srun commands here %s. Take it back: grapevine lend --off%n",
         MemberCommands.names(Json.strings(lending.path("to")), peer),
         isNew ? "now " : "",
-        lending.path("containersOnly").asBoolean(false)
+        lending.path("sandbox").path("level").isNull() && lending.hasNonNull("containers")
             ? "in containers (--image)"
             : "as user " + lending.path("user").asString());
     if (!lending.path("read").isEmpty()) {
       out.println("They may also read " + String.join(", ", Json.strings(lending.path("read"))));
     }
-    if (lending.hasNonNull("warning")) {
-      out.println("Warning: " + lending.path("warning").asString());
-    }
+    printSandbox(lending.path("sandbox"));
+  }
+
+  private void printSandbox(JsonNode sandbox) {
+    String label =
+        switch (sandbox.path("level").stringValueOpt().orElse("")) {
+          case "" -> "Warning: ";
+          case "none" -> "Sandbox: none. Warning: ";
+          default -> "Sandbox: " + sandbox.path("level").asString() + ". ";
+        };
+    terminal.out().println(label + sandbox.path("summary").asString());
+    sandbox.path("advice").stringValueOpt().ifPresent(terminal.out()::println);
   }
 }

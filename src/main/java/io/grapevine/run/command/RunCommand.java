@@ -53,6 +53,7 @@ enum RunCommand implements Command {
       "Lets other machines run commands here, or shows which may",
       RunOption.TO,
       RunOption.READ,
+      RunOption.NO_SANDBOX,
       RunOption.OFF),
   TRUST("[MACHINE]", "Lets a machine that lends get your runs, or shows which may", RunOption.OFF),
   COLLECT("", "Brings back the files of runs that no terminal follows");

@@ -32,6 +32,7 @@ enum RunOption implements Option {
   LENT("--lent", "", "Removes what all borrowers have on this machine instead"),
   TO("--to", "MACHINE", "Lends to this machine, too"),
   READ("--read", "PATH", "Lets commands read this file or folder, too"),
+  NO_SANDBOX("--no-sandbox", "", "Lets commands do all that you can, as SSH does"),
   OFF("--off", "", "Takes back what is named; with lend and no name, all that is lent");
 
   private final String spellings;

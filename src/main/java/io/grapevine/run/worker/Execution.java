@@ -215,15 +215,15 @@ final class Execution {
    * @return false if the command does not run
    */
   boolean signal(Signal signal) {
-    return processes().contains(state.process()) && signal.sendToGroup(state.process());
+    return supervisor.signal(signal, processes());
   }
 
   private Processes processes() {
-    return new Processes(state.mark());
+    return new Processes(state.mark(), state.process());
   }
 
   private String container() {
-    return "grapevine-" + state.mark();
+    return processes().name();
   }
 
   private void start(RunPayload payload, Workspace space) throws IOException {
@@ -237,12 +237,9 @@ final class Execution {
               Launches.inContainer(payload, space, state.gpus(), engine, container(), variables),
               processes());
     } else {
-      List<Path> read = machine.lending().terms().read();
-      try (Sandbox sandbox = new Sandbox(machine.hidden())) {
-        process =
-            supervisor.start(
-                Launches.inSandbox(payload, space, state.gpus(), read, sandbox), processes());
-      }
+      process =
+          supervisor.start(
+              Launches.inSandbox(payload, state.gpus(), enterSandbox(payload, space)), processes());
     }
     isChild = true;
     isEnded = false;
@@ -256,6 +253,37 @@ final class Execution {
     }
   }
 
+  private Sandbox.Entrance enterSandbox(RunPayload payload, Workspace space) throws IOException {
+    Lending lending = machine.lending();
+    SandboxLevel level =
+        lending.level().orElseThrow(() -> new IOException("this machine has no sandbox now"));
+    Sandbox.Layout layout =
+        new Sandbox.Layout(
+            processes().name(),
+            folder,
+            space.work(),
+            payload.path(),
+            space.home(),
+            space.temporary(),
+            new ReadablePaths(Programs.readable(lending.terms().read()), machine.hidden()),
+            state.gpus().isEmpty() ? List.of() : Gpus.devices());
+    try {
+      return level.sandbox().prepare(layout);
+    } catch (IOException refused) {
+      lending.retrySandbox();
+      throw refused;
+    }
+  }
+
+  /** The exit status of a sandbox that did not start is a fault of this machine, and no verdict. */
+  private void requireEntered() throws IOException {
+    if (!supervisor.hasEnteredSandbox()) {
+      endProcesses(machine.times().grace());
+      machine.lending().retrySandbox();
+      throw new IOException("the sandbox did not start: " + supervisor.firstError());
+    }
+  }
+
   /** Returns the exit status. Looks often at first, since most commands are short. */
   private int await(JobContext job, RunPayload payload, Runnable checkpoint)
       throws IOException, InterruptedException, WorkException {
@@ -266,6 +294,10 @@ final class Execution {
       boolean isAlive = processes().contains(state.process());
       OptionalInt status = supervisor.status();
       if (status.isPresent() || !isAlive) {
+        isOutOfMemory = processes().hasRunOutOfMemory();
+        if (!isOutOfMemory) {
+          requireEntered();
+        }
         return status.orElse(KILLED);
       }
       if (stop.advance(job, this::signal)) {
@@ -477,6 +509,7 @@ final class Execution {
   void close() {
     try {
       endProcesses(machine.times().grace());
+      processes().release();
       WorkFolders.delete(machine.folders().temporary(state.folders().getFirst()));
       WorkFolders.delete(folder);
     } finally {

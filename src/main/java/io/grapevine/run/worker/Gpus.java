@@ -1,5 +1,7 @@
 package io.grapevine.run.worker;
 
+import java.io.File;
+import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +32,14 @@ public final class Gpus {
   static Gpus ofThisMachine() {
     String[] query = {"--query-gpu=index,utilization.gpu", "--format=csv,noheader,nounits"};
     return new Gpus(() -> Programs.ask("nvidia-smi", query).orElse(""));
+  }
+
+  /** The devices that a run with a GPU needs. CUDA opens those of all GPUs; WSL has {@code dxg}. */
+  static List<Path> devices() {
+    return WorkFolders.list(Path.of("/dev")).stream()
+        .filter(device -> device.getName().matches("nvidia.*|dxg"))
+        .map(File::toPath)
+        .toList();
   }
 
   /** Finds the GPUs and their load. May take seconds. */

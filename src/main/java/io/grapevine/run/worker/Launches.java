@@ -1,6 +1,5 @@
 package io.grapevine.run.worker;
 
-import io.grapevine.files.FileNames;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,49 +12,41 @@ import java.util.stream.Stream;
 
 /** Says how a command starts: what it sees, and with which variables. */
 final class Launches {
-  /** Not the terminals, cameras and disks. Python's multiprocessing needs the last one. */
-  private static final List<String> DEVICES =
-      List.of("null", "zero", "full", "random", "urandom", "tty", "shm");
+  /** Every JVM reads its options from this variable. */
+  static final String JAVA_OPTIONS = "JAVA_TOOL_OPTIONS";
 
   private Launches() {}
 
-  /** Outside of a container. It adds the command's rights to the sandbox. */
+  /** Outside of a container, through the entrance of a sandbox. */
   static Supervisor.Launch inSandbox(
-      RunPayload payload, Workspace space, List<Integer> gpus, List<Path> read, Sandbox sandbox)
-      throws IOException {
-    for (Path path : Programs.readable(read)) {
-      sandbox.read(path);
-    }
-    List<Path> written = new ArrayList<>(List.of(space.work(), space.temporary(), space.home()));
-    DEVICES.forEach(name -> written.add(Path.of("/dev", name)));
-    if (!gpus.isEmpty()) {
-      // CUDA opens the devices of all GPUs, and names its threads through /proc.
-      written.add(Path.of("/proc"));
-      WorkFolders.list(Path.of("/dev")).stream()
-          .filter(device -> device.getName().matches("nvidia.*|dxg"))
-          .forEach(device -> written.add(device.toPath()));
-    }
-    for (Path path : written) {
-      sandbox.write(path);
-    }
-    Map<String, String> variables = variables(payload, space);
+      RunPayload payload, List<Integer> gpus, Sandbox.Entrance entrance) {
+    Map<String, String> variables = variables(payload, entrance.variables());
     variables.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
     variables.put("CUDA_VISIBLE_DEVICES", joined(gpus));
     return new Supervisor.Launch(
+        entrance.wrapper(),
         payload.command(),
-        space.work().resolve(FileNames.toPath(payload.directory())),
+        entrance.project() + "/" + payload.directory(),
         Programs.variables(),
         variables,
-        sandbox);
+        payload.stdin(),
+        (long) payload.memoryMb() << 20,
+        entrance.confinement());
   }
 
-  private static Map<String, String> variables(RunPayload payload, Workspace space) {
-    Map<String, String> variables = new TreeMap<>();
-    variables.put("HOME", space.home().toString());
-    variables.put("TMPDIR", space.temporary().toString());
+  /** The requester's variables replace those of the machine, but add to its options for Java. */
+  private static Map<String, String> variables(RunPayload payload, Map<String, String> ofMachine) {
+    Map<String, String> variables = new TreeMap<>(ofMachine);
     variables.put("PYTHONUNBUFFERED", "1");
     variables.put("OMP_NUM_THREADS", Integer.toString(payload.cpus()));
-    variables.putAll(payload.env());
+    payload
+        .env()
+        .forEach(
+            (name, value) ->
+                variables.merge(
+                    name,
+                    value,
+                    (own, sent) -> name.equals(JAVA_OPTIONS) ? own + " " + sent : sent));
     return variables;
   }
 
@@ -75,15 +66,17 @@ final class Launches {
       String name,
       Path variableFile)
       throws IOException {
+    Map<String, String> directories =
+        Map.of("HOME", space.home().toString(), "TMPDIR", space.temporary().toString());
     Files.write(
-        variableFile, variables(payload, space).entrySet().stream().map(Object::toString).toList());
+        variableFile,
+        variables(payload, directories).entrySet().stream().map(Object::toString).toList());
     List<String> command = new ArrayList<>();
     command.add(Programs.find(engine.program()).map(Path::toString).orElse(engine.program()));
     command.addAll(List.of("run", "--name=" + name, "--interactive", "--init"));
     command.addAll(List.of("--cap-drop=ALL", "--security-opt=no-new-privileges"));
     command.addAll(List.of("--security-opt=label=disable", "--log-driver=none"));
-    command.add(
-        "--user=" + (engine.isRootless() ? "0:0" : Linux.user() + ":" + Linux.call("getegid")));
+    command.add("--user=" + (engine.isRootless() ? "0:0" : Linux.user() + ":" + Linux.group()));
     command.addAll(
         List.of(
             "--env-file=" + variableFile,
@@ -102,6 +95,14 @@ final class Launches {
     }
     command.add(payload.image().orElseThrow());
     command.addAll(payload.command());
-    return new Supervisor.Launch(command, Path.of("/"), System.getenv(), Map.of(), null);
+    return new Supervisor.Launch(
+        Sandbox.Entrance.NEW_SESSION,
+        command,
+        "/",
+        System.getenv(),
+        Map.of(),
+        payload.stdin(),
+        0,
+        Confinement.NONE);
   }
 }

@@ -1,44 +1,67 @@
 package io.grapevine.run.worker;
 
+import io.grapevine.coordination.Finding;
 import io.grapevine.job.Client;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.SecretFile;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.JobContext;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The consent of this machine's owner: the peers that may run commands here. It is kept in a file,
- * and there is none at first. Safe for use by many threads.
+ * The consent of this machine's owner: the peers that may run commands here, and the level of the
+ * sandbox. It is kept in a file, and there is none at first. Safe for use by many threads.
+ *
+ * <p>The level is chosen when the owner lends, and is part of the consent. If it stops working,
+ * commands are refused; they never run at a weaker level.
  */
 public final class Lending {
   /** The work type of commands. */
   public static final WorkType TYPE = new WorkType("run");
 
+  private static final Logger LOG = LoggerFactory.getLogger(Lending.class);
+
+  /** Longer than a command needs to end after it has lost the consent. */
+  private static final Duration STORE_LIMIT = Duration.ofSeconds(20);
+
   private final Path file;
   private final boolean isOpen;
-  private final boolean isRoot;
+  private final SandboxLevels levels;
   private final Supplier<Optional<ContainerEngine>> engines;
   private boolean isFixed;
   private volatile Terms terms = Terms.NONE;
   private volatile Optional<ContainerEngine> engine = Optional.empty();
+
+  /** The level that the owner has agreed to; empty if only containers are lent. */
+  private volatile Optional<SandboxLevel> agreed = Optional.empty();
+
+  /** Why the agreed level did not work at the last trial. */
+  private volatile Optional<String> fault = Optional.empty();
 
   /**
    * What is lent.
    *
    * @param to ids of peers, since names prove nothing
    * @param read absolute paths that commands may read, besides the programs of the machine
+   * @param noSandbox whether the owner has asked for the level {@code none}
    */
-  public record Terms(List<PeerId> to, List<Path> read) {
+  public record Terms(List<PeerId> to, List<Path> read, boolean noSandbox) {
     /** Nothing is lent. */
     public static final Terms NONE = new Terms(List.of(), List.of());
 
@@ -47,22 +70,25 @@ public final class Lending {
       to = to.stream().distinct().toList();
       read = read.stream().map(Path::normalize).distinct().toList();
     }
+
+    /** Terms with the best sandbox that works. */
+    public Terms(List<PeerId> to, List<Path> read) {
+      this(to, read, false);
+    }
+
+    /** Whether these terms only take something back from others. */
+    private boolean narrows(Terms other) {
+      return noSandbox == other.noSandbox
+          && other.to.containsAll(to)
+          && other.read.containsAll(read)
+          && to.size() + read.size() < other.to.size() + other.read.size();
+    }
   }
 
-  /** How well the kernel keeps a command outside of a container from the user's other things. */
-  public enum Protection {
-    /** Files, processes and Unix sockets are closed. */
-    FULL,
-    /** Files are closed. Unix sockets are open, such as those of the session bus and of Docker. */
-    PARTIAL,
-    /** There is no sandbox, so no command runs outside of a container. */
-    NONE
-  }
-
-  private record Stored(List<String> to, List<String> read) {}
+  private record Stored(List<String> to, List<String> read, @Nullable SandboxLevel sandbox) {}
 
   /**
-   * Reads the file, if there is one.
+   * Reads the file, if there is one, and tries its level.
    *
    * @param isOpen whether clients need no key; a command could then use this peer
    * @throws IOException if the file is damaged
@@ -73,21 +99,30 @@ public final class Lending {
 
   Lending(Path file, boolean isOpen, boolean isRoot, Supplier<Optional<ContainerEngine>> engines)
       throws IOException {
+    this(file, isOpen, SandboxLevels.ofThisMachine(isRoot), engines);
+  }
+
+  Lending(
+      Path file, boolean isOpen, SandboxLevels levels, Supplier<Optional<ContainerEngine>> engines)
+      throws IOException {
     this.engines = engines;
     this.file = file;
     this.isOpen = isOpen;
-    this.isRoot = isRoot;
+    this.levels = levels;
     if (Files.exists(file) && !isOpen && Linux.IS_HERE) {
-      terms = read(file);
+      load();
       engine = engines.get();
+      retrySandbox();
     }
   }
 
-  private static Terms read(Path file) throws IOException {
+  private void load() throws IOException {
     try {
       Stored stored = JsonMapper.shared().readValue(Files.readAllBytes(file), Stored.class);
       List<PeerId> to = stored.to().stream().map(id -> PeerId.ofText(id).orElseThrow()).toList();
-      return new Terms(to, stored.read().stream().map(Path::of).toList());
+      List<Path> read = stored.read().stream().map(Path::of).toList();
+      agreed = Optional.ofNullable(stored.sandbox());
+      terms = new Terms(to, read, stored.sandbox() == SandboxLevel.NONE);
     } catch (IOException | RuntimeException damaged) {
       throw new IOException(
           file + " is damaged. Delete it, and run grapevine lend again.", damaged);
@@ -106,16 +141,19 @@ public final class Lending {
    * @return why this machine cannot be lent, and what to do; empty if the terms are in force
    */
   public synchronized Optional<String> fix(List<PeerId> to) {
-    Optional<String> refusal = refusal();
+    Optional<SandboxLevel> level = levels.best();
+    Optional<String> refusal = refusal(level);
     if (refusal.isEmpty()) {
-      terms = new Terms(to, List.of());
+      adopt(new Terms(to, List.of()), level);
       isFixed = true;
     }
     return refusal;
   }
 
   /**
-   * Replaces the terms. Commands of peers that are no longer named end.
+   * Replaces the terms. Commands of peers that are no longer named end. Terms that only take
+   * something back keep the level. Others get the best sandbox, which must not be weaker than the
+   * one so far.
    *
    * @return why this machine cannot be lent, and what to do; empty if the terms are in force
    */
@@ -125,17 +163,45 @@ public final class Lending {
           "The setting grapevine.run.lend-to says who may run commands here. Change it, and restart"
               + " the peer.");
     }
-    if (wanted.to().isEmpty()) {
-      Files.deleteIfExists(file);
-      terms = Terms.NONE;
-      return Optional.empty();
+    if (wanted.to().isEmpty() || wanted.narrows(terms)) {
+      try {
+        takeBack(wanted);
+        return Optional.empty();
+      } catch (IOException unwritable) {
+        return Optional.of(
+            "That is taken back, but only until the peer stops, because %s cannot be changed. Delete that file."
+                .formatted(file));
+      }
     }
-    Optional<String> refusal = refusal();
+    Optional<SandboxLevel> level =
+        wanted.noSandbox() ? Optional.of(SandboxLevel.NONE) : levels.best();
+    Optional<String> refusal =
+        refusal(level).or(() -> wanted.noSandbox() ? Optional.empty() : weakening(level));
     if (refusal.isEmpty()) {
-      store(wanted);
-      terms = wanted;
+      store(wanted, level);
+      adopt(wanted, level);
     }
     return refusal;
+  }
+
+  /** Sets the terms last, so that no new peer gets the former level. */
+  private void adopt(Terms wanted, Optional<SandboxLevel> level) {
+    terms = new Terms(terms.to().stream().filter(wanted.to()::contains).toList(), terms.read());
+    agreed = level;
+    fault = Optional.empty();
+    terms = wanted;
+  }
+
+  /** Takes effect in memory first, since a command may keep the file from being changed. */
+  private void takeBack(Terms rest) throws IOException {
+    terms = rest.to().isEmpty() ? Terms.NONE : rest;
+    if (terms.to().isEmpty()) {
+      agreed = Optional.empty();
+      fault = Optional.empty();
+    }
+    if (!isFixed) {
+      store(terms, agreed);
+    }
   }
 
   /**
@@ -145,6 +211,11 @@ public final class Lending {
    */
   public synchronized Optional<String> extendInSandbox(Collection<PeerId> peers)
       throws IOException {
+    if (terms.noSandbox()) {
+      return Optional.of(
+          "This machine is lent without a sandbox. To let them in as well: grapevine lend"
+              + " --no-sandbox --to NAME");
+    }
     return set(
         new Terms(Stream.concat(terms.to().stream(), peers.stream()).toList(), terms.read()));
   }
@@ -157,19 +228,33 @@ public final class Lending {
   public synchronized void revoke(Predicate<PeerId> ends) throws IOException {
     if (terms.to().stream().anyMatch(ends)) {
       List<PeerId> rest = terms.to().stream().filter(ends.negate()).toList();
-      terms = rest.isEmpty() ? Terms.NONE : new Terms(rest, terms.read());
-      if (!isFixed) {
-        store(terms);
-      }
+      takeBack(new Terms(rest, terms.read(), terms.noSandbox()));
     }
   }
 
-  private void store(Terms kept) throws IOException {
-    if (kept.to().isEmpty()) {
-      Files.deleteIfExists(file);
-    } else {
-      Stored stored = new Stored(texts(kept.to()), texts(kept.read()));
-      SecretFile.replace(file, JsonMapper.shared().writeValueAsBytes(stored));
+  /**
+   * At the level {@code restricted}, a command can take the permissions from the directory, again
+   * and again. So they are restored for each try, until the command has lost the race or has ended.
+   */
+  private void store(Terms kept, Optional<SandboxLevel> level) throws IOException {
+    Stored stored = new Stored(texts(kept.to()), texts(kept.read()), level.orElse(null));
+    long deadline = System.nanoTime() + STORE_LIMIT.toNanos();
+    while (true) {
+      try {
+        if (kept.to().isEmpty()) {
+          Files.deleteIfExists(file);
+        } else {
+          SecretFile.replace(file, JsonMapper.shared().writeValueAsBytes(stored));
+        }
+        return;
+      } catch (AccessDeniedException locked) {
+        if (System.nanoTime() - deadline > 0) {
+          throw locked;
+        }
+        LockSupport.parkNanos(20_000_000);
+        Files.setPosixFilePermissions(
+            file.toAbsolutePath().resolveSibling(""), PosixFilePermissions.fromString("rwx------"));
+      }
     }
   }
 
@@ -177,7 +262,7 @@ public final class Lending {
     return values.stream().map(String::valueOf).toList();
   }
 
-  private Optional<String> refusal() {
+  private Optional<String> refusal(Optional<SandboxLevel> level) {
     if (isOpen) {
       return Optional.of(
           "This peer needs no key, so a command could use it. Remove grapevine.access.open.");
@@ -187,38 +272,85 @@ public final class Lending {
           "Only Linux on x86-64 or Arm can be lent. Start a peer in a virtual machine with Linux.");
     }
     engine = engines.get();
-    return engine.isEmpty() && isContainersOnly() ? warning() : Optional.empty();
-  }
-
-  /** The sandbox for commands outside of containers. */
-  public Protection sandbox() {
-    if (isRoot || Sandbox.VERSION < Sandbox.USABLE) {
-      return Protection.NONE;
+    if (level.isEmpty()) {
+      return engine.isPresent() ? Optional.empty() : Optional.of(text(levels.absent()));
     }
-    return Sandbox.VERSION < Sandbox.COMPLETE ? Protection.PARTIAL : Protection.FULL;
+    return level
+        .filter(SandboxLevel.NONE::equals)
+        .flatMap(levels::fault)
+        .map(why -> "No command can start here: " + why + ".");
   }
 
-  /** Whether each command has to name an image. */
-  public boolean isContainersOnly() {
-    return sandbox() == Protection.NONE;
+  /** Refuses a sandbox that is weaker than the agreed one, or missing. */
+  private Optional<String> weakening(Optional<SandboxLevel> best) {
+    if (agreed.isEmpty() || best.filter(level -> level.compareTo(agreed.get()) <= 0).isPresent()) {
+      return Optional.empty();
+    }
+    if (terms.noSandbox()) {
+      return Optional.of(text(levels.absent()));
+    }
+    retrySandbox();
+    return Optional.of(text(levels.broken(agreed.get(), fault.orElse("it failed a moment ago"))));
   }
 
-  /** What the owner should know before lending; empty if the sandbox is complete. */
-  public Optional<String> warning() {
-    return switch (sandbox()) {
-      case FULL -> Optional.empty();
-      case PARTIAL ->
-          Optional.of(
-              "This kernel cannot close Unix sockets. Through the session bus or Docker, a command"
-                  + " may act as you. To prevent that, run the peer as a user of its own.");
-      case NONE ->
-          Optional.of(
-              isRoot
-                  ? "This peer runs as root, so it lends only containers, with Docker or Podman."
-                      + " For other commands, start it as a normal user."
-                  : "This system has no sandbox, so it lends only containers, with Docker or"
-                      + " Podman. Other commands need Linux 5.19 or later with Landlock.");
-    };
+  private static String text(SandboxStatus status) {
+    return status.summary() + (status.advice() == null ? "" : " " + status.advice());
+  }
+
+  /** Tries the levels now, and tells how commands run, or would run if this machine were lent. */
+  public synchronized SandboxStatus sandbox() {
+    if (terms.to().isEmpty()) {
+      return levels.best().map(levels::working).orElseGet(levels::absent);
+    }
+    retrySandbox();
+    return agreed
+        .map(
+            level ->
+                fault.map(why -> levels.broken(level, why)).orElseGet(() -> levels.working(level)))
+        .orElseGet(levels::absent);
+  }
+
+  /** Tries the agreed level again. Commands are refused or accepted by the result. */
+  synchronized void retrySandbox() {
+    Optional<String> before = fault;
+    fault = agreed.flatMap(levels::fault);
+    if (before.isEmpty() && fault.isPresent()) {
+      LOG.warn("{}", text(levels.broken(agreed.orElseThrow(), fault.get())));
+    }
+  }
+
+  /** The level at which commands start; empty if they run only in containers. */
+  public Optional<SandboxLevel> level() {
+    return isSandboxBroken() ? Optional.empty() : agreed;
+  }
+
+  /** Whether the agreed level failed at its last trial. */
+  boolean isSandboxBroken() {
+    return fault.isPresent();
+  }
+
+  /** The finding of {@code doctor}; none for a peer that could never be lent. */
+  public List<Finding> examine() {
+    if (isOpen || !Linux.IS_HERE) {
+      return List.of();
+    }
+    SandboxStatus status = sandbox();
+    boolean isLent = !terms.to().isEmpty();
+    if (status.level() != null) {
+      String message =
+          "%s at the level %s. %s"
+              .formatted(
+                  isLent ? "Commands run" : "Not lent. Commands would run",
+                  status.level(),
+                  status.summary());
+      return List.of(new Finding(Finding.Severity.OK, "sandbox", message, status.advice()));
+    }
+    // Root never has a sandbox, and is no fault of a peer that is not meant to run commands.
+    Finding.Severity severity =
+        isSandboxBroken()
+            ? Finding.Severity.ERROR
+            : Linux.user() == 0 ? Finding.Severity.OK : Finding.Severity.WARNING;
+    return List.of(new Finding(severity, "sandbox", status.summary(), status.advice()));
   }
 
   /** The program that runs containers; empty if none answered when lending began. */

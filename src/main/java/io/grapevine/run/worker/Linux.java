@@ -2,8 +2,13 @@ package io.grapevine.run.worker;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.FileInputStream;
+import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
@@ -69,5 +74,29 @@ final class Linux {
   /** The user of this process. */
   static int user() {
     return call("geteuid");
+  }
+
+  /** The primary group of this process. */
+  static int group() {
+    return call("getegid");
+  }
+
+  /** Reads a file of the kernel, also in a thread that is interrupted; empty if it is missing. */
+  static String read(Path file) {
+    try (InputStream in = new FileInputStream(file.toFile())) {
+      return new String(in.readAllBytes(), UTF_8);
+    } catch (IOException missing) {
+      return "";
+    }
+  }
+
+  /** Writes to a file of the kernel, and returns whether it has accepted the text. */
+  static boolean write(Path file, String text) {
+    try (OutputStream out = new FileOutputStream(file.toFile())) {
+      out.write(text.getBytes(UTF_8));
+      return true;
+    } catch (IOException refused) {
+      return false;
+    }
   }
 }

@@ -1,32 +1,36 @@
 package io.grapevine.run.worker;
 
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.FileInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * All processes of one run, found by a mark. A process can leave its parent, its session and its
- * variables. But it inherits its limits, so the mark is a random value of the limit for file locks,
- * which Linux does not enforce. The {@link Sandbox} forbids changing it.
+ * variables. But it inherits its resource limits, so the mark is a random value of the limit for
+ * file locks, which Linux does not enforce. The {@link SeccompFilter} forbids changing it.
+ *
+ * @param supervisor the id of the supervising shell and of its process group; 0 before the start
  */
-record Processes(long mark) {
+record Processes(long mark, int supervisor, Optional<Cgroup> cgroup) {
   static final int RLIMIT_LOCKS = 10;
 
   private static final Path PROC = Path.of("/proc");
@@ -34,22 +38,68 @@ record Processes(long mark) {
   /** A process in a stuck driver or disk does not end, even after SIGKILL. */
   private static final Duration KILL_LIMIT = Duration.ofSeconds(5);
 
+  private static final Pattern LATEST_ID = Pattern.compile(" (\\d{1,9})$");
+  private static final int SEARCH_ROUNDS_MAX = 1_000;
+
+  /** With more new ids than this, a listing of all processes is cheaper. */
+  private static final int NEW_IDS_MAX = 10_000;
+
+  /** A fork has its id before the new process appears in {@code /proc}. */
+  private static final int UNFINISHED_FORKS_MAX = 32;
+
   private static final AtomicReference<Scan> LATEST = new AtomicReference<>();
 
   /** The ids of all marked processes, by mark. */
   private record Scan(long atNanos, Map<Long, List<Integer>> ids) {}
 
-  /** A new mark, which no process has yet. */
-  static Processes create() {
-    return new Processes(new SecureRandom().nextLong(1L << 40, 1L << 59));
+  Processes(long mark, int supervisor) {
+    this(mark, supervisor, Cgroup.of(nameOf(mark)));
   }
 
-  /** Marks a process, and so all that it starts from now on. */
-  void add(int process) throws IOException {
+  /** A new mark, which no process has yet. */
+  static Processes create() {
+    return new Processes(new SecureRandom().nextLong(1L << 40, 1L << 59), 0);
+  }
+
+  /** The name of the run for its cgroup, container and sandbox. */
+  String name() {
+    return nameOf(mark);
+  }
+
+  private static String nameOf(long mark) {
+    return "grapevine-" + mark;
+  }
+
+  /**
+   * Marks a process, and so all that it starts from now on.
+   *
+   * @param memoryBytes the limit if there is a cgroup; 0 for none
+   */
+  void add(int process, long memoryBytes) throws IOException {
     try (Arena memory = Arena.ofConfined()) {
       long limit = memory.allocateFrom(JAVA_LONG, mark, mark).address();
       Linux.require("prlimit", process, RLIMIT_LOCKS, limit, 0);
     }
+    // If the machine runs out of memory, the kernel ends a command rather than the peer.
+    Linux.write(PROC.resolve(process + "/oom_score_adj"), "1000");
+    cgroup.ifPresent(group -> group.add(process, memoryBytes));
+  }
+
+  /** Whether a process group belongs to this run. A command may have forged the number. */
+  boolean hasGroup(int group) {
+    return contains(group)
+        || ids(Duration.ZERO).stream().anyMatch(process -> groupOf(process) == group);
+  }
+
+  /** Whether the kernel has ended the run at the limit of its cgroup. */
+  boolean hasRunOutOfMemory() {
+    return cgroup.filter(Cgroup::hasRunOutOfMemory).isPresent();
+  }
+
+  /** Removes what the run has outside of its directories, after its processes have ended. */
+  void release() {
+    cgroup.ifPresent(Cgroup::remove);
+    RestrictedSandbox.removeLink(name());
   }
 
   /** Whether a process runs and has the mark. */
@@ -64,18 +114,19 @@ record Processes(long mark) {
    */
   boolean end(Duration grace) {
     boolean isKilled = false;
-    List<Integer> left = ids(Duration.ZERO);
-    left.forEach(Signal.TERM::sendTo);
+    Set<Integer> left = search(false);
+    boolean isAsked = false;
     boolean isInterrupted = false;
     long start = System.nanoTime();
     for (long pause = 2; !left.isEmpty(); pause = Math.min(2 * pause, 100)) {
+      isAsked = isAsked || terminate(left);
       isInterrupted |= Thread.interrupted();
       LockSupport.parkNanos(pause * 1_000_000);
       Duration overdue = Duration.ofNanos(System.nanoTime() - start).minus(grace);
-      left = ids(Duration.ZERO);
-      if (overdue.isPositive()) {
-        isKilled |= !left.isEmpty();
-        left.forEach(Signal.KILL::sendTo);
+      left = search(overdue.isPositive());
+      if (overdue.isPositive() && !left.isEmpty()) {
+        isKilled = true;
+        cgroup.ifPresent(Cgroup::kill);
       }
       if (overdue.compareTo(KILL_LIMIT) > 0) {
         break;
@@ -85,6 +136,72 @@ record Processes(long mark) {
       Thread.currentThread().interrupt();
     }
     return !isKilled;
+  }
+
+  /**
+   * Sends SIGTERM to whole groups, so that a shell has it before it sees its children die. The
+   * group of the supervisor is spared, since it has yet to report how the command ends.
+   *
+   * @return false if there was no other group, as before the command has its own
+   */
+  private boolean terminate(Set<Integer> ids) {
+    Set<Integer> groups =
+        ids.stream().map(Processes::groupOf).collect(Collectors.toCollection(HashSet::new));
+    groups.removeAll(List.of(supervisor, /* a process that is gone */ -1));
+    groups.forEach(Signal.TERM::sendToGroup);
+    return !groups.isEmpty();
+  }
+
+  /**
+   * Finds the living processes of the run, and maybe some of their threads.
+   *
+   * <p>A listing of {@code /proc} misses a process that forks and exits in a loop, since its id is
+   * gone before it is looked at. But Linux hands ids out in ascending order, and tells the latest.
+   * So the search goes on through the ids that were handed out meanwhile, until there is no new
+   * one. It catches up because a look is much cheaper than a fork, and a process with a pending
+   * SIGKILL cannot complete a fork.
+   *
+   * @param kill whether each process is killed as soon as it is seen
+   */
+  private Set<Integer> search(boolean kill) {
+    Set<Integer> found = new HashSet<>();
+    IntConsumer look =
+        id -> {
+          if (markOf(id) == mark && (!kill || Signal.KILL.sendTo(id)) && runs(id)) {
+            found.add(id);
+          }
+        };
+    int seen = -1;
+    for (int round = 0; round < SEARCH_ROUNDS_MAX; round++) {
+      int latest = latestId();
+      if (latest == seen) {
+        break;
+      }
+      // The ids start again from below when they reach pid_max.
+      if (seen < 0 || latest < seen || latest - seen > NEW_IDS_MAX) {
+        allIds().forEach(look);
+        seen = Math.max(0, latest - UNFINISHED_FORKS_MAX);
+      }
+      IntStream.rangeClosed(seen + 1, latest).forEach(look);
+      seen = latest;
+    }
+    return found;
+  }
+
+  /** The last field of {@code /proc/loadavg}; 0 if the system does not tell it. */
+  private static int latestId() {
+    Matcher id = LATEST_ID.matcher(Linux.read(PROC.resolve("loadavg")));
+    return id.find() ? Integer.parseInt(id.group(1)) : 0;
+  }
+
+  private static IntStream allIds() {
+    return Arrays.stream(Objects.requireNonNull(PROC.toFile().list()))
+        .filter(name -> Character.isDigit(name.charAt(0)))
+        .mapToInt(Integer::parseInt);
+  }
+
+  private static int groupOf(int process) {
+    return Linux.call("getpgid", process);
   }
 
   /** Whether the processes together use more memory than this, without files that they map. */
@@ -97,23 +214,23 @@ record Processes(long mark) {
 
   /** The id of this start of the system. */
   static String boot() {
-    return read(PROC.resolve("sys/kernel/random/boot_id"));
+    return Linux.read(PROC.resolve("sys/kernel/random/boot_id"));
   }
 
   /** The memory of the machine, in bytes. */
   static long memory() {
-    return bytes(read(PROC.resolve("meminfo")), "MemTotal");
+    return bytes(Linux.read(PROC.resolve("meminfo")), "MemTotal");
   }
 
   /** Whether less than a twentieth of the machine's memory is available. */
   static boolean isMemoryShort() {
-    String memory = read(PROC.resolve("meminfo"));
+    String memory = Linux.read(PROC.resolve("meminfo"));
     return bytes(memory, "MemAvailable") < bytes(memory, "MemTotal") / 20;
   }
 
   private static long sum(List<Integer> ids, String file, String own, String shared) {
     return ids.stream()
-        .map(process -> read(PROC.resolve(process + "/" + file)))
+        .map(process -> Linux.read(PROC.resolve(process + "/" + file)))
         .mapToLong(text -> bytes(text, own) + bytes(text, shared))
         .sum();
   }
@@ -128,10 +245,7 @@ record Processes(long mark) {
     Scan scan = LATEST.get();
     if (scan == null || System.nanoTime() - scan.atNanos() >= ageMax.toNanos()) {
       Map<Long, List<Integer>> ids =
-          Arrays.stream(Objects.requireNonNull(PROC.toFile().list()))
-              .filter(name -> Character.isDigit(name.charAt(0)))
-              .map(Integer::valueOf)
-              .collect(Collectors.groupingBy(Processes::markOf));
+          allIds().boxed().collect(Collectors.groupingBy(Processes::markOf));
       scan = new Scan(System.nanoTime(), ids);
       LATEST.set(scan);
     }
@@ -150,16 +264,7 @@ record Processes(long mark) {
   /** False if the process has ended and only waits for its parent. */
   private static boolean runs(int process) {
     // A process whose first thread has ended looks like a zombie, too.
-    String status = read(PROC.resolve(process + "/status"));
+    String status = Linux.read(PROC.resolve(process + "/status"));
     return !(status.contains("\nState:\tZ") && status.contains("\nThreads:\t1\n"));
-  }
-
-  /** An interrupt would close a channel, but not this stream. */
-  private static String read(Path file) {
-    try (InputStream in = new FileInputStream(file.toFile())) {
-      return new String(in.readAllBytes(), UTF_8);
-    } catch (IOException ended) {
-      return "";
-    }
   }
 }

@@ -35,14 +35,18 @@ final class Programs {
           + " .cargo/bin .rustup .nvm/versions .sdkman/candidates go/bin .pixi/bin .pixi/envs"
           + " .conda/envs miniconda3 miniforge3 anaconda3";
 
-  /** A service has a short {@code PATH}, so the usual folders are added to the peer's. */
+  /**
+   * A service has a short {@code PATH}, so the usual folders are added to the peer's. WSL has
+   * {@code nvidia-smi} in the last one.
+   */
   private static final List<Path> PATH =
       Stream.of(
               under(HOME, ".local/bin bin .cargo/bin .pyenv/shims .pixi/bin go/bin"),
               Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
                   .filter(folder -> folder.startsWith("/"))
                   .map(Path::of),
-              under(HOME, "/usr/local/bin /usr/bin /bin"))
+              under(HOME, "/usr/local/bin /usr/bin /bin"),
+              Stream.of(Path.of("/usr/lib/wsl/lib")).filter(Files::isDirectory))
           .flatMap(folders -> folders)
           .distinct()
           .toList();
@@ -66,8 +70,9 @@ final class Programs {
    */
   static boolean isInSandbox(String program, List<Path> added) {
     return candidates(program)
-        .map(Sandbox::real)
-        .anyMatch(file -> readable(added).stream().map(Sandbox::real).anyMatch(file::startsWith));
+        .map(ReadablePaths::real)
+        .anyMatch(
+            file -> readable(added).stream().map(ReadablePaths::real).anyMatch(file::startsWith));
   }
 
   private static Stream<Path> candidates(String program) {

@@ -126,7 +126,14 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     Future<?> _ =
         timer.scheduleWithFixedDelay(() -> watchDisk(own), watch, watch, TimeUnit.MILLISECONDS);
     Future<?> _ = timer.scheduleWithFixedDelay(machine.folders()::tidy, 10, 10, TimeUnit.SECONDS);
+    Future<?> _ = timer.scheduleWithFixedDelay(this::retryBrokenSandbox, 1, 1, TimeUnit.MINUTES);
     peer.complete(own);
+  }
+
+  private void retryBrokenSandbox() {
+    if (machine.lending().isSandboxBroken()) {
+      machine.lending().retrySandbox();
+    }
   }
 
   /** No run starts on a full disk, so none would clean up. */
@@ -286,7 +293,10 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     if (wantsContainer && lending.engine().isEmpty()) {
       return Optional.of(Lack.NO_CONTAINERS.readiness());
     }
-    if (!wantsContainer && lending.isContainersOnly()) {
+    if (!wantsContainer && lending.isSandboxBroken()) {
+      return Optional.of(Readiness.unequipped("has a sandbox that has stopped working"));
+    }
+    if (!wantsContainer && lending.level().isEmpty()) {
       return Optional.of(Lack.ONLY_CONTAINERS.readiness());
     }
     if (valueOf("gpus", wanted).isPresent() && machine.gpus().count() == 0) {
@@ -296,7 +306,9 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
         .filter(
             name ->
                 !RunPayload.isProgramName(name)
-                    || !Programs.isInSandbox(name, lending.terms().read()))
+                    || !(lending.terms().noSandbox()
+                        ? Programs.find(name).isPresent()
+                        : Programs.isInSandbox(name, lending.terms().read())))
         .map(Lack.NO_PROGRAM::readiness);
   }
 

@@ -7,8 +7,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.work.Console;
 import io.grapevine.work.JobContext;
+import java.io.File;
 import java.io.FileInputStream;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -31,12 +31,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A shell in its own session that runs one command, with its input, output and exit status in the
  * files of one folder. The shell gets these files open, so the command cannot name or replace them.
- * It needs nothing of this process, and a later one can go on with the same folder.
+ * It needs nothing of the peer's process, and a later peer can go on with the same folder.
+ *
+ * <pre>
+ * sh                        waits for the command, and writes its exit status
+ * |- cat, cat               copy its output and its errors into files
+ * '- setsid or bwrap        the wrapper of the sandbox, which opens a new session
+ *    '- the command         in a process group that has none of the above
+ * </pre>
  */
 final class Supervisor {
   /** Bytes of each output that are kept from its beginning. */
@@ -46,38 +52,79 @@ final class Supervisor {
   static final long TAIL = 64L << 20;
 
   /**
-   * File 3 gets the status of the command, and that of the copy of each output, which fails if the
-   * disk takes no more. On file 4, a first line starts the command, and a second one ends its
-   * input, which file 5 keeps open until then. The command gets pipes, since {@code >/dev/stdout}
-   * would empty a file. Only the command gets the requester's variables and obeys signals. The
-   * shell's own word for a signal, such as "Terminated", is no output of the command.
+   * The file descriptor to which a wrapper may write {@code "child-pid": N}, as bubblewrap does.
+   */
+  static final int WRAPPER_STATUS_FD = 4;
+
+  /**
+   * The supervisor. Its first argument is not empty if the command has input, and the others are
+   * the wrapper. It has these file descriptors:
+   *
+   * <ul>
+   *   <li>0 is the FIFO with the input, which 9 keeps open while no peer does.
+   *   <li>1 and 2 are the files of the outputs. The command writes to the pipes 6 and 8 instead,
+   *       whose other ends are 5 and 7, because {@code >/dev/stdout} would truncate a file.
+   *   <li>3 gets the exit status of the command and of both copies, which fail on a full disk.
+   *   <li>4 brings a first line that starts the command, and a second one that ends its input.
+   * </ul>
+   *
+   * <p>The shell's own word for a signal, such as "Terminated", is no output of the command.
    */
   private static final String SCRIPT =
       """
       trap '' HUP INT QUIT TERM
-      read -r _ <&4 || exit
-      read -r _ <&4 &
-      exec 4<&- 5>&-
+      cd / && read -r _ <&4 || exit
+      cat <&5 6>&- 8>&- 9>&- & out=$!
+      cat <&7 >&2 6>&- 8>&- 9>&- & err=$!
+      exec 5<&- 7>&2 >/dev/null 2>&1
+      run() {
+        shift
+        (trap - HUP INT QUIT TERM; exec "$@") 2>&7 4>&3 7>&-
+        echo "exit $?" >&3
+      }
+      if [ "$1" ]; then read -r _ <&4 & fi
+      exec 4<&- 9>&-
+      if [ "$1" ]; then cat | run "$@"; else run "$@"; fi
+      exec 6>&- 8>&-
+      wait $out; echo "copy $?" >&3
+      wait $err; echo "copy $?" >&3
+      """;
+
+  /**
+   * Runs inside the sandbox, and becomes the command. Only here do the requester's directory and
+   * variables take effect, so neither a symlink nor {@code LD_PRELOAD} can mislead the wrapper. And
+   * only here do the pipes become the outputs: the init of bubblewrap keeps its own open while any
+   * process lives, and would make each daemon look like a writer.
+   */
+  private static final String INNER_SCRIPT =
+      """
+      echo "group $$" >&3
+      exec >&6 2>&8 3>&- 4>&- 6>&- 8>&-
       cd "$1" || exit
       shift
-      {
-        cat | {
-          (trap - HUP INT QUIT TERM; eval "unset GRAPEVINE_ENV; $GRAPEVINE_ENV"; exec "$@") 2>&7 3>&- 6>&- 7>&-
-          echo "exit $?" >&3
-        } 7>&1 >&6 2>/dev/null | { cat >&2; echo "copy $?" >&3; }
-      } 6>&1 | { cat; echo "copy $?" >&3; }
+      eval "unset GRAPEVINE_ENV OLDPWD; $GRAPEVINE_ENV"
+      exec "$@"
       """;
 
   /** With this line the status file has its block, so that the others fit on a full disk. */
   private static final String FIRST_LINE = "start\n";
 
-  private static final Pattern STATUS_LINE = Pattern.compile("(exit|copy) (\\d{1,3})\n");
-  private static final int STATUS_BYTES_MAX = 64;
+  private static final Pattern STATUS_LINE =
+      Pattern.compile("(exit|copy|group|child-pid)(?:\":)? (\\d{1,9})[,\n]");
+  private static final int STATUS_BYTES_MAX = 512;
+
+  /** From the release until the command runs, which takes milliseconds on an idle machine. */
+  private static final Duration START_LIMIT = Duration.ofSeconds(10);
 
   private static final int O_RDONLY = 0;
   private static final int O_RDWR = 2;
   private static final int O_APPEND = 0x401; // with O_WRONLY
   private static final int O_NONBLOCK = 0x800;
+  private static final int O_CLOEXEC = 0x80000;
+  private static final Path NO_INPUT = Path.of("/dev/null");
+
+  /** The number of file descriptors that the shell gets. */
+  private static final int DESCRIPTORS = 10;
 
   private final Path folder;
   private final Input input = new Input();
@@ -85,16 +132,21 @@ final class Supervisor {
   /**
    * A program to start.
    *
-   * @param own all variables of the shell
+   * @param wrapper as in {@link Sandbox.Entrance}
+   * @param directory where the command starts, as it sees it
+   * @param own all variables of the shell and the wrapper
    * @param variables further ones of the command
-   * @param sandbox absent for a container engine, which needs the rights of the user
+   * @param memoryBytes the limit for a cgroup; 0 for none
    */
   record Launch(
+      List<String> wrapper,
       List<String> command,
-      Path directory,
+      String directory,
       Map<String, String> own,
       Map<String, String> variables,
-      @Nullable Sandbox sandbox) {}
+      boolean hasInput,
+      long memoryBytes,
+      Confinement confinement) {}
 
   Supervisor(Path folder) {
     this.folder = folder;
@@ -116,58 +168,76 @@ final class Supervisor {
   /**
    * Starts the shell, which waits for {@link #release}. Output is added to that of an earlier one.
    *
+   * @param launch its confinement is closed afterwards
    * @return the id of the process, which has the mark
    */
   int start(Launch launch, Processes processes) throws IOException {
-    for (Path file : List.of(stdout(), stderr())) {
-      Files.write(file, new byte[0], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-    }
-    Files.writeString(folder.resolve("status"), FIRST_LINE);
     List<Integer> files = new ArrayList<>();
-    try (Arena memory = Arena.ofShared()) {
-      for (Path pipe : List.of(folder.resolve("stdin"), folder.resolve("control"))) {
-        Files.deleteIfExists(pipe);
-        Linux.require("mkfifo", memory.allocateFrom(pipe.toString()).address(), 0600);
+    try (Arena memory = Arena.ofShared();
+        Confinement _ = launch.confinement()) {
+      for (Path file : List.of(stdout(), stderr())) {
+        Files.write(file, new byte[0], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
       }
-      // Opening a pipe for reading waits for a writer, so that one comes first.
-      files.add(open("stdin", O_RDWR));
-      files.addFirst(open("control", O_RDWR));
-      files.addFirst(open("status", O_APPEND));
-      files.addFirst(open("stderr", O_APPEND));
-      files.addFirst(open("stdout", O_APPEND));
-      files.addFirst(open("stdin", O_RDONLY));
+      Path status = Files.writeString(folder.resolve("status"), FIRST_LINE);
+      Path stdin = launch.hasInput() ? createFifo("stdin", memory) : NO_INPUT;
+      // Opening a FIFO for reading waits for a writer, so the last descriptor is opened first.
+      files.add(open(stdin, O_RDWR));
+      files.add(open(stdin, O_RDONLY));
+      for (Path file : List.of(stdout(), stderr(), status)) {
+        files.add(open(file, O_APPEND));
+      }
+      files.add(open(createFifo("control", memory), O_RDWR));
+      addPipe(files, memory);
+      addPipe(files, memory);
+      files.add(files.removeFirst());
       int process = onOwnThread(() -> spawn(launch, files, memory));
-      mark(process, processes);
+      mark(process, processes, launch.memoryBytes());
       return process;
     } finally {
       files.forEach(file -> Linux.call("close", file));
     }
   }
 
-  private static void mark(int process, Processes processes) throws IOException {
+  private static void mark(int process, Processes processes, long memoryBytes) throws IOException {
     try {
-      processes.add(process);
+      processes.add(process, memoryBytes);
     } catch (IOException refused) {
       Signal.KILL.sendTo(process);
       Linux.call("waitpid", process, 0, 0);
       throw refused;
     }
-    // If memory runs out, the kernel ends a command rather than the peer.
-    try (OutputStream score = new FileOutputStream("/proc/" + process + "/oom_score_adj")) {
-      score.write("1000".getBytes(UTF_8));
-    } catch (IOException readOnly) {
-      // The peer measures the memory as well.
+  }
+
+  private Path createFifo(String name, Arena memory) throws IOException {
+    Path fifo = folder.resolve(name);
+    Files.deleteIfExists(fifo);
+    Linux.require("mkfifo", memory.allocateFrom(fifo.toString()).address(), 0600);
+    return fifo;
+  }
+
+  private static void addPipe(List<Integer> files, Arena memory) throws IOException {
+    MemorySegment ends = memory.allocate(JAVA_INT, 2);
+    Linux.require("pipe2", ends.address(), O_CLOEXEC);
+    for (int end : ends.toArray(JAVA_INT)) {
+      files.add(renumber(end));
+    }
+    if (files.contains(-1)) {
+      throw new IOException("the peer has too many open files");
     }
   }
 
-  /** The number is above those that the shell gets, so that no copy overwrites its source. */
-  private int open(String name, int flags) throws IOException {
-    int file = Linux.open(folder.resolve(name), flags);
-    int copy = Linux.call("fcntl", file, /* F_DUPFD_CLOEXEC */ 1030, 10);
-    Linux.call("close", file);
-    if (copy < 0) {
-      throw new IOException(folder.resolve(name) + " cannot be opened");
+  private static int open(Path path, int flags) throws IOException {
+    int file = renumber(Linux.open(path, flags));
+    if (file < 0) {
+      throw new IOException(path + " cannot be opened");
     }
+    return file;
+  }
+
+  /** Moves a descriptor above those that the shell gets, so that no dup2 overwrites its source. */
+  private static int renumber(int file) {
+    int copy = Linux.call("fcntl", file, /* F_DUPFD_CLOEXEC */ 1030, DESCRIPTORS);
+    Linux.call("close", file);
     return copy;
   }
 
@@ -196,8 +266,11 @@ final class Supervisor {
 
   /** Not {@link ProcessBuilder}: it starts a lasting thread, which would be in the sandbox. */
   private static int spawn(Launch launch, List<Integer> files, Arena memory) throws IOException {
-    List<String> arguments =
-        new ArrayList<>(List.of("sh", "-c", SCRIPT, "grapevine", launch.directory().toString()));
+    List<String> arguments = new ArrayList<>(List.of("sh", "-c", SCRIPT, "grapevine"));
+    arguments.add(launch.hasInput() ? "input" : "");
+    arguments.addAll(launch.wrapper());
+    arguments.addAll(List.of("/bin/sh", "-c", INNER_SCRIPT, "grapevine"));
+    arguments.add(launch.directory());
     arguments.addAll(launch.command());
     List<String> variables = new ArrayList<>();
     launch.own().forEach((name, value) -> variables.add(name + "=" + value));
@@ -215,11 +288,8 @@ final class Supervisor {
       for (int number = 0; number < files.size(); number++) {
         Linux.require("posix_spawn_file_actions_adddup2", actions, files.get(number), number);
       }
-      // This thread gets its own table of open files, and passes none of them on.
-      Linux.require("syscall", /* close_range */ 436, 3, Integer.MAX_VALUE, 2 | 4);
-      if (launch.sandbox() != null) {
-        launch.sandbox().enter();
-      }
+      passNoOtherFiles();
+      launch.confinement().enter();
       long shell = memory.allocateFrom("/bin/sh").address();
       long argv = strings(arguments, memory);
       long envp = strings(variables, memory);
@@ -227,6 +297,22 @@ final class Supervisor {
       return process.get(JAVA_INT, 0);
     } finally {
       Linux.call("posix_spawn_file_actions_destroy", actions);
+    }
+  }
+
+  /** Gives this thread its own table of open files, in which all close on exec. */
+  private static void passNoOtherFiles() throws IOException {
+    if (Linux.call("syscall", /* close_range */ 436, 3, Integer.MAX_VALUE, 2 | 4) == 0) {
+      return;
+    }
+    // Linux before 5.11, as on many a NAS.
+    Linux.require("unshare", /* CLONE_FILES */ 0x400);
+    String[] files = new File("/proc/thread-self/fd").list();
+    if (files == null) {
+      throw new IOException("the open files of the peer cannot be listed");
+    }
+    for (String file : files) {
+      Linux.call("fcntl", Integer.parseInt(file), /* F_SETFD */ 2, /* FD_CLOEXEC */ 1);
     }
   }
 
@@ -249,6 +335,44 @@ final class Supervisor {
   /** Lets the command begin. */
   void release() {
     offer("control", new byte[] {'\n'}, 0, 1);
+  }
+
+  /**
+   * Sends a signal to the process group of the command. Waits for a command that is about to start.
+   *
+   * @return false if the command does not run
+   */
+  boolean signal(Signal signal, Processes processes) {
+    try {
+      long deadline = System.nanoTime() + START_LIMIT.toNanos();
+      while (!hasEnteredSandbox()) {
+        if (!processes.contains(processes.supervisor()) || System.nanoTime() - deadline > 0) {
+          return false;
+        }
+        LockSupport.parkNanos(1_000_000);
+      }
+      // A command in a PID namespace does not know the id that its group has outside.
+      int group = IntStream.concat(statuses("child-pid"), statuses("group")).findFirst().orElse(0);
+      return processes.hasGroup(group) && signal.sendToGroup(group);
+    } catch (IOException ended) {
+      return false;
+    }
+  }
+
+  /** Whether the wrapper has done its work. If not, an exit status is that of the wrapper. */
+  boolean hasEnteredSandbox() throws IOException {
+    return statuses("group").findAny().isPresent();
+  }
+
+  /** The first line of the errors, which tells why a wrapper has failed. */
+  String firstError() throws IOException {
+    try (InputStream errors = new FileInputStream(stderr().toFile())) {
+      String text = new String(errors.readNBytes(STATUS_BYTES_MAX), UTF_8);
+      return text.lines()
+          .findFirst()
+          .orElse("it has ended without a word")
+          .replaceFirst("\\.$", "");
+    }
   }
 
   /** Ends the input of the command. Further calls do no harm. */

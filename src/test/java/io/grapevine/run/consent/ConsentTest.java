@@ -2,7 +2,7 @@ package io.grapevine.run.consent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.JobOptions;
@@ -38,7 +38,7 @@ class ConsentTest {
   void start() throws IOException {
     members.forgetListeners();
     lending = Lendings.ofNormalUser(data.resolve("lending.json"));
-    assumeFalse(lending.isContainersOnly(), "this system has no sandbox");
+    assumeTrue(Lendings.hasSandbox(), "this system has no sandbox");
     PeerNames names = new PeerNames(Peers.SELF, "laptop", new NoArchive());
     consent = Consent.start(data, lending, members, names, Runnable::run);
   }

@@ -1,7 +1,7 @@
 package io.grapevine.run.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
@@ -22,7 +22,7 @@ class FixedLendingTest {
   @Test
   void fixedTermsCannotBeChangedAndDoNotOutlastTheirSetting() throws IOException {
     Lending lending = lending(false);
-    assumeFalse(lending.isContainersOnly(), "this system has no sandbox");
+    assumeTrue(Lendings.hasSandbox(), "this system has no sandbox");
 
     assertThat(lending.fix(List.of(laptop))).isEmpty();
 

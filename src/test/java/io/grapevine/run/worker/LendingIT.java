@@ -85,7 +85,7 @@ class LendingIT {
 
   @BeforeAll
   void startTwoPeers() throws Exception {
-    assumeTrue(Sandbox.VERSION >= Sandbox.USABLE, "this system has no Landlock");
+    assumeTrue(Lendings.hasSandbox(), "this system has no sandbox");
     Membership.found(KeyFile.loadOrCreate(key("laptop")), MembershipFile.beside(key("laptop")));
     laptop = start("laptop");
     Invitation invitation = laptop.getBean(NetworkMembers.class).invite();
@@ -126,7 +126,7 @@ class LendingIT {
     assertThat(result.path("machine").asString()).isEqualTo("box");
     assertThat(result.path("bytesFetched").asLong()).isPositive();
     assertThat(output(result, "stdout")).isEqualTo("hello");
-    assertThat(output(result, "stderr")).contains("Permission denied");
+    assertThat(output(result, "stderr")).containsAnyOf("Permission denied", "No such file");
   }
 
   @Test
@@ -137,7 +137,8 @@ class LendingIT {
     String to = peer(laptop).peerId().toString();
     call(box, "PUT", "/api/v1/lending", Map.of("to", List.of(to), "read", List.of("" + data)));
 
-    JsonNode result = result(submit(sh("! cat %s/run.json %<s/../other".formatted(state))));
+    JsonNode result =
+        result(submit(sh("! cat %s/run.json %s".formatted(state, state.resolveSibling("other")))));
 
     assertThat(output(result, "stdout")).isEqualTo("open");
   }

@@ -6,7 +6,14 @@ import java.util.Optional;
 
 /** Lets tests of other packages lend a machine, also when they run as root. */
 public final class Lendings {
+  private static final boolean HAS_SANDBOX = SandboxLevels.ofThisMachine(false).best().isPresent();
+
   private Lendings() {}
+
+  /** Whether a normal user has a sandbox on this machine. */
+  public static boolean hasSandbox() {
+    return HAS_SANDBOX;
+  }
 
   /** As for a normal user without containers. */
   public static Lending ofNormalUser(Path file) throws IOException {

@@ -1,0 +1,15 @@
+package io.grapevine.run.worker;
+
+import java.util.Map;
+
+/** The level {@code none}: the command is the owner, with the owner's home and {@code /tmp}. */
+final class NoSandbox implements Sandbox {
+  @Override
+  public Entrance prepare(Layout layout) {
+    return new Entrance(
+        Entrance.NEW_SESSION,
+        layout.project(),
+        Map.of("HOME", System.getProperty("user.home")),
+        Confinement.NONE);
+  }
+}

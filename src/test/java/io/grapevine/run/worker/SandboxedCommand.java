@@ -1,0 +1,89 @@
+package io.grapevine.run.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.ConcurrentHashMap;
+import tools.jackson.databind.json.JsonMapper;
+
+/** A shell script that runs at one level, without a peer. Closing it ends its processes. */
+final class SandboxedCommand implements AutoCloseable {
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Map<SandboxLevel, Optional<String>> FAULTS = new ConcurrentHashMap<>();
+
+  final Supervisor supervisor;
+  final Processes processes;
+
+  /** The directories below {@code run} are created, or used as an earlier command has left them. */
+  SandboxedCommand(
+      SandboxLevel level, Path run, Optional<String> path, ReadablePaths readable, String script)
+      throws IOException {
+    Optional<String> fault =
+        FAULTS.computeIfAbsent(level, SandboxLevels.ofThisMachine(false)::fault);
+    assumeTrue(
+        fault.isEmpty(), () -> "the level " + level + " does not work: " + fault.orElseThrow());
+    Processes marked = Processes.create();
+    Sandbox.Entrance entrance = level.sandbox().prepare(layout(marked.name(), run, path, readable));
+    var payload = JsonMapper.shared().createObjectNode();
+    payload.putArray("command").add("sh").add("-c").add(script);
+    payload.putObject("env").put("JAVA_HOME", System.getProperty("java.home"));
+    supervisor = new Supervisor(Files.createTempDirectory(run, "attempt"));
+    int shell =
+        supervisor.start(Launches.inSandbox(RunPayload.of(payload), List.of(), entrance), marked);
+    processes = new Processes(marked.mark(), shell);
+    supervisor.release();
+  }
+
+  static Sandbox.Layout layout(String name, Path run, Optional<String> path, ReadablePaths readable)
+      throws IOException {
+    return new Sandbox.Layout(
+        name,
+        run,
+        Files.createDirectories(run.resolve("project")),
+        path,
+        Files.createDirectories(run.resolve("home")),
+        Files.createDirectories(run.resolve("tmp")),
+        readable,
+        List.of());
+  }
+
+  int exitStatus() {
+    return await()
+        .atMost(PATIENCE)
+        .pollInterval(Duration.ofMillis(5))
+        .until(supervisor::status, OptionalInt::isPresent)
+        .orElseThrow();
+  }
+
+  /** Waits until the command has succeeded, and returns what it has printed. */
+  String output() throws IOException {
+    int status = exitStatus();
+    processes.end(PATIENCE);
+    String output = Files.readString(supervisor.stdout());
+    assertThat(status).as(output + Files.readString(supervisor.stderr())).isZero();
+    return output;
+  }
+
+  void awaitOutput(String text) {
+    await()
+        .atMost(PATIENCE)
+        .pollInterval(Duration.ofMillis(5))
+        .until(() -> Files.readString(supervisor.stdout()).contains(text));
+  }
+
+  @Override
+  public void close() {
+    processes.end(Duration.ZERO);
+    processes.release();
+    Linux.call("waitpid", processes.supervisor(), 0, /* WNOHANG */ 1);
+  }
+}
