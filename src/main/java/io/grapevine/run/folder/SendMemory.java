@@ -49,11 +49,15 @@ public final class SendMemory {
   }
 
   /** Replaces the file with the facts that were recorded since this object was created. */
-  public void save(Path file) throws IOException {
+  public void save(Path file) {
     Arrays.sort(now, 0, count);
     ByteBuffer bytes = ByteBuffer.allocate(count * Long.BYTES);
     bytes.asLongBuffer().put(now, 0, count);
-    Files.write(file, bytes.array());
+    try {
+      Files.write(file, bytes.array());
+    } catch (IOException _) {
+      // A full disk must not fail the run. The next one only repeats what this one has said.
+    }
   }
 
   /** Notes that a text has been shown to the user, and returns whether the last run did not. */
