@@ -35,6 +35,7 @@ COPY --from=tools /tools tools
 COPY --from=jar /grapevine.jar .
 RUN java -cp tools AotCache grapevine.jar /grapevine
 
+# The image has no bubblewrap: containers close user namespaces by default, so commands run at the level restricted.
 FROM ${JRE_IMAGE}
 RUN echo 'grapevine:x:10001:10001:Grapevine:/grapevine:/usr/sbin/nologin' >>/etc/passwd \
  && echo 'grapevine:x:10001:' >>/etc/group \
