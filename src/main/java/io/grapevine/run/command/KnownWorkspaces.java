@@ -150,7 +150,7 @@ final class KnownWorkspaces {
     for (Known known : machines.values()) {
       for (String path : known.caches().keySet()) {
         if (!path.equals(BYTECODE) && !present.containsKey(path)) {
-          others.add(project.fromHere(path));
+          others.add(shown(path));
         }
       }
     }
@@ -172,6 +172,11 @@ final class KnownWorkspaces {
             "the workspace on %s is new, and lacks what earlier runs had: %s"
                 .formatted(machineOf(result), Words.some(missing)))
         : List.of();
+  }
+
+  /** A bare dot would be unclear for the cache in which the user stands. */
+  private String shown(String path) {
+    return path.equals(project.directory()) ? "../" + FileNames.name(path) : project.fromHere(path);
   }
 
   private static String machineOf(JsonNode result) {
@@ -208,7 +213,7 @@ final class KnownWorkspaces {
     for (Map.Entry<String, Long> cache : now.caches().entrySet()) {
       String path = cache.getKey();
       if (!before.caches().containsKey(path)) {
-        String name = path.equals(BYTECODE) ? path : project.fromHere(path);
+        String name = path.equals(BYTECODE) ? path : shown(path);
         appeared.add(name + " (" + Words.size(cache.getValue()) + ")");
       }
     }

@@ -255,7 +255,7 @@ final class FolderSync {
     String name = FileNames.name(path);
     boolean stays;
     if (!keepsCaches
-        || index.tree().entry(path) != null
+        || wasSent(path, stamp)
         || isShared(path)
         || stamp.type() == null
         || depth > DEPTH_MAX
@@ -282,6 +282,16 @@ final class FolderSync {
       folder.delete(name);
     }
     return stays;
+  }
+
+  /** The folder in which a command starts is sent empty, and that does not end it as a cache. */
+  private boolean wasSent(String path, FileStamp stamp) throws IOException {
+    Entry before = index.tree().entry(path);
+    return before != null
+        && !(isFolder(before)
+            && stamp.isFolder()
+            && rules.isCache(path, true)
+            && index.tree().subtree(path).entries().stream().allMatch(FolderSync::isFolder));
   }
 
   /** The run that made this folder has returned nothing, but may have made caches in it. */

@@ -187,6 +187,20 @@ class WorkingCopyTest {
     assertThat(there("ls -A")).isEmpty();
   }
 
+  /** The folder in which the command starts is sent empty, even if it is a cache. */
+  @Test
+  void cacheStaysAfterARunThatStartedInIt() throws Exception {
+    here("mkdir build");
+    send();
+    there("touch build/CMakeCache.txt");
+    assertThat(collect().caches()).containsExactly("build");
+    here("rmdir build");
+
+    send();
+
+    assertThat(there("ls build")).isEqualTo("CMakeCache.txt");
+  }
+
   @Test
   void changedRulesDecideWhatIsACache() throws Exception {
     here("echo was > .grapevineignore; echo 1 > becomes");
