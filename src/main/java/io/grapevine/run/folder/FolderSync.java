@@ -58,6 +58,7 @@ final class FolderSync {
           ".ruff_cache");
 
   private static final int DEPTH_MAX = 100;
+  private static final int BATCH_MAX = 64;
   private static final long SECOND = 1_000_000_000;
 
   /**
@@ -132,10 +133,7 @@ final class FolderSync {
       sharedFiles.link(toLink, root, inputs.blocks(), room);
       requireRoom(root, growth(), room);
       LongUnaryOperator times = chooseTimes(idleSinceNanos);
-      FileBlocks.forEachFile(
-          List.copyOf(placements.values()),
-          placement -> placement.needsContent() ? placement.entry().size() : 0,
-          placement -> place(placement, times));
+      Parallel.forEach(batches(), batch -> place(batch, times));
     } catch (FileAlreadyExistsException twice) {
       throw new IOException(
           "This system cannot tell %s from another name in its folder. Rename one of them."
@@ -459,29 +457,62 @@ final class FolderSync {
     return earliest;
   }
 
-  private void place(Placement placement, LongUnaryOperator times) throws IOException {
+  /** Groups small files by folder, so that it is opened once and threads do not share its lock. */
+  private List<List<Placement>> batches() {
+    List<List<Placement>> batches = new ArrayList<>();
+    Map<String, List<Placement>> open = new HashMap<>();
+    for (Placement placement : placements.values()) {
+      if (placement.needsContent() && placement.entry().size() > Blobs.UNCUT_MAX) {
+        batches.add(List.of(placement));
+        continue;
+      }
+      String folder = FileNames.parent(placement.entry().path());
+      List<Placement> batch = open.get(folder);
+      if (batch == null || batch.size() == BATCH_MAX) {
+        batch = new ArrayList<>();
+        open.put(folder, batch);
+        batches.add(batch);
+      }
+      batch.add(placement);
+    }
+    return batches;
+  }
+
+  private void place(List<Placement> batch, LongUnaryOperator times) throws IOException {
+    String parent = FileNames.parent(batch.getFirst().entry().path());
+    try (OpenFolder folder = OpenFolder.of(root, parent)) {
+      for (Placement placement : batch) {
+        Parallel.checkInterrupt();
+        place(folder, placement, times.applyAsLong(placement.entry().modifiedNanos()));
+      }
+    }
+  }
+
+  private void place(OpenFolder folder, Placement placement, long time) throws IOException {
     Entry entry = placement.entry();
     String name = FileNames.name(entry.path());
-    try (OpenFolder folder = OpenFolder.of(root, FileNames.parent(entry.path()))) {
-      if (placement.needsContent()) {
-        try (FileChannel channel =
-            placement.present() == null ? folder.create(name, false) : folder.update(name)) {
-          BlobId content = requireNonNull(entry.content());
-          FileBlocks.write(channel, placement.present(), content, inputs.blocks());
-        }
+    if (placement.needsContent()) {
+      try (FileChannel channel =
+          placement.present() == null
+              ? folder.create(name, entry.isExecutable())
+              : folder.update(name)) {
+        BlobId content = requireNonNull(entry.content());
+        FileBlocks.write(channel, placement.present(), content, inputs.blocks());
       }
-      FileStamp stamp = placement.needsContent() ? null : placement.before();
-      long time = times.applyAsLong(entry.modifiedNanos());
-      // Each call changes the ctime, by which git and uv recognise an unchanged file.
-      if (stamp == null || stamp.modified() != time || (stamp.mode() & 07777) != modeOf(entry)) {
-        folder.setModified(name, time);
-        folder.setMode(name, modeOf(entry));
-        stamp = folder.stamp(name);
-      }
-      if (stamp == null || stamp.size() != entry.size()) {
-        throw new FileChangedException(entry.path());
-      }
-      placed.add(new Known(entry, stamp, true));
     }
+    // Each call changes the ctime, by which git and uv recognise an unchanged file.
+    FileStamp stamp = placement.needsContent() ? null : placement.before();
+    if (stamp == null || stamp.modified() != time) {
+      folder.setModified(name, time);
+      stamp = folder.stamp(name);
+    }
+    if (stamp != null && (stamp.mode() & 07777) != modeOf(entry)) {
+      folder.setMode(name, modeOf(entry));
+      stamp = folder.stamp(name);
+    }
+    if (stamp == null || stamp.size() != entry.size()) {
+      throw new FileChangedException(entry.path());
+    }
+    placed.add(new Known(entry, stamp, true));
   }
 }
