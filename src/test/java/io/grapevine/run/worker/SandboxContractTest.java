@@ -84,11 +84,13 @@ class SandboxContractTest {
     assumeProgram("mvn");
     String pom =
         "<project><modelVersion>4.0.0</modelVersion><groupId>a</groupId><artifactId>b</artifactId><version>1</version></project>";
+    // Without a sandbox it would write into the home of the test's user, who may have none.
+    String maven =
+        "mvn -B -o validate" + (level == SandboxLevel.NONE ? " -Dmaven.repo.local=m2" : "");
 
     assertThat(
             output(
-                "echo '%s' >pom.xml; MAVEN_OPTS=-XX:TieredStopAtLevel=1 mvn -B -o validate"
-                    .formatted(pom)))
+                "echo '%s' >pom.xml; MAVEN_OPTS=-XX:TieredStopAtLevel=1 %s".formatted(pom, maven)))
         .contains("BUILD SUCCESS");
   }
 
