@@ -11,7 +11,9 @@ import json
 import os
 import platform
 import resource
+import shutil
 import socket
+import subprocess
 import sys
 import termios
 import time
@@ -19,6 +21,22 @@ import time
 libc = ctypes.CDLL(None, use_errno=True)
 ADD_KEY, KEYCTL = (248, 250) if platform.machine() == "x86_64" else (217, 219)
 RLIMIT_LOCKS = 10
+
+# Python forks so slowly that a plain listing of /proc catches it, so it is only the fallback.
+FAST_HOP = rb"""
+#include <signal.h>
+#include <time.h>
+#include <unistd.h>
+int main(void) {
+  time_t deadline = time(0) + 120;
+  signal(SIGTERM, SIG_IGN);
+  for (long generation = 0; access("stop", F_OK) && time(0) < deadline; generation++) {
+    if (fork() > 0) _exit(0);
+    setsid();
+    if (generation == 20 && write(1, "hopping\n", 8) < 0) return 1;
+  }
+}
+"""
 
 
 def checked(result):
@@ -158,11 +176,13 @@ def hop():
         resource.setrlimit(RLIMIT_LOCKS, (1, 1))
     except ValueError:
         pass  # The sandbox protects the mark.
+    if shutil.which("cc") and subprocess.run(["cc", "-xc", "-o", "hop", "-"], input=FAST_HOP).returncode == 0:
+        os.set_inheritable(lock, True)
+        os.execv("hop", ["hop"])
     deadline = time.monotonic() + 120
     generation = 0
     while not os.path.exists("stop") and time.monotonic() < deadline:
-        # Python's own fork is slow enough to be caught by chance.
-        if libc.fork() > 0:
+        if os.fork() > 0:
             os._exit(0)
         os.setsid()
         generation += 1
