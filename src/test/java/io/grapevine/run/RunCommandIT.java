@@ -199,6 +199,19 @@ class RunCommandIT {
   }
 
   @Test
+  void runThatStashesLeavesTheEditsHereAlone() throws Exception {
+    Shell here = Shell.withGitConfig(home.resolve("git-user"));
+    here.run(folder, "git init -q; echo first >a; git add a; git commit -qm one; echo edited >a");
+
+    Ended stashed = run("run", "git", "stash");
+    Ended next = run("run", "sh", "-c", "git stash list; cat a");
+
+    assertThat(folder.resolve("a")).as(stashed.errors()).hasContent("edited");
+    assertThat(here.run(folder, "cat run-*/a")).isEqualTo("first\n");
+    assertThat(next.out()).as(next.errors()).isEqualTo("edited\n");
+  }
+
+  @Test
   void gitAnswersThereAsHereWithoutTheContentOfASecret() throws Exception {
     Shell here = Shell.withGitConfig(home.resolve("git-user"));
     here.run(
