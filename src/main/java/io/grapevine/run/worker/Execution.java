@@ -510,6 +510,7 @@ final class Execution {
     try {
       endProcesses(machine.times().grace());
       processes().release();
+      machine.lending().unlockDirectory();
       WorkFolders.delete(machine.folders().temporary(state.folders().getFirst()));
       WorkFolders.delete(folder);
     } finally {

@@ -6,11 +6,11 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.SecretFile;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.JobContext;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -252,9 +252,19 @@ public final class Lending {
           throw locked;
         }
         LockSupport.parkNanos(20_000_000);
-        Files.setPosixFilePermissions(
-            file.toAbsolutePath().resolveSibling(""), PosixFilePermissions.fromString("rwx------"));
+        unlockDirectory();
       }
+    }
+  }
+
+  /** Gives the peer back the permissions for its directory, if a command has taken them. */
+  void unlockDirectory() {
+    File directory = file.toAbsolutePath().resolveSibling("").toFile();
+    if (!directory.canRead() || !directory.canWrite() || !directory.canExecute()) {
+      boolean _ =
+          directory.setReadable(true)
+              && directory.setWritable(true)
+              && directory.setExecutable(true);
     }
   }
 
