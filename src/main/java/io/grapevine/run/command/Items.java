@@ -1,12 +1,11 @@
 package io.grapevine.run.command;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.charset.StandardCharsets.UTF_16;
 
 import io.grapevine.cli.client.UsageException;
-import java.io.BufferedReader;
+import io.grapevine.files.FileNames;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -14,8 +13,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The items of a sweep: each combination of the values of {@code --each}. The last list changes
@@ -27,20 +26,23 @@ record Items(Map<String, List<String>> lists) {
   /** The most that one batch has. */
   static final int COUNT_MAX = 10_000;
 
+  private static final int INPUT_MAX = 64_000_000;
+  private static final String BYTE_ORDER_MARK = "\uFEFF";
   private static final int FOLDER_LENGTH_MAX = 60;
 
   /**
    * @param options the values of {@code --each}
-   * @param in has the lines for a list that is a dash
+   * @param in has the items of a list that is a dash
+   * @param separator of these items: a line end, or NUL
    */
-  static Items parse(List<String> options, InputStream in) throws IOException {
+  static Items parse(List<String> options, InputStream in, char separator) throws IOException {
     Map<String, List<String>> lists = new LinkedHashMap<>();
     long count = 1;
     for (String option : options) {
-      boolean isNamed = option.matches("(?s)[A-Za-z_][\\w-]*=.*");
+      boolean isNamed = option.matches("(?s)[A-Za-z_][\\w.-]*=.*");
       String name = isNamed ? option.substring(0, option.indexOf('=')) : "";
       String text = isNamed ? option.substring(name.length() + 1) : option;
-      List<String> values = text.equals("-") ? lines(in) : values(text);
+      List<String> values = text.equals("-") ? read(in, separator) : values(text);
       if (lists.put(name, values) != null) {
         throw new UsageException("Two lists have one name. Write --each a=1,2 --each b=3,4");
       }
@@ -56,9 +58,20 @@ record Items(Map<String, List<String>> lists) {
     return new Items(lists);
   }
 
-  private static List<String> lines(InputStream in) {
-    BufferedReader reader = new BufferedReader(new InputStreamReader(in, UTF_8));
-    return reader.lines().filter(line -> !line.isEmpty()).limit(COUNT_MAX + 1).toList();
+  /** Skips empty lines. The text is UTF-8, or UTF-16 with a byte order mark, as from PowerShell. */
+  private static List<String> read(InputStream in, char separator) throws IOException {
+    byte[] bytes = in.readNBytes(INPUT_MAX + 1);
+    if (bytes.length > INPUT_MAX) {
+      throw new UsageException("The list of items has more than 64 MB. Split it.");
+    }
+    boolean isUtf16 = bytes.length > 1 && bytes[0] + bytes[1] == -3 && bytes[0] * bytes[1] == 2;
+    String text = isUtf16 ? new String(bytes, UTF_16) : FileNames.fromBytes(bytes);
+    text = text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
+    if (separator != 0 && text.indexOf(0) >= 0) {
+      throw new UsageException("The items are not lines: NUL is between them. Add -0.");
+    }
+    Stream<String> values = separator == 0 ? Stream.of(text.split("\0", -1)) : text.lines();
+    return values.filter(value -> !value.isEmpty()).limit(COUNT_MAX + 1).toList();
   }
 
   /** A range that begins with a zero keeps its width; one that runs backwards is a word. */
@@ -73,7 +86,7 @@ record Items(Map<String, List<String>> lists) {
         for (long n = Long.parseLong(ends[0]); n <= last && values.size() <= COUNT_MAX; n++) {
           values.add("0".repeat(Math.max(0, width - Long.toString(n).length())) + n);
         }
-      } else if (!part.isEmpty()) {
+      } else if (!text.isEmpty()) {
         values.add(part);
       }
     }
@@ -103,42 +116,6 @@ record Items(Map<String, List<String>> lists) {
     return item;
   }
 
-  /** Refuses a list that none of these texts uses: all its items would do the same. */
-  void requireUsedIn(List<String> texts) throws UsageException {
-    for (String name : lists.keySet()) {
-      String placeholder = "{" + name + "}";
-      if (texts.stream()
-          .noneMatch(it -> it.contains(placeholder) || (lists.size() == 1 && it.contains("{}")))) {
-        throw new UsageException(
-            "The command does not use the items. Write %s where each belongs."
-                .formatted(placeholder));
-      }
-    }
-  }
-
-  /** Replaces {NAME}, and {} if there is one list. Other braces stay, as those of awk. */
-  String fill(String text, int index) {
-    return fill(text, index, UnaryOperator.identity());
-  }
-
-  /** As {@link #fill(String, int)}, but each value passes through {@code quote} first. */
-  String fill(String text, int index, UnaryOperator<String> quote) {
-    Map<String, String> item = item(index);
-    item.replaceAll((_, value) -> quote.apply(value));
-    if (item.size() == 1) {
-      item.put("", item.values().iterator().next());
-    }
-    StringBuilder filled = new StringBuilder();
-    int at = 0;
-    while (at < text.length()) {
-      int end = text.charAt(at) == '{' ? text.indexOf('}', at) : -1;
-      String value = end < 0 ? null : item.get(text.substring(at + 1, end));
-      filled.append(value == null ? text.substring(at, at + 1) : value);
-      at = value == null ? at + 1 : end + 1;
-    }
-    return filled.toString();
-  }
-
   /**
    * A name for each item's folder, such as a.wav or rate=0.1,seed=5. No two differ by case only.
    */
@@ -155,7 +132,7 @@ record Items(Map<String, List<String>> lists) {
       String name =
           odd.matcher(String.join(",", parts).replaceFirst("^\\./(?=.)", "")).replaceAll("_");
       int length = Math.min(FOLDER_LENGTH_MAX, name.codePointCount(0, name.length()));
-      name = name.substring(0, name.offsetByCodePoints(0, length));
+      name = name.isEmpty() ? "_" : name.substring(0, name.offsetByCodePoints(0, length));
       folders.add(used.add(name.toLowerCase(Locale.ROOT)) ? name : name + "~" + (index + 1));
     }
     return folders;

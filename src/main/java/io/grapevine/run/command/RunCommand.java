@@ -17,6 +17,7 @@ enum RunCommand implements Command {
       "Runs a command on a free machine, as if it ran here",
       RunOption.DETACH,
       RunOption.EACH,
+      RunOption.NULL,
       RunOption.CPUS,
       RunOption.MEMORY,
       RunOption.GPU,

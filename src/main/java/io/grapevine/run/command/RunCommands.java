@@ -43,7 +43,8 @@ final class RunCommands {
   }
 
   int run(Arguments arguments) throws IOException {
-    Items items = Items.parse(arguments.all(RunOption.EACH), terminal.in());
+    char separator = arguments.has(RunOption.NULL) ? 0 : '\n';
+    Items items = Items.parse(arguments.all(RunOption.EACH), terminal.in(), separator);
     Project project = Project.around(terminal.folder(), terminal.home());
     if (arguments.has(RunOption.DRY_RUN)) {
       RunRecord unsaved = new RunRecord(0, Path.of(""));
@@ -53,6 +54,7 @@ final class RunCommands {
       return Command.DONE;
     }
     RunRequest request = new RunRequest(arguments, items, project);
+    request.requireValidCommands();
     if (!arguments.has(RunOption.YES)) {
       request.requireReachablePaths(terminal.home());
     }

@@ -7,6 +7,7 @@ import java.util.List;
 enum RunOption implements Option {
   DETACH("-d --detach", "", "Prints the number of the run and returns; files come back later"),
   EACH("--each", "[NAME=]ITEMS", "Runs once for each of a,b,c or 1-500 or - (lines of the input)"),
+  NULL("-0 --null", "", "Reads the items of --each - with NUL between them, as from find -print0"),
   CPUS("--cpus", "N", "Processors that it needs; default 1"),
   MEMORY("--memory", "SIZE", "Memory that it needs, such as 16G; default: its processors' share"),
   GPU("--gpu", "N", "GPUs that it needs; default 0"),
@@ -25,7 +26,7 @@ enum RunOption implements Option {
   AFTER("--after", "RUN", "Starts when that run has succeeded and its files are here"),
   ONCE("--once", "NAME", "Starts no second run of this name"),
   HOME("--home", "MACHINE", "Hands the run over to a machine that stays on"),
-  YES("-y --yes", "", "Sends a large folder without asking, and accepts paths outside it"),
+  YES("-y --yes", "", "Sends a large project without asking, and accepts unusual paths and braces"),
   FOLLOW("-f --follow", "", "Follows the output until the run ends"),
   ALL("-a --all", "", "Lists all runs, not only the open and the latest ones"),
   ALL_PROJECTS("-a --all", "", "Removes those of all your projects, and your home directory there"),

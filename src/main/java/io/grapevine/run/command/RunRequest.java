@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
 final class RunRequest {
   private final Arguments arguments;
   private final Items items;
+  private final Placeholders placeholders;
   private final Project project;
 
   /** The members that all items share, but those for files and variables. */
@@ -30,6 +31,7 @@ final class RunRequest {
   RunRequest(Arguments arguments, Items items, Project project) throws IOException {
     this.arguments = arguments;
     this.items = items;
+    this.placeholders = new Placeholders(items);
     this.project = project;
     if (arguments.operands().isEmpty()) {
       throw new UsageException("Name a command, as in: grapevine run -- python3 train.py");
@@ -53,7 +55,9 @@ final class RunRequest {
     }
     List<String> texts = new ArrayList<>(arguments.operands());
     texts.addAll(arguments.all(RunOption.ENV));
-    items.requireUsedIn(texts);
+    if (!arguments.has(RunOption.YES)) {
+      placeholders.requireUsedIn(texts);
+    }
     out(0);
     keep(0);
     needs.put("project", project.id());
@@ -91,7 +95,7 @@ final class RunRequest {
     for (String text : arguments.all(RunOption.KEEP)) {
       paths.add(
           project
-              .fromRoot(items.fill(text, item))
+              .fromRoot(placeholders.fill(text, item))
               .filter(path -> !path.isEmpty())
               .orElseThrow(() -> notInside(RunOption.KEEP, text)));
     }
@@ -104,7 +108,7 @@ final class RunRequest {
     for (String text : arguments.all(RunOption.OUT)) {
       patterns.add(
           project
-              .patternFromRoot(items.fill(text, item, Project::escape))
+              .patternFromRoot(placeholders.fill(text, item, (value, _) -> Project.escape(value)))
               .orElseThrow(() -> notInside(RunOption.OUT, text)));
     }
     return patterns;
@@ -116,6 +120,15 @@ final class RunRequest {
             .formatted(option.word(), text, project.root()));
   }
 
+  /** Refuses a command that cannot be started for some item, before any file is sent. */
+  void requireValidCommands() throws UsageException {
+    for (int item = 0; item < items.count(); item++) {
+      if (placeholders.command(arguments.operands(), item).isEmpty()) {
+        throw new UsageException("An empty item leaves no command. Remove it from the list.");
+      }
+    }
+  }
+
   /**
    * Refuses arguments that name the user's files by a path that the other machine lacks. Paths of
    * the system, and of disks that machines may share, pass.
@@ -123,7 +136,7 @@ final class RunRequest {
   void requireReachablePaths(Path home) throws IOException {
     for (int item = 0; item < items.count(); item++) {
       for (String operand : arguments.operands()) {
-        String word = items.fill(operand, item);
+        String word = placeholders.fill(operand, item);
         requireReachable(word, home);
         if (word.indexOf('=') > 0 && word.indexOf(' ') < 0) {
           requireReachable(word.substring(word.indexOf('=') + 1), home);
@@ -181,17 +194,14 @@ final class RunRequest {
   /** The payload of an item, without its files. */
   Map<String, Object> payload(int item, Map<String, String> variables) throws IOException {
     Map<String, Object> payload = new LinkedHashMap<>(needs);
-    List<String> command = new ArrayList<>();
-    for (String operand : arguments.operands()) {
-      command.add(items.fill(operand, item));
-    }
-    payload.put("command", command);
+    payload.put("command", placeholders.command(arguments.operands(), item));
     // A secret from the environment stays as it is, with any braces that it has.
     Map<String, String> filled = new TreeMap<>(variables);
+    filled.putAll(placeholders.variables(item));
     for (String option : arguments.all(RunOption.ENV)) {
       String[] parts = option.split("=", 2);
       if (parts.length > 1) {
-        filled.put(parts[0], items.fill(parts[1], item));
+        filled.put(parts[0], placeholders.fill(parts[1], item));
       }
     }
     payload.put("env", filled);

@@ -1,5 +1,7 @@
 package io.grapevine.run.command;
 
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,13 +9,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ItemsTest {
   private static Items items(String... options) throws IOException {
     return Items.parse(
-        List.of(options), new ByteArrayInputStream("a b.wav\n\nc,d.wav\n".getBytes(UTF_8)));
+        List.of(options), new ByteArrayInputStream("a b.wav\n\nc,d.wav\n".getBytes(UTF_8)), '\n');
+  }
+
+  private static List<String> read(byte[] input, char separator) throws IOException {
+    Items items = Items.parse(List.of("-"), new ByteArrayInputStream(input), separator);
+    return items.lists().getOrDefault("", List.of());
   }
 
   @Test
@@ -21,7 +29,7 @@ class ItemsTest {
     Items items = items("rate=0.1,0.01", "seed=1-500");
 
     assertThat(items.count()).isEqualTo(1000);
-    assertThat(items.fill("{rate}/{seed}", 501)).isEqualTo("0.01/2");
+    assertThat(items.item(501).values()).containsExactly("0.01", "2");
     assertThat(items.folders().get(501)).isEqualTo("rate=0.01,seed=2");
   }
 
@@ -36,8 +44,24 @@ class ItemsTest {
   }
 
   @Test
-  void otherBracesStayAndAValueIsNotFilledAgain() throws IOException {
-    assertThat(items("x={x}{}").fill("{print {x}} {}", 0)).isEqualTo("{print {x}{}} {x}{}");
+  void emptyValueIsAnItemAndANameMayHaveDots() throws IOException {
+    assertThat(items("model.flag=,--fast").lists().get("model.flag")).containsExactly("", "--fast");
+    assertThat(items(",x").folders()).containsExactly("_", "x");
+  }
+
+  @Test
+  void inputMayHaveAByteOrderMark() throws IOException {
+    for (Charset charset : List.of(UTF_8, UTF_16LE, UTF_16BE)) {
+      assertThat(read("\uFEFFa\r\nß\r\n".getBytes(charset), '\n')).containsExactly("a", "ß");
+    }
+  }
+
+  @Test
+  void inputWithNulNeedsItsOption() throws IOException {
+    byte[] input = "a\nb\0c\0".getBytes(UTF_8);
+
+    assertThat(read(input, '\0')).containsExactly("a\nb", "c");
+    assertThatThrownBy(() -> read(input, '\n')).hasMessageContaining("Add -0");
   }
 
   @Test

@@ -27,7 +27,7 @@ class RunRequestTest {
 
   private static RunRequest request(String directory, String line) throws IOException {
     Arguments arguments = Arguments.parse(List.of(("run " + line).split(" ")));
-    Items items = Items.parse(arguments.all(RunOption.EACH), InputStream.nullInputStream());
+    Items items = Items.parse(arguments.all(RunOption.EACH), InputStream.nullInputStream(), '\n');
     return new RunRequest(arguments, items, new Project(FOLDER, directory));
   }
 

@@ -295,7 +295,7 @@ class RunSourcesTest {
     TrackedFiles tracked = new TrackedFiles(root, home.resolve("cache"), shell.environment());
     Listing listing = new Selection(root, tracked, Map.of(), SendMemory.empty()).list();
     Tree all = new Folder(root, null).snapshot(listing, Digest::of, TransferProgress.NONE).tree();
-    Items items = Items.parse(List.of("./own,v2,latest,base"), InputStream.nullInputStream());
+    Items items = Items.parse(List.of("./own,v2,latest,base"), InputStream.nullInputStream(), '\n');
 
     ItemFiles files =
         new ItemFiles(new Project(root, "in"), items, List.of("diff", "base", "{}"), all, listing);
