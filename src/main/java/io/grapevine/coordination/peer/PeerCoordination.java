@@ -3,7 +3,6 @@ package io.grapevine.coordination.peer;
 import io.grapevine.coordination.Activity;
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationConfig;
-import io.grapevine.coordination.CoordinationListener.Dropped;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationSnapshot;
 import io.grapevine.coordination.FilesArrivingException;
@@ -14,7 +13,6 @@ import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.MonotonicClock;
-import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.OtherRequesters;
 import io.grapevine.coordination.PeerNames;
@@ -23,33 +21,25 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
-import io.grapevine.files.FileExchange.Listener;
 import io.grapevine.job.Announcement;
-import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Load;
-import io.grapevine.job.Offer;
-import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
-import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.RecentWork;
 import io.grapevine.ledger.WorkTotals;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
-import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.SchedulerLoad;
-import io.grapevine.worker.WorkerEvent;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -167,7 +157,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     loop.add(worker);
     loop.add(activity);
     loop.add(announcer);
-    NetworkReceiver events = new NetworkReceiver();
+    NetworkReceiver events =
+        new NetworkReceiver(
+            components, loop, scheduler, worker, live, directory, announcer, listeners);
     OutcomeQuery newest = new OutcomeQuery(Long.MAX_VALUE, OutcomeQuery.LIMIT_MAX);
     recentWork.count(ledger().page(newest).outcomes().reversed());
     ledger()
@@ -511,95 +503,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     @Override
     public List<KnownPeer> announced() {
       return workers();
-    }
-  }
-
-  /**
-   * Passes the events of the network to the scheduler and the worker on the loop thread, and to the
-   * directory and the ledger directly.
-   */
-  private final class NetworkReceiver implements NetworkEvents {
-    /**
-     * In a network of more peers, a new one gets no immediate announcement. Otherwise many new or
-     * invented peers would cause very many announcements.
-     */
-    private static final int GREETED_MAX = 32;
-
-    @Override
-    public void offerHeard(Offer offer) {
-      post(EventPriority.GOSSIP, () -> worker.hear(offer));
-    }
-
-    @Override
-    public boolean schedulerEvent(SchedulerEvent event) {
-      EventPriority priority =
-          event instanceof AttemptEvent ? EventPriority.ATTEMPTS : EventPriority.GOSSIP;
-      return post(priority, () -> scheduler.handle(event));
-    }
-
-    @Override
-    public boolean outputReceived(AttemptId attempt, LiveJob.Step.Output output)
-        throws InterruptedException {
-      return live.received(attempt, output, this::schedulerEvent);
-    }
-
-    @Override
-    public void fetchFiles(JobSpec job, Content result, PeerId worker, Listener listener)
-        throws IOException, InterruptedException {
-      components.files().fetch(job, result, worker, listener);
-    }
-
-    @Override
-    public boolean awaits(AttemptId attempt, PeerId from) {
-      return journal().find(attempt.job()).filter(job -> job.awaits(attempt, from)).isPresent();
-    }
-
-    @Override
-    public boolean workerEvent(WorkerEvent event) {
-      return post(EventPriority.ATTEMPTS, () -> worker.handle(event));
-    }
-
-    @Override
-    public void outcomesHeard(OutcomeEnvelope envelope) {
-      ledger().append(envelope, clock.instant());
-    }
-
-    /** Notifies the listeners of new outcomes. */
-    void appended(List<LedgerEntry> entries) {
-      post(
-          EventPriority.GOSSIP,
-          () -> {
-            for (LedgerEntry entry : entries) {
-              worker.hear(entry.outcome());
-              listeners.notifyEach(each -> each.outcomeHeard(entry.outcome()));
-            }
-          });
-    }
-
-    @Override
-    public void announcementHeard(Announcement announcement) {
-      if (directory.heard(announcement, clock.instant()) && directory.size() <= GREETED_MAX) {
-        listeners.notifyEach(each -> each.peerJoined(announcement));
-        post(EventPriority.GOSSIP, () -> announcer.peerJoined(clock.instant()));
-      }
-    }
-
-    @Override
-    public void connectionChanged(PeerId peer, boolean isConnected) {
-      if (isConnected) {
-        directory.connected(peer);
-      } else {
-        directory.disconnected(peer, clock.instant());
-        schedulerEvent(new SchedulerEvent.Disconnected(peer));
-      }
-    }
-
-    private boolean post(EventPriority priority, Runnable entry) {
-      boolean taken = loop.post(priority, entry);
-      if (!taken) {
-        listeners.eventDropped(priority == EventPriority.GOSSIP ? Dropped.GOSSIP : Dropped.ATTEMPT);
-      }
-      return taken;
     }
   }
 }

@@ -1,0 +1,124 @@
+package io.grapevine.coordination.peer;
+
+import io.grapevine.coordination.CoordinationListener.Dropped;
+import io.grapevine.coordination.LiveJob;
+import io.grapevine.coordination.NetworkEvents;
+import io.grapevine.coordination.loop.EventLoop;
+import io.grapevine.coordination.loop.EventPriority;
+import io.grapevine.files.FileExchange.Listener;
+import io.grapevine.job.Announcement;
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Content;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Offer;
+import io.grapevine.job.OutcomeEnvelope;
+import io.grapevine.ledger.LedgerEntry;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.worker.WorkerEvent;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * Passes the events of the network to the scheduler and the worker on the loop thread, and to the
+ * directory and the ledger directly.
+ */
+record NetworkReceiver(
+    PeerComponents components,
+    EventLoop loop,
+    SchedulerDriver scheduler,
+    WorkerDriver worker,
+    LiveJobs live,
+    PeerDirectory directory,
+    Announcer announcer,
+    Listeners listeners)
+    implements NetworkEvents {
+  /**
+   * In a network of more peers, a new one gets no immediate announcement. Otherwise many new or
+   * invented peers would cause very many announcements.
+   */
+  private static final int GREETED_MAX = 32;
+
+  @Override
+  public void offerHeard(Offer offer) {
+    post(EventPriority.GOSSIP, () -> worker.hear(offer));
+  }
+
+  @Override
+  public boolean schedulerEvent(SchedulerEvent event) {
+    EventPriority priority =
+        event instanceof AttemptEvent ? EventPriority.ATTEMPTS : EventPriority.GOSSIP;
+    return post(priority, () -> scheduler.handle(event));
+  }
+
+  @Override
+  public boolean outputReceived(AttemptId attempt, LiveJob.Step.Output output)
+      throws InterruptedException {
+    return live.received(attempt, output, this::schedulerEvent);
+  }
+
+  @Override
+  public void fetchFiles(JobSpec job, Content result, PeerId worker, Listener listener)
+      throws IOException, InterruptedException {
+    components.files().fetch(job, result, worker, listener);
+  }
+
+  @Override
+  public boolean awaits(AttemptId attempt, PeerId from) {
+    return components
+        .journal()
+        .find(attempt.job())
+        .filter(job -> job.awaits(attempt, from))
+        .isPresent();
+  }
+
+  @Override
+  public boolean workerEvent(WorkerEvent event) {
+    return post(EventPriority.ATTEMPTS, () -> worker.handle(event));
+  }
+
+  @Override
+  public void outcomesHeard(OutcomeEnvelope envelope) {
+    components.ledger().append(envelope, components.clock().instant());
+  }
+
+  /** Notifies the listeners of new outcomes. */
+  void appended(List<LedgerEntry> entries) {
+    post(
+        EventPriority.GOSSIP,
+        () -> {
+          for (LedgerEntry entry : entries) {
+            worker.hear(entry.outcome());
+            listeners.notifyEach(each -> each.outcomeHeard(entry.outcome()));
+          }
+        });
+  }
+
+  @Override
+  public void announcementHeard(Announcement announcement) {
+    if (directory.heard(announcement, components.clock().instant())
+        && directory.size() <= GREETED_MAX) {
+      listeners.notifyEach(each -> each.peerJoined(announcement));
+      post(EventPriority.GOSSIP, () -> announcer.peerJoined(components.clock().instant()));
+    }
+  }
+
+  @Override
+  public void connectionChanged(PeerId peer, boolean isConnected) {
+    if (isConnected) {
+      directory.connected(peer);
+    } else {
+      directory.disconnected(peer, components.clock().instant());
+      schedulerEvent(new SchedulerEvent.Disconnected(peer));
+    }
+  }
+
+  private boolean post(EventPriority priority, Runnable entry) {
+    boolean taken = loop.post(priority, entry);
+    if (!taken) {
+      listeners.eventDropped(priority == EventPriority.GOSSIP ? Dropped.GOSSIP : Dropped.ATTEMPT);
+    }
+    return taken;
+  }
+}
