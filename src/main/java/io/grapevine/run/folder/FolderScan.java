@@ -227,7 +227,7 @@ final class FolderScan {
       case LINK -> folder.isLinkTo(FileNames.name(before.path()), before.target());
       case FILE ->
           known != null
-              && known.isDurable()
+              && known.isPlaced()
               && known.stamp().equals(stamp)
               && known.entry().equals(before);
     };

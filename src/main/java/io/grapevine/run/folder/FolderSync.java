@@ -5,7 +5,6 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
-import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
@@ -86,7 +85,6 @@ final class FolderSync {
   private final Map<String, Placement> placements = new LinkedHashMap<>();
   private final List<Entry> toLink = new ArrayList<>();
   private final Queue<Known> placed = new ConcurrentLinkedQueue<>();
-  private final List<String> toSync = new ArrayList<>();
   private final List<Entry> visited = new ArrayList<>();
   private final Set<String> kept = new HashSet<>();
 
@@ -145,7 +143,6 @@ final class FolderSync {
         parent.setMode(FileNames.name(mode.getKey()), mode.getValue());
       }
     }
-    Disk.sync(OpenFolder.resolve(root, toSync));
     index.synced(tree, placed);
   }
 
@@ -329,7 +326,7 @@ final class FolderSync {
     Known known = last != null && last.stamp().equals(stamp) ? last : null;
     // A write to a file with two names would change both.
     boolean isOwn = stamp.links() == 1 && (stamp.mode() & 0400) != 0;
-    if (isOwn && known != null && known.isDurable() && known.entry().equals(wanted)) {
+    if (isOwn && known != null && known.isPlaced() && known.entry().equals(wanted)) {
       return;
     }
     BlobId present = known != null ? known.entry().content() : contentOf(folder, wanted, stamp);
@@ -337,7 +334,7 @@ final class FolderSync {
     boolean isTouched =
         known == null
             ? stamp.modified() != wanted.modifiedNanos()
-            : known.isDurable()
+            : known.isPlaced()
                 ? known.entry().modifiedNanos() < wanted.modifiedNanos()
                 : stamp.modified() != wanted.modifiedNanos()
                     && known.entry().modifiedNanos() == wanted.modifiedNanos();
@@ -420,11 +417,6 @@ final class FolderSync {
           && !placements.containsKey(entry.path())) {
         placements.put(entry.path(), new Placement(entry, entry.content(), null, false));
         visited.add(entry);
-      }
-    }
-    for (Placement placement : placements.values()) {
-      if (placement.needsContent() || placement.before() != null) {
-        toSync.add(placement.entry().path());
       }
     }
     long[] sent = placements.values().stream().mapToLong(it -> it.entry.modifiedNanos()).toArray();

@@ -110,6 +110,9 @@ public final class WorkingCopy {
   /** The new folders of the last result. If the next tree lacks one, the user has deleted it. */
   private Set<String> returnedFolders = Set.of();
 
+  /** Whether a command may be running. */
+  private volatile boolean isInUse;
+
   /** No cache has a later modification time. */
   private volatile long idleSinceNanos = nowNanos();
 
@@ -139,7 +142,8 @@ public final class WorkingCopy {
   }
 
   /**
-   * Makes the folder equal to a tree. The files that it writes are durable when it returns.
+   * Makes the folder equal to a tree. It does not wait for the disk: a command needs no durable
+   * input, and the index is not saved for a file until {@link #persist} has synced it.
    *
    * @param keepsCaches whether caches, and the secrets and repositories that commands have made,
    *     stay; otherwise everything that the tree lacks is deleted
@@ -176,7 +180,7 @@ public final class WorkingCopy {
     } else {
       closeWatch();
     }
-    index().saveIfDue();
+    isInUse = true;
   }
 
   private static boolean rearm(ChangeWatch watch, Collection<Tree.Entry> visited) {
@@ -235,6 +239,7 @@ public final class WorkingCopy {
 
   private Changes collectLocked(Inputs inputs, boolean isMerged, Blocks.Sink into)
       throws IOException {
+    isInUse = false;
     Set<String> paths = pathsThatMayDifferFrom(inputs.tree());
     FolderScan scan = new FolderScan(root, index(), inputs, true);
     Changes changes = scan.run(topmost(paths), into);
@@ -274,6 +279,25 @@ public final class WorkingCopy {
   /** Notes that the last process of a command has ended, whether or not it was collected. */
   public void markIdle() {
     idleSinceNanos = nowNanos();
+    isInUse = false;
+  }
+
+  /**
+   * Syncs the files that were written, and saves the index if much has changed. It does nothing
+   * while the copy is in use. Without it, a restart costs reading those files again.
+   */
+  public void persist() {
+    if (lock.tryLock()) {
+      try {
+        WorkingIndex loaded = index;
+        if (loaded != null && !isInUse) {
+          suspects = loaded.makeDurable(root) ? suspects : EVERYTHING;
+          loaded.saveIfDue();
+        }
+      } finally {
+        lock.unlock();
+      }
+    }
   }
 
   /** The number of entries that it has in memory. */
@@ -289,6 +313,7 @@ public final class WorkingCopy {
   public void unload() {
     if (lock.tryLock()) {
       try {
+        persist();
         Optional.ofNullable(index).ifPresent(WorkingIndex::save);
         closeWatch();
         index = null;

@@ -1,5 +1,6 @@
 package io.grapevine.run.folder;
 
+import io.grapevine.files.Disk;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
 import java.io.BufferedInputStream;
@@ -10,7 +11,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,9 +44,9 @@ final class WorkingIndex {
   /**
    * @param entry as the requester has it; its time differs from the stamp's if {@link SyncTimes}
    *     has moved it
-   * @param isDurable whether the content is known to be on the disk
+   * @param isPlaced whether a sync has written or checked it, and not only a command
    */
-  record Known(Entry entry, FileStamp stamp, boolean isDurable) {}
+  record Known(Entry entry, FileStamp stamp, boolean isPlaced) {}
 
   private final Path file;
   private final Map<String, Known> files = new ConcurrentHashMap<>();
@@ -50,6 +54,9 @@ final class WorkingIndex {
 
   /** The paths that were {@linkplain #found found} since the last sync. */
   private final Set<String> outputs = ConcurrentHashMap.newKeySet();
+
+  /** The placed files that may not be on the disk yet. */
+  private final Set<String> unsynced = new HashSet<>();
 
   private volatile Tree tree = Tree.EMPTY;
   private long advancedFromNanos = Long.MAX_VALUE;
@@ -114,6 +121,7 @@ final class WorkingIndex {
     for (Tree.Change change : Tree.diff(tree, now)) {
       if (change.after() == null || change.after().content() == null) {
         files.remove(change.path());
+        unsynced.remove(change.path());
       }
     }
     outputs.stream().filter(path -> now.entry(path) == null).forEach(files::remove);
@@ -121,10 +129,41 @@ final class WorkingIndex {
     tree = now;
     for (Known known : placed) {
       put(known);
+      unsynced.add(known.entry().path());
       unsavedBytes += BYTES_PER_FILE + known.entry().size();
       if (known.stamp().modified() > known.entry().modifiedNanos()) {
         advancedFromNanos = Math.min(advancedFromNanos, known.entry().modifiedNanos());
       }
+    }
+  }
+
+  /**
+   * Syncs the placed files, so that their stamps can be saved. If the disk fails, they are
+   * forgotten, and the next look at them reads them. No command may run meanwhile.
+   *
+   * @return whether it has succeeded
+   */
+  boolean makeDurable(Path root) {
+    try {
+      List<Path> unchanged = new ArrayList<>();
+      for (String path : unsynced) {
+        Known known = files.get(path);
+        Path place = OpenFolder.resolve(root, List.of(path)).getFirst();
+        // A command may have put anything there, such as a pipe that would block the sync.
+        if (known != null && known.stamp().equals(FileStamp.of(place))) {
+          unchanged.add(place);
+        }
+      }
+      if (!unchanged.isEmpty()) {
+        Disk.sync(unchanged);
+        isSaved = false;
+      }
+      return true;
+    } catch (IOException failed) {
+      unsynced.forEach(files::remove);
+      return false;
+    } finally {
+      unsynced.clear();
     }
   }
 
@@ -162,7 +201,10 @@ final class WorkingIndex {
       out.write(encoded);
       for (Entry entry : tree.entries()) {
         Known known = files.get(entry.path());
-        if (known == null || !known.isDurable() || !known.entry().equals(entry)) {
+        if (known == null
+            || !known.isPlaced()
+            || unsynced.contains(entry.path())
+            || !known.entry().equals(entry)) {
           out.writeBoolean(false);
           continue;
         }

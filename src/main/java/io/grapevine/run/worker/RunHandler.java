@@ -136,8 +136,9 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     }
   }
 
-  /** No run starts on a full disk, so none would clean up. */
+  /** Syncs idle workspaces, and cleans up a full disk, on which no run would start to do so. */
   private void watchDisk(RunPeer own) {
+    machine.folders().persist();
     if (!machine.lending().terms().to().isEmpty()
         && machine.folders().disk().shortage().isPresent()) {
       makeRoom(own, null, 0);

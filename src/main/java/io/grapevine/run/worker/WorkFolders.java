@@ -417,6 +417,11 @@ public final class WorkFolders {
     }
   }
 
+  /** Brings the files of the workspaces that no run has to the disk. */
+  void persist() {
+    select(it -> it.users == 0).forEach(folder -> folder.copy.persist());
+  }
+
   /** Saves the indexes and frees the watches, when the peer stops. */
   void close() {
     select(_ -> true).forEach(folder -> folder.copy.unload());

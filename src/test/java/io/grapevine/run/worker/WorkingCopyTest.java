@@ -271,6 +271,7 @@ class WorkingCopyTest {
   void savedIndexSparesReadingAndWriting() throws Exception {
     here("echo 1 > a; touch -d @9 a");
     send();
+    copy.markIdle();
     copy.unload();
     copy = open("there");
     stored.clear();
@@ -279,6 +280,20 @@ class WorkingCopyTest {
     collect();
 
     assertThat(stored).isEmpty();
+  }
+
+  @Test
+  void indexIsSavedWithAStampOnlyOnceItsFileIsSynced() throws Exception {
+    here("echo 1 > a");
+    send();
+    copy.unload();
+    long whileInUse = Files.size(top.resolve("there.index"));
+
+    send();
+    copy.markIdle();
+    copy.unload();
+
+    assertThat(Files.size(top.resolve("there.index"))).isGreaterThan(whileInUse);
   }
 
   @Test
