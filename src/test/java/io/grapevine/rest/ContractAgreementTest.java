@@ -53,7 +53,7 @@ public class ContractAgreementTest extends RestTest {
               + " attemptTimeout headStarts callback",
           "submitCrawl",
           "depth maxPages scope sitemap timeout label maxAttempts priority requirements"
-              + " attemptTimeout"
+              + " attemptTimeout headStarts"
               + " worker reader callback");
 
   private static final Map<Class<?>, String> JSON_TYPES =
