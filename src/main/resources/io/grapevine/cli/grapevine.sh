@@ -6,8 +6,13 @@ cache=@CACHE@
 [ -x "$java" ] || java=java
 [ $# -gt 0 ] || set -- help
 
-# Without a locale, as under cron, Java loses each letter of a name that is not ASCII.
-case ${LC_ALL:-${LC_CTYPE:-${LANG:-C}}} in C | POSIX) export LC_ALL=C.UTF-8 ;; esac
+# Without a locale, as under cron, or with one that is not installed, Java loses each letter that is
+# not ASCII. The user's own setting is passed along, since a run gets that one.
+locale=${LC_ALL-}
+export LC_ALL=C.UTF-8
+
+# Java would give a closed descriptor to one of its own files, and a run would read that.
+{ true 3<&0; } 2>/dev/null || exec </dev/null
 
 case $1 in start | join)
   folder=$("$0" folder) && mkdir -p "$folder" && cd "$folder" || exit 1
@@ -50,4 +55,5 @@ case " $* " in *" --collect "*) set -- -Xms8m "$@" ;; esac
 terminal=false
 [ -t 2 ] && [ "${TERM:-dumb}" != dumb ] && terminal=true
 exec "$java" $compiler -XX:+UseSerialGC -XX:-UsePerfData -Xlog:disable -Dgrapevine.archive="$archive" \
+  -XX:+DisplayVMOutputToStderr -Dgrapevine.locale="$locale" \
   -Dgrapevine.terminal=$terminal -Dgrapevine.script="$0" "$@"

@@ -1,5 +1,6 @@
 package io.grapevine.cli.client;
 
+import java.util.HashMap;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
@@ -34,7 +35,7 @@ public record Terminal(
   /** That of this process. */
   public static Terminal ofProcess() {
     return new Terminal(
-        System.getenv(),
+        userEnvironment(),
         Path.of("").toAbsolutePath(),
         System.in,
         System.out,
@@ -43,6 +44,17 @@ public record Terminal(
         System.getProperty("grapevine.terminal") == null
             ? Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent()
             : Boolean.getBoolean("grapevine.terminal"));
+  }
+
+  /** The script sets LC_ALL for Java, and passes the user's value as a property. */
+  private static Map<String, String> userEnvironment() {
+    String locale = System.getProperty("grapevine.locale");
+    if (locale == null) {
+      return System.getenv();
+    }
+    Map<String, String> environment = new HashMap<>(System.getenv());
+    environment.compute("LC_ALL", (_, _) -> locale.isEmpty() ? null : locale);
+    return Map.copyOf(environment);
   }
 
   /**

@@ -37,6 +37,26 @@ class InstallerTest {
     assertThat(running).doesNotExist();
   }
 
+  @Test
+  void scriptGivesJavaUtf8AndAnOpenInputWhateverTheUserHas() throws Exception {
+    Installer.install(
+        Files.writeString(folder.resolve("download.jar"), "no jar"),
+        new FakeTerminal(folder).in(folder));
+    Path java = Files.writeString(folder.resolve("java"), "cat && echo $LC_ALL \"$@\"");
+    assertThat(java.toFile().setExecutable(true)).isTrue();
+    Path script = folder.resolve(".local/bin/grapevine");
+    Files.writeString(script, Files.readString(script).replaceFirst("(?m)^java=.*", "java=./java"));
+
+    Process command =
+        new ProcessBuilder("sh", "-c", "LC_ALL=C .local/bin/grapevine run <&-")
+            .directory(folder.toFile())
+            .start();
+
+    assertThat(command.inputReader().readAllAsString())
+        .startsWith("C.UTF-8 ")
+        .contains(" -Dgrapevine.locale=C ");
+  }
+
   /** Java names the file that it was given, since that is no jar. */
   private static Path jarOfCommand(Path home) throws IOException {
     Process command = new ProcessBuilder(home.resolve(".local/bin/grapevine").toString()).start();
