@@ -190,10 +190,7 @@ final class Execution {
       if (isOrderly && supervisor.status().isPresent() && !supervisor.hasWholeOutput()) {
         throw new DiskShortageException(OUTPUT_LOST);
       }
-      if (status == 0
-          || isOutOfMemory
-          || job.signal().isPresent()
-          || state.starts() > payload.retries()) {
+      if (status == 0 || !mayRetry(job, payload)) {
         explain(status, payload, space);
         return result(status, Math.max(0, nanos), space, peer, job.share().isPresent());
       }
@@ -201,6 +198,17 @@ final class Execution {
           "exit code %d; retry %d of %d".formatted(status, state.starts(), payload.retries()));
       start(payload, space);
     }
+  }
+
+  private boolean mayRetry(JobContext job, RunPayload payload) throws IOException {
+    if (isOutOfMemory || job.signal().isPresent() || state.starts() > payload.retries()) {
+      return false;
+    }
+    // With an empty input the command could succeed, and its result would be wrong.
+    if (supervisor.hasHadInput()) {
+      supervisor.note("no retry, since the input is used up. Put the input into a file.");
+    }
+    return !supervisor.hasHadInput();
   }
 
   /** Whether the command was started, also by an earlier process. */

@@ -128,6 +128,7 @@ final class Supervisor {
 
   private final Path folder;
   private final Input input = new Input();
+  private volatile boolean hasHadInput;
 
   /**
    * A program to start.
@@ -163,6 +164,11 @@ final class Supervisor {
   /** The input of the command. A write waits while the command does not read. */
   OutputStream stdin() {
     return input;
+  }
+
+  /** Whether this process of the peer has been given any input for the command. */
+  boolean hasHadInput() {
+    return hasHadInput;
   }
 
   /**
@@ -464,6 +470,9 @@ final class Supervisor {
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
+      if (length > 0) {
+ hasHadInput = true;
+}
       int pauses = 0;
       for (int done = 0; done < length; ) {
         if (status().isPresent() || Thread.currentThread().isInterrupted()) {

@@ -407,6 +407,19 @@ class RunHandlerTest {
   }
 
   @Test
+  void failedCommandDoesNotRunAgainWithoutItsInput() throws Exception {
+    Context job = new Context(sh("echo try; cat; false").put("retries", 2).put("stdin", true));
+    Future<JsonNode> run = start(job);
+    lines(job, 1);
+
+    stdin(job).write("input\n".getBytes(UTF_8));
+    stdin(job).close();
+
+    assertThat(outputs(run.get())).containsEntry("stdout", "try\ninput\n");
+    assertThat(outputs(run.get()).get("stderr")).contains("the input is used up");
+  }
+
+  @Test
   void failedCommandRunsAgainAsOftenAsAsked() throws Exception {
     assertThat(stdout(sh("echo try; false").put("retries", 2))).isEqualTo("try\n".repeat(3));
     assertThat(stdout(sh("echo try").put("retries", 2))).isEqualTo("try\n");
