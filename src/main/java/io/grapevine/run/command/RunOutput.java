@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,6 +127,16 @@ final class RunOutput {
     isLineOpen = false;
   }
 
+  /** A reader that ends early, as head does, is no error. */
+  private static boolean mayBePipe(String device) {
+    try {
+      int type = (int) Files.getAttribute(Path.of(device), "unix:mode") & 0170000;
+      return type == 0010000 || type == 0140000;
+    } catch (IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
+      return true;
+    }
+  }
+
   private final class Sink extends OutputStream {
     private final PrintStream target;
 
@@ -144,8 +156,11 @@ final class RunOutput {
         isLineOpen = bytes[offset + length - 1] != '\n';
         status.clear();
         target.write(bytes, offset, length);
-        if (target.checkError() && (!hadTerminal || Terminal.isOpen())) {
+        if (target.checkError() && !isUnread && (!hadTerminal || Terminal.isOpen())) {
           isUnread = true;
+          if (target.equals(terminal.out()) && !mayBePipe("/dev/stdout")) {
+            status.say("the output cannot be written, so the run is ended. Is its disk full?");
+          }
         }
       }
     }

@@ -1,5 +1,7 @@
 package io.grapevine.run.command;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
@@ -20,6 +22,11 @@ import java.util.regex.Pattern;
 
 /** Turns the options of {@code run} into payloads, and refuses what cannot work elsewhere. */
 final class RunRequest {
+  /** The limit of a worker, and what it counts for each argument besides its bytes. */
+  private static final int COMMAND_BYTES_MAX = 120_000;
+
+  private static final int BYTES_PER_ARGUMENT = 12;
+
   private final Arguments arguments;
   private final Items items;
   private final Placeholders placeholders;
@@ -123,8 +130,18 @@ final class RunRequest {
   /** Refuses a command that cannot be started for some item, before any file is sent. */
   void requireValidCommands() throws UsageException {
     for (int item = 0; item < items.count(); item++) {
-      if (placeholders.command(arguments.operands(), item).isEmpty()) {
+      List<String> command = placeholders.command(arguments.operands(), item);
+      if (command.isEmpty()) {
         throw new UsageException("An empty item leaves no command. Remove it from the list.");
+      }
+      long bytes = 0;
+      for (String word : command) {
+        bytes += word.replace("'", "''''").getBytes(UTF_8).length + BYTES_PER_ARGUMENT;
+      }
+      if (bytes > COMMAND_BYTES_MAX) {
+        throw new UsageException(
+            "The arguments take more than 120 kB. Let a shell expand the pattern there, as in:"
+                + " sh -c 'wc data/*.csv'");
       }
     }
   }

@@ -410,8 +410,13 @@ final class SweepResults {
   private void writeTable(String missing) throws IOException {
     StringBuilder table = new StringBuilder();
     List<String> heads = new ArrayList<>();
-    run.items.lists().keySet().forEach(name -> heads.add(name.isEmpty() ? "item" : cell(name)));
-    heads.addAll(List.of("status", "exit_code", "seconds", "machine", "last_line", "folder"));
+    List<String> own = List.of("status", "exit_code", "seconds", "machine", "last_line", "folder");
+    for (String name : run.items.lists().keySet()) {
+      // A reader of CSV would lose one of two columns with the same name.
+      boolean isTaken = own.contains(name) || name.equals("item");
+      heads.add(name.isEmpty() ? "item" : isTaken ? "{" + name + "}" : cell(name));
+    }
+    heads.addAll(own);
     table.append(String.join(",", heads)).append('\n');
     for (int item = 0; item < folders.size(); item++) {
       Row row = rows.get(item);

@@ -471,8 +471,8 @@ final class Supervisor {
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
       if (length > 0) {
- hasHadInput = true;
-}
+        hasHadInput = true;
+      }
       int pauses = 0;
       for (int done = 0; done < length; ) {
         if (status().isPresent() || Thread.currentThread().isInterrupted()) {

@@ -25,6 +25,12 @@ class RunRequestTest {
     return request("", line);
   }
 
+  @Test
+  void commandThatIsTooLongIsRefusedBeforeAnythingIsSent() {
+    assertThatThrownBy(() -> request("wc" + " data/sample.csv".repeat(5000)).requireValidCommands())
+        .hasMessageContaining("Let a shell expand");
+  }
+
   private static RunRequest request(String directory, String line) throws IOException {
     Arguments arguments = Arguments.parse(List.of(("run " + line).split(" ")));
     Items items = Items.parse(arguments.all(RunOption.EACH), InputStream.nullInputStream(), '\n');
