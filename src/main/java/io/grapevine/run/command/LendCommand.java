@@ -8,7 +8,9 @@ import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.MemberCommands;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import tools.jackson.databind.JsonNode;
@@ -32,13 +34,23 @@ record LendCommand(Terminal terminal, PeerClient peer) {
     JsonNode lending = peer.call("GET", LENDING);
     Set<String> to = new LinkedHashSet<>(Json.strings(lending.path("to")));
     Set<String> read = new LinkedHashSet<>(Json.strings(lending.path("read")));
+    Set<String> named = new HashSet<>();
     for (String names : arguments.all(RunOption.TO)) {
       for (String name : names.split(",", -1)) {
         // The removal of a machine has ended the lending to it.
         if (to.contains(name) || !isOff || !MemberCommands.isRemoved(name, peer)) {
-          change(to, to.contains(name) ? name : MemberCommands.peerId(name, peer), isOff);
+          String id = to.contains(name) ? name : MemberCommands.peerId(name, peer);
+          named.add(id);
+          change(to, id, isOff);
         }
       }
+    }
+    List<String> unnamed = noSandbox ? losingTheSandboxUnnamed(lending, named) : List.of();
+    if (!unnamed.isEmpty()) {
+      throw new UsageException(
+          ("%s may run commands here, and would lose the sandbox too. Name each borrower with"
+                  + " --to, or first take the machine back: grapevine lend --off")
+              .formatted(MemberCommands.names(unnamed, peer)));
     }
     for (String path : arguments.all(RunOption.READ)) {
       change(read, terminal.folder().resolve(path).normalize().toString(), isOff);
@@ -67,6 +79,16 @@ record LendCommand(Terminal terminal, PeerClient peer) {
           .println("No machine may run commands here. To let one: grapevine lend --to NAME");
       printSandbox(lending.path("sandbox"));
     }
+  }
+
+  /**
+   * The borrowers that {@code --no-sandbox} would reach although the owner has not named them. The
+   * level holds for all, and {@code invite --mine} adds borrowers without the owner at hand.
+   */
+  static List<String> losingTheSandboxUnnamed(JsonNode lending, Set<String> named) {
+    return lending.path("noSandbox").asBoolean(false)
+        ? List.of()
+        : Json.strings(lending.path("to")).stream().filter(id -> !named.contains(id)).toList();
   }
 
   private void takeAllBack() throws IOException {
