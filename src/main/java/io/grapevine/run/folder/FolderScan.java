@@ -178,12 +178,12 @@ final class FolderScan {
 
   private void scan(OpenFolder folder, String path, @Nullable Entry before, boolean isInCache)
       throws IOException {
-    if (inputs.shared().contains(path) || WorkingCopy.isBelow(path, inputs.shared())) {
-      differing.add(path);
-      return;
-    }
     try {
       FileStamp stamp = folder.stamp(FileNames.name(path));
+      if (inputs.isShared(path)) {
+        scanShared(folder, path, before, stamp);
+        return;
+      }
       if (stamp != null && before != null && isUnchanged(folder, before, stamp)) {
         if (stamp.isFolder()) {
           scanFolder(folder, path, stamp, isInCache);
@@ -195,6 +195,10 @@ final class FolderScan {
         differing.add(path);
       }
       if (FileRules.isGit(path)) {
+        boolean isNew = before == null && stamp != null && !index.isKeptSecret(path, stamp);
+        if (isNew && !isInCache && !FileRules.isGit(parent)) {
+          leaveOut(path, "no git repository comes back");
+        }
         return;
       }
       if (stamp == null) {
@@ -210,6 +214,36 @@ final class FolderScan {
       differing.add(path);
       leaveOut(path, "cannot be read");
     }
+  }
+
+  /**
+   * Nothing of {@code --with} goes back, so a change must be named. A read-only file does not stop
+   * {@code sed -i} or {@code mv}.
+   */
+  private void scanShared(
+      OpenFolder folder, String path, @Nullable Entry before, @Nullable FileStamp stamp)
+      throws IOException {
+    differing.add(path);
+    if (!looksAsSent(folder, before, stamp)) {
+      leaveOut(path, "the command has changed it, but nothing of --with comes back");
+    } else if (stamp != null && stamp.isFolder()) {
+      try (OpenFolder inner = folder.enter(FileNames.name(path))) {
+        scanContent(inner, path, false);
+      }
+    }
+  }
+
+  private static boolean looksAsSent(
+      OpenFolder folder, @Nullable Entry before, @Nullable FileStamp stamp) throws IOException {
+    if (before == null || stamp == null) {
+      return before == null && stamp == null;
+    }
+    return stamp.type() == before.type()
+        && switch (before.type()) {
+          case FOLDER -> true;
+          case LINK -> folder.isLinkTo(FileNames.name(before.path()), before.target());
+          case FILE -> stamp.size() == before.size() && stamp.modified() == before.modifiedNanos();
+        };
   }
 
   private static long depth(String path) {

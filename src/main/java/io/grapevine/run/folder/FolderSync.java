@@ -81,6 +81,7 @@ final class FolderSync {
   private final FileRules rules;
   private final boolean keepsCaches;
   private final Set<String> returnedFolders;
+  private final SharedFiles sharedFiles;
 
   private final Map<String, Placement> placements = new LinkedHashMap<>();
   private final List<Entry> toLink = new ArrayList<>();
@@ -99,7 +100,9 @@ final class FolderSync {
       WorkingIndex index,
       Inputs inputs,
       boolean keepsCaches,
-      Set<String> returnedFolders) {
+      Set<String> returnedFolders,
+      SharedFiles sharedFiles) {
+    this.sharedFiles = sharedFiles;
     this.root = root;
     this.index = index;
     this.inputs = inputs;
@@ -123,8 +126,7 @@ final class FolderSync {
    * @param paths all at or below which the folder may differ from the tree; none is below another
    * @param idleSinceNanos no cache has a later time
    */
-  void run(List<String> paths, SharedFiles sharedFiles, Room room, long idleSinceNanos)
-      throws IOException {
+  void run(List<String> paths, Room room, long idleSinceNanos) throws IOException {
     try {
       index.forgetSecrets();
       Parallel.forEach(List.of(paths), this::reconcileAll);
@@ -171,7 +173,7 @@ final class FolderSync {
   }
 
   private boolean isShared(String path) {
-    return inputs.shared().contains(path) || WorkingCopy.isBelow(path, inputs.shared());
+    return inputs.isShared(path);
   }
 
   /** The mode of an entry here. This peer must be able to read it. */
@@ -258,6 +260,9 @@ final class FolderSync {
       stays = false;
     } else if (FileRules.isGit(path)) {
       stays = !FileRules.isGit(FileNames.parent(path));
+      if (stays) {
+        index.keepSecret(path, stamp);
+      }
     } else if (rules.isCache(path, stamp.isFolder())) {
       hasBuildCache |= !TIMELESS_CACHES.contains(name);
       stays = true;
@@ -308,9 +313,12 @@ final class FolderSync {
   private void reconcileShared(OpenFolder folder, Entry wanted, @Nullable FileStamp stamp)
       throws IOException {
     if (stamp == null
-        || !SharedFiles.isIntact(stamp, wanted)
+        || !SharedFiles.looksIntact(stamp, wanted)
         || !wanted.equals(index.tree().entry(wanted.path()))) {
       folder.delete(FileNames.name(wanted.path()));
+      toLink.add(wanted);
+    } else if (!sharedFiles.isVerified(stamp)) {
+      // Removing this link would make the file suspect to all other workspaces.
       toLink.add(wanted);
     }
   }

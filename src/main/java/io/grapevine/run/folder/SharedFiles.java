@@ -6,6 +6,7 @@ import io.grapevine.files.Blocks;
 import io.grapevine.files.Disk;
 import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.Digest;
+import io.grapevine.run.folder.FolderIndex.Hashed;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.channels.FileChannel;
@@ -13,7 +14,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -22,13 +25,18 @@ import java.util.concurrent.locks.ReentrantLock;
  * the sandbox, and takes its room once however many runs use it. Safe for use by many threads.
  *
  * <p>A command that makes such a file writable can change it for the runs of the same requester
- * that are under way. Later runs see that by its mode, size or time, and get a new copy.
+ * that are under way. Later runs see that by its change time, which no command can set, and get a
+ * new copy. A removed link also sets that time, and it is not stored. So a file is read once more
+ * after a workspace has dropped it, and after a restart.
  */
 public final class SharedFiles {
   private static final String DRAFT = ".new";
 
   private final Path folder;
   private final ReentrantLock lock = new ReentrantLock();
+
+  /** By the inode of each file, its change time when its content was last known to be right. */
+  private final Map<Long, Long> verified = new ConcurrentHashMap<>();
 
   /**
    * @param folder is created when it is needed; no command may reach it
@@ -41,12 +49,17 @@ public final class SharedFiles {
     return (mode & 0555) | 0400;
   }
 
-  /** The change time says nothing here, since each new link sets it. */
-  static boolean isIntact(FileStamp stamp, Entry entry) {
+  /** Whether a file has its mode, size and time. Its content can differ nevertheless. */
+  static boolean looksIntact(FileStamp stamp, Entry entry) {
     return stamp.isFile()
         && (stamp.mode() & 07777) == readOnly(entry.mode())
         && stamp.size() == entry.size()
         && stamp.modified() == entry.modifiedNanos();
+  }
+
+  /** Whether this is one of the shared files, and nothing has touched it since it was verified. */
+  boolean isVerified(FileStamp stamp) {
+    return Objects.equals(verified.get(stamp.inode()), stamp.changed());
   }
 
   private static String nameOf(Entry entry) {
@@ -54,7 +67,10 @@ public final class SharedFiles {
     return Digest.of((key + entry.path()).getBytes(UTF_8)).hex().substring(0, 32);
   }
 
-  /** Creates the files below a root, which has their folders and in which no command runs. */
+  /**
+   * Creates the files below a root, which has their folders and in which no command runs. A file
+   * that is there already stays if it is right.
+   */
   void link(List<Entry> files, Path root, Blocks blocks, WorkingCopy.Room room) throws IOException {
     if (files.isEmpty()) {
       return;
@@ -70,8 +86,7 @@ public final class SharedFiles {
       // The files that are here get their links first, so that making room does not remove them.
       List<Entry> missing = new ArrayList<>();
       for (Entry file : files) {
-        FileStamp stamp = FileStamp.of(folder.resolve(nameOf(file)));
-        if (stamp != null && isIntact(stamp, file)) {
+        if (isIntact(file)) {
           link(file, root);
         } else {
           missing.add(file);
@@ -87,9 +102,31 @@ public final class SharedFiles {
     }
   }
 
+  private boolean isIntact(Entry file) throws IOException {
+    FileStamp stamp = FileStamp.of(folder.resolve(nameOf(file)));
+    if (stamp == null || !looksIntact(stamp, file)) {
+      return false;
+    } else if (isVerified(stamp)) {
+      return true;
+    }
+    try (OpenFolder open = OpenFolder.of(folder, "")) {
+      Hashed hashed = FileBlocks.hash(open, nameOf(file), stamp.size(), Digest::of);
+      return hashed != null && hashed.content().equals(file.content());
+    }
+  }
+
+  /** For a shared file whose content is right. */
   private void link(Entry file, Path root) throws IOException {
     Path place = OpenFolder.resolve(root, List.of(file.path())).getFirst();
-    Files.createLink(place, folder.resolve(nameOf(file)));
+    Path original = folder.resolve(nameOf(file));
+    if (!Files.exists(place) || !Files.isSameFile(place, original)) {
+      Files.deleteIfExists(place);
+      Files.createLink(place, original);
+    }
+    FileStamp stamp = FileStamp.of(original);
+    if (stamp != null) {
+      verified.put(stamp.inode(), stamp.changed());
+    }
   }
 
   /** A file gets its name only when it is durable. */
@@ -128,6 +165,7 @@ public final class SharedFiles {
               FileStamp stamp = open.stamp(name);
               if (stamp != null && stamp.links() == 1) {
                 open.delete(name);
+                verified.remove(stamp.inode());
                 freed[0] += stamp.size();
               }
             });

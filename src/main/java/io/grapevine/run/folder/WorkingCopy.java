@@ -56,6 +56,10 @@ public final class WorkingCopy {
       return new Inputs(tree, Set.of(), blocks, List.of(), null);
     }
 
+    boolean isShared(String path) {
+      return shared.contains(path) || isBelow(path, shared);
+    }
+
     FileRules rules(Path root) {
       return FileRules.atWorker(root, tree, blocks, out);
     }
@@ -171,21 +175,28 @@ public final class WorkingCopy {
       paths.addAll(inputs.shared());
     }
     suspects = EVERYTHING;
-    FolderSync sync = new FolderSync(root, index(), inputs, keepsCaches, returnedFolders);
-    sync.run(topmost(paths), sharedFiles, room, idleSinceNanos);
+    FolderSync sync =
+        new FolderSync(root, index(), inputs, keepsCaches, returnedFolders, sharedFiles);
+    sync.run(topmost(paths), room, idleSinceNanos);
     shared = inputs.shared();
     returnedFolders = Set.of();
+    // These events are those of the sync itself, but for those that a sibling has caused.
+    Set<String> reported = watch == null ? Set.of() : watch.drain();
     if (watch != null && rearm(watch, sync.visited())) {
-      suspects = sync.kept();
+      suspects = new HashSet<>(sync.kept());
+      reported.stream().filter(path -> isSharedFile(inputs, path)).forEach(suspects::add);
     } else {
       closeWatch();
     }
     isInUse = true;
   }
 
+  private static boolean isSharedFile(Inputs inputs, String path) {
+    Tree.Entry entry = inputs.isShared(path) ? inputs.tree().entry(path) : null;
+    return entry != null && entry.content() != null;
+  }
+
   private static boolean rearm(ChangeWatch watch, Collection<Tree.Entry> visited) {
-    // These events are those of the sync itself.
-    Set<String> _ = watch.drain();
     return watch.add("", true)
         && visited.stream()
             .filter(entry -> entry.type() != Tree.Type.LINK)

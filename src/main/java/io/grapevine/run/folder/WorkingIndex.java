@@ -102,7 +102,10 @@ final class WorkingIndex {
     files.put(known.entry().path(), known);
   }
 
-  /** Records a secret that stays although it was not sent, so that it goes back only once. */
+  /**
+   * Records a secret or a repository that stays although it was not sent, so that it goes back or
+   * is named only once.
+   */
   void keepSecret(String path, FileStamp stamp) {
     secrets.put(path, stamp);
   }

@@ -398,6 +398,48 @@ class WorkingCopyTest {
   }
 
   @Test
+  void sharedFileThatWasAlteredWithItsSizeAndTimeIsRestored() throws Exception {
+    here("mkdir data; echo right > data/a");
+    shared = Set.of("data");
+    send();
+    WorkingCopy sibling = open("sibling");
+    sibling.sync(inputs(), true, _ -> {});
+    // The clock of a file system has steps, and a real command starts later than the next one.
+    sh("touch then now; until [ now -nt then ]; do touch now; done");
+    there("cd data; chmod u+w a; echo WRONG > a; touch -r ../../here/data/a a; chmod u-w a");
+
+    send();
+    sibling.sync(inputs(), true, _ -> {});
+    open("new").sync(inputs(), true, _ -> {});
+
+    assertThat(sh("cat there/data/a sibling/data/a new/data/a")).isEqualTo("right\nright\nright");
+  }
+
+  @Test
+  void changesOfSharedFilesAreNamedSinceTheyDoNotGoBack() throws Exception {
+    here("mkdir data; for f in data/same data/gone edited same; do echo 1 > $f; done");
+    shared = Set.of("data", "edited", "same");
+    send();
+    assertThat(collect().leftOut()).isEmpty();
+
+    there("echo 22 > new; mv -f new edited; chmod u+w data; mkdir data/new; rm -f data/gone");
+
+    assertThat(collect().leftOut()).containsOnlyKeys("edited", "data/new", "data/gone");
+  }
+
+  @Test
+  void repositoryThatARunMadeIsNamedOnceSinceItDoesNotGoBack() throws Exception {
+    send();
+    there("mkdir -p .git lib/.git node_modules/.git");
+    assertThat(collect().leftOut()).containsOnlyKeys(".git", "lib/.git");
+    here("mkdir lib");
+
+    send();
+
+    assertThat(collect().leftOut()).isEmpty();
+  }
+
+  @Test
   void checkpointHasItsFoldersWithTheirCaches() throws Exception {
     send();
     there("mkdir -p a/saved/node_modules; touch a/saved/node_modules/x a/other");
