@@ -48,6 +48,10 @@ final class ActiveFiles {
   }
 
   static boolean isActive(String path) {
+    // Git takes any directory with a HEAD for a repository, and runs what its config names.
+    if (FileRules.fold(FileNames.name(path)).equals("head")) {
+      return true;
+    }
     for (String spelled : path.split("/", -1)) {
       String name = FileRules.fold(spelled);
       if (NAMES.contains(name)

@@ -119,13 +119,15 @@ final class RunSources {
   }
 
   /**
-   * Returns those of Grapevine's own folders that are below a base, each with its reason.
+   * Returns the folders below a base that neither go nor are written to, each with its reason:
+   * Grapevine's own, and the one to which its {@code .git} leads.
    *
    * @throws CommandException if the base is itself in one of them
    */
   static Map<String, String> ownPaths(Path realBase, List<Path> ownFolders)
       throws CommandException {
     Map<String, String> paths = new HashMap<>();
+    Project.renamedGitDirectory(realBase).ifPresent(path -> paths.put(path, "git's own files"));
     for (Path own : ownFolders) {
       if (realBase.startsWith(own)) {
         throw new CommandException(

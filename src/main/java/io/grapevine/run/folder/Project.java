@@ -6,6 +6,7 @@ import io.grapevine.files.FileNames;
 import io.grapevine.job.Digest;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.ArrayList;
@@ -19,6 +20,8 @@ import java.util.Optional;
  * @param directory where the user stands, relative to the root and with slashes; empty at the root
  */
 public record Project(Path root, String directory) {
+  private static final int GIT_FILE_SIZE_MAX = 8192;
+
   /**
    * Finds the project around a directory: the git work tree, or else the nearest directory with a
    * {@code .grapevineignore}, or else the directory itself. The search ends below the user's home,
@@ -49,6 +52,32 @@ public record Project(Path root, String directory) {
     UserPrincipal owner = Files.getOwner(marker, NOFOLLOW_LINKS);
     return owner.equals(Files.getOwner(here))
         || owner.getName().equals(System.getProperty("user.name"));
+  }
+
+  /**
+   * Finds the repository of a work tree if that is inside it under another name, as when {@code
+   * .git} is a symlink or a file with {@code gitdir: .bare}.
+   *
+   * @param root a real path
+   * @return its path from the root
+   */
+  public static Optional<String> renamedGitDirectory(Path root) {
+    Path git = root.resolve(".git");
+    try {
+      if (Files.isRegularFile(git) && Files.size(git) <= GIT_FILE_SIZE_MAX) {
+        String text = FileNames.fromBytes(Files.readAllBytes(git));
+        git = root.resolve(text.strip().replaceFirst("^gitdir: ", ""));
+      }
+      if (!Files.exists(git.resolve("HEAD"))) {
+        return Optional.empty();
+      }
+      return Optional.of(git.toRealPath())
+          .filter(real -> real.startsWith(root) && !real.equals(root))
+          .map(real -> FileNames.of(root.relativize(real)))
+          .filter(path -> !FileRules.isGit(path));
+    } catch (IOException | InvalidPathException leadsNowhere) {
+      return Optional.empty();
+    }
   }
 
   /** Names the project's workspaces: 32 hexadecimal digits that are the same for the same root. */

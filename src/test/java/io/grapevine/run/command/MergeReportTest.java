@@ -56,6 +56,17 @@ class MergeReportTest {
         .doesNotContain("plain", " more");
   }
 
+  @Test
+  void directoryThatGitWouldTakeForARepositoryIsNamed() {
+    Tree there = tree("api/new/HEAD=1", "api/new/config=1", "api/head/plain=1");
+
+    assertThat(report(Tree.diff(Tree.EMPTY, there), Map.of(), List.of()).warnings())
+        .singleElement()
+        .asString()
+        .contains("new/HEAD")
+        .doesNotContain("plain");
+  }
+
   private static MergeReport report(
       List<Change> changes, Map<String, String> renames, List<Conflict> conflicts) {
     return new MergeReport(

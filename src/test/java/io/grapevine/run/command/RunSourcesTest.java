@@ -258,6 +258,15 @@ class RunSourcesTest {
     assertThatThrownBy(() -> sent(path)).hasMessageContaining(reason);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"echo 'gitdir: ./.bare' >.git", "ln -s .bare .git"})
+  void repositoryUnderAnotherNameNeitherGoesNorIsWrittenTo(String pointer) throws Exception {
+    sh("put a .bare/HEAD .bare/config; " + pointer);
+
+    assertThat(scanIn("").sizes()).containsOnlyKeys("a");
+    assertThat(RunSources.ownPaths(root, List.of())).containsOnlyKeys(".bare");
+  }
+
   @Test
   void firstLineTellsOnlyWhatHasChangedSinceTheLastRun() throws Exception {
     sh("put a b .env node_modules/x");
