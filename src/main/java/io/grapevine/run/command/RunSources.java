@@ -247,7 +247,6 @@ final class RunSources {
   String describeLeftOut() {
     Set<String> names = new LinkedHashSet<>();
     Set<String> caches = new LinkedHashSet<>();
-    List<String> tracked = new ArrayList<>();
     for (Source source : sources) {
       for (Map.Entry<String, String> entry : source.selection().leftOut().entrySet()) {
         String path = path(source, entry.getKey());
@@ -263,23 +262,9 @@ final class RunSources {
           }
         }
       }
-      for (String path : source.selection().trackedThoughIgnored()) {
-        if (memory.isNews(path(source, path) + "/")) {
-          tracked.add(shown(path(source, path)));
-        }
-      }
     }
     names.addAll(caches);
-    List<String> parts = new ArrayList<>();
-    if (!names.isEmpty()) {
-      parts.add("left out " + Words.some(names));
-    }
-    if (!tracked.isEmpty()) {
-      parts.add(
-          "tracked by git, so sent in spite of %s: %s"
-              .formatted(FileRules.IGNORE_FILE, Words.some(tracked)));
-    }
-    return String.join("; ", parts);
+    return names.isEmpty() ? "" : "left out " + Words.some(names);
   }
 
   /** Lists each file and symlink that would go, and then each path that would not, with why. */

@@ -14,9 +14,7 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -24,10 +22,11 @@ import org.jspecify.annotations.Nullable;
  * Chooses the files that leave this machine, in one walk over a project or over a folder of {@code
  * --with}. {@link FileRules} describes the kinds of file.
  *
- * <p>Caches stay here unless git tracks them. Secrets stay here unless git tracks them and they are
- * unchanged, since such a file is already known to everyone who can clone the repository. No line
- * of {@code .grapevineignore} can send a secret, because a clone or a worker can write such lines.
- * Symlinks are never followed.
+ * <p>What a line of {@code .grapevineignore} excludes always stays here. Other caches stay here
+ * unless git tracks them, since their names and markers are only a guess. Secrets stay here unless
+ * git tracks them and they are unchanged, since such a file is already known to everyone who can
+ * clone the repository. No line of {@code .grapevineignore} can send a secret, because a clone or a
+ * worker can write such lines. Symlinks are never followed.
  *
  * <p>An ordinary file costs one {@code stat} and a few set lookups. Git is asked only about paths
  * that would stay, and a file is opened only if it is new and looks like a private key.
@@ -60,7 +59,6 @@ public final class Selection {
   private final long rootHash;
 
   private final SortedMap<String, String> leftOut = new TreeMap<>();
-  private final SortedSet<String> trackedThoughIgnored = new TreeSet<>();
   private Predicate<String> wantsResults = _ -> true;
   private int changedFiles;
   private long changedBytes;
@@ -109,11 +107,6 @@ public final class Selection {
   /** The paths that stay here, each with its reason. The content of a folder is not listed. */
   public SortedMap<String, String> leftOut() {
     return Collections.unmodifiableSortedMap(leftOut);
-  }
-
-  /** The files that go because git tracks them, although a line of the user matches them. */
-  public SortedSet<String> trackedThoughIgnored() {
-    return Collections.unmodifiableSortedSet(trackedThoughIgnored);
   }
 
   /** The number of listed files that the last run did not send as they are now. */
@@ -184,7 +177,6 @@ public final class Selection {
   private final class Filter implements Listing.Filter {
     private final @Nullable Filter parent;
     private final Scope scope;
-    private boolean isIgnored;
     private boolean hasFiles;
 
     Filter(@Nullable Filter parent, Scope scope) {
@@ -213,18 +205,13 @@ public final class Selection {
                 .formatted(FileNames.printable(path)));
       }
       // The worker needs the rules, also those that match their own file.
-      boolean isCache =
-          name.equals(FileRules.IGNORE_FILE) ? scope.isCache() : scope.isCacheFile(path);
-      boolean byLine = isCache && (isIgnored || !scope.isCache());
-      if (isCache && !tracked.isTracked(path)) {
+      boolean byLine = !name.equals(FileRules.IGNORE_FILE) && isIgnored(path, false);
+      if (byLine || (scope.isCache() && !tracked.isTracked(path))) {
         return leaveOut(path, scope.isSecretFile(folded) ? SECRET : byLine ? IGNORED : CACHE);
       }
       if (isSecretFile(path, folded, stamp)
           && !(stamp.isFile() ? tracked.isUnchanged(path) : tracked.isTracked(path))) {
         return leaveOut(path, SECRET);
-      }
-      if (byLine) {
-        trackedThoughIgnored.add(path);
       }
       count(path, stamp);
       for (Filter above = this; above != null && !above.hasFiles; above = above.parent) {
@@ -251,15 +238,21 @@ public final class Selection {
       return false;
     }
 
-    /** A cache or a folder of secrets is entered only for the files that git tracks in it. */
+    /**
+     * A cache or a folder of secrets is entered only for the files that git tracks in it, and not
+     * at all if a line excludes it.
+     */
     private boolean admits(String path, Scope inner) {
-      return !(inner.isCache() || inner.isSecret())
-          || tracked.isTracked(path)
-          || leaveOut(path, inner.isSecret() ? SECRET : isIgnored(path) ? IGNORED : CACHE);
+      if (!inner.isCache() && !inner.isSecret()) {
+        return true;
+      }
+      boolean byLine = isIgnored(path, true);
+      return (!byLine && tracked.isTracked(path))
+          || leaveOut(path, inner.isSecret() ? SECRET : byLine ? IGNORED : CACHE);
     }
 
-    private boolean isIgnored(String folder) {
-      return isIgnored || scope.ignore().match(folder, true) == IgnoreRules.Match.EXCLUDED;
+    private boolean isIgnored(String path, boolean isFolder) {
+      return scope.ignore().match(path, isFolder) == IgnoreRules.Match.EXCLUDED;
     }
 
     @Override
@@ -284,9 +277,7 @@ public final class Selection {
       if (!inner.isCache() && names.contains(FileRules.IGNORE_FILE)) {
         inner = inner.with(readRules(path, inner.ignore()));
       }
-      Filter filter = new Filter(this, inner);
-      filter.isIgnored = inner.isCache() && isIgnored(path);
-      return filter;
+      return new Filter(this, inner);
     }
 
     private IgnoreRules readRules(String folder, IgnoreRules above) throws IOException {

@@ -181,16 +181,25 @@ class RunSourcesTest {
   void trackedFileGoesButATrackedSecretOnlyWhileItIsUnchanged() throws Exception {
     sh(
         """
-        put .npmrc .env node_modules/fixture logs/.keep; key test/tls.key
+        put .npmrc .env node_modules/fixture; key test/tls.key
         git init -q; git add .; git commit -qm first
-        echo token >.env; put .pypirc node_modules/other logs/a; git add .pypirc
-        echo logs/ >.grapevineignore
+        echo token >.env; put .pypirc node_modules/other; git add .pypirc
         """);
 
-    assertThat(sent())
-        .containsExactly(
-            ".grapevineignore", ".npmrc", "logs/.keep", "node_modules/fixture", "test/tls.key");
-    assertThat(firstLine()).endsWith("in spite of .grapevineignore: logs/.keep");
+    assertThat(sent()).containsExactly(".npmrc", "node_modules/fixture", "test/tls.key");
+  }
+
+  @Test
+  void lineOfTheUserExcludesWhatGitTracks() throws Exception {
+    sh(
+        """
+        put a.py a.mp4 assets/a node_modules/fixture node_modules/b.mp4
+        git init -q; git add .; git commit -qm first
+        printf '%s\\n' assets/ '*.mp4' >.grapevineignore
+        """);
+
+    assertThat(sent()).containsExactly(".grapevineignore", "a.py", "node_modules/fixture");
+    assertThat(firstLine()).endsWith("left out a.mp4, assets, node_modules/b.mp4");
   }
 
   @Test
