@@ -358,6 +358,19 @@ class RunCommandIT {
   }
 
   @Test
+  void cacheRemainsOneAfterAPartOfItWasFetched() throws Exception {
+    String build = "mkdir build; touch build/CMakeCache.txt; echo 1 >build/app";
+    Ended first = run("run", "--out", "build/app", "sh", "-c", build);
+
+    Ended second = run("run", "--dry-run");
+
+    assertThat(second.out()).as(second.errors()).contains("build (a cache)");
+    Ended undone = run("undo", first.errors().replaceAll("(?s).*run (\\d+) on .*", "$1"));
+    assertThat(undone.exitCode()).as(undone.errors()).isZero();
+    assertThat(folder.resolve("build")).doesNotExist();
+  }
+
+  @Test
   void leaveRefusesWhileTheFilesOfARunAreStillToCome() throws Exception {
     String number = run("run", "-d", "sleep", "600").out().strip();
 

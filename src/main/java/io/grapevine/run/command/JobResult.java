@@ -36,6 +36,11 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     return code < 0 || code > 255 ? RunRecord.FAILED : code;
   }
 
+  /** The paths of the caches that the workspace had after the command, the largest first. */
+  static List<String> caches(JsonNode result) {
+    return result.path("caches").valueStream().map(it -> it.path("path").asString("")).toList();
+  }
+
   /** The tree with the output and the files; empty if the command left nothing. */
   static Optional<BlobId> outputs(JsonNode result) throws CommandException {
     Optional<BlobId> tree = BlobId.ofText(result.path("outputs").asString(""));
@@ -144,7 +149,11 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     FolderMerge merge = files.folder().merge(run.name(), run.undoLog());
     if (!isGitChanged()) {
       long sentNanos = Files.getLastModifiedTime(run.file("sent")).to(TimeUnit.NANOSECONDS);
-      return merge.merge(sent, sentNanos, changes, files.rules(sent));
+      Outcome outcome = merge.merge(sent, sentNanos, changes, files.rules(sent));
+      if (run.arguments().has(RunOption.OUT)) {
+        new FetchedCaches(run).mark(caches(result), outcome.changes(), files.rules(sent));
+      }
+      return outcome;
     }
     String folder = FileNames.join(run.project.directory(), run.name());
     Outcome outcome = merge.setAside(changes, files.rules(sent), path -> folder + "/" + path);

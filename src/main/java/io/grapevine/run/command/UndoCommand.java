@@ -41,7 +41,14 @@ record UndoCommand(Terminal terminal, PeerClient peer) {
         run.close(RunRecord.FAILED, run + " is undone; not all of its files had come back");
       }
       RunFiles files = new RunFiles(terminal, peer, run);
-      Outcome outcome = files.folder().merge(run.name(), run.undoLog()).undo();
+      FetchedCaches caches = new FetchedCaches(run);
+      Outcome outcome;
+      try {
+        caches.unmark();
+        outcome = files.folder().merge(run.name(), run.undoLog()).undo();
+      } finally {
+        caches.restore();
+      }
       MergeReport report = new MergeReport(outcome, viewpoint(run.project));
       report.conflicts().forEach(terminal::say);
       if (!outcome.failures().isEmpty()) {

@@ -258,7 +258,8 @@ public final class FileRules {
     return entry != null && entry.type() != Tree.Type.FOLDER;
   }
 
-  private boolean hasSentFiles(String folder) {
+  /** Whether a file or a symlink at any depth of the folder was sent. */
+  public boolean hasSentFiles(String folder) {
     return sent.entry(folder) != null
         && foldersWithSentFiles.computeIfAbsent(
             folder,

@@ -80,6 +80,7 @@ record Scope(
     boolean isMarked =
         isEnvironment
             || contains.test("CACHEDIR.TAG")
+            || contains.test(Selection.CACHE_MARKER)
             || (contains.test("CMakeCache.txt") && !contains.test("CMakeLists.txt"));
     boolean isKnown =
         match != Match.INCLUDED_BY_NAME

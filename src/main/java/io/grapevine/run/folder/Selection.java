@@ -50,6 +50,9 @@ public final class Selection {
   /** The empty file that marks a folder of results. No worker can create it. */
   public static final String RESULTS_MARKER = OpenFolder.TEMPORARY + "results";
 
+  /** The empty file that marks a cache from which {@code --out} has fetched only a part. */
+  public static final String CACHE_MARKER = OpenFolder.TEMPORARY + "cache";
+
   private final Path root;
   private final TrackedFiles tracked;
   private final Map<String, String> excluded;
