@@ -150,6 +150,7 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     if (!isGitChanged()) {
       long sentNanos = Files.getLastModifiedTime(run.file("sent")).to(TimeUnit.NANOSECONDS);
       Outcome outcome = merge.merge(sent, sentNanos, changes, files.rules(sent));
+      files.noteReturned(outcome.changes());
       if (run.arguments().has(RunOption.OUT)) {
         new FetchedCaches(run).mark(caches(result), outcome.changes(), files.rules(sent));
       }

@@ -253,6 +253,15 @@ final class RunFiles {
     sources.memory().save(cached("memory", project.root()));
   }
 
+  /** Keeps what a merge has written out of the count in the first line of the next run. */
+  void noteReturned(List<Tree.Change> changes) throws IOException {
+    List<String> paths =
+        changes.stream().filter(it -> it.after() != null).map(Tree.Change::path).toList();
+    if (!paths.isEmpty()) {
+      SendMemory.addReturned(cached("memory", project.root()), project.root(), paths);
+    }
+  }
+
   private static Snapshot snapshot(
       Folder folder, Listing listing, Upload upload, TransferProgress bar, StatusLine status)
       throws IOException {

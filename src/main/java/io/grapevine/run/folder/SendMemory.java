@@ -1,11 +1,13 @@
 package io.grapevine.run.folder;
 
+import io.grapevine.files.FileNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * Remembers what the last run of a project sent and left out, so that the next one can say what has
@@ -57,6 +59,29 @@ public final class SendMemory {
       Files.write(file, bytes.array());
     } catch (IOException _) {
       // A full disk must not fail the run. The next one only repeats what this one has said.
+    }
+  }
+
+  /**
+   * Adds files that a run has brought back to a saved memory. The worker has them, so the next run
+   * does not count them as sent.
+   *
+   * @param paths relative to the root
+   */
+  public static void addReturned(Path file, Path root, List<String> paths) {
+    try {
+      SendMemory memory = load(file);
+      memory.now = Arrays.copyOf(memory.earlier, memory.earlier.length + paths.size() + 1);
+      memory.count = memory.earlier.length;
+      for (String path : paths) {
+        FileStamp stamp = FileStamp.of(root.resolve(FileNames.toPath(path)));
+        if (stamp != null) {
+          memory.record(Fact.FILE_SENT, path, root.hashCode() + detail(stamp));
+        }
+      }
+      memory.save(file);
+    } catch (IOException _) {
+      // The next run then counts these files, and nothing else follows from it.
     }
   }
 

@@ -277,6 +277,18 @@ class RunSourcesTest {
   }
 
   @Test
+  void firstLineCountsAReturnedFileOnlyAfterAnEdit() throws Exception {
+    sh("put a.c");
+    firstLine();
+    sh("put a.o b.o");
+
+    SendMemory.addReturned(home.resolve("memory"), root, List.of("a.o", "b.o", "gone"));
+    sh("echo more >>b.o");
+
+    assertThat(firstLine()).isEqualTo("sent 1 file, 7 B; ");
+  }
+
+  @Test
   void firstLineTellsOnlyWhatHasChangedSinceTheLastRun() throws Exception {
     sh("put a b .env node_modules/x");
     assertThat(firstLine()).isEqualTo("sent 2 files, 4 B; left out .env, node_modules");
