@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import tools.jackson.databind.JsonNode;
 
 /** The result of a run without items: brings its files into the folder, and says what happened. */
@@ -104,7 +105,10 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     boolean isFresh = run.arguments().has(RunOption.FRESH);
     lines.addAll(isFresh ? List.of() : workspaces.missedBy(result, !run.isDetached));
     lines.addAll(report.warnings());
-    lines.addAll(unmatched());
+    List<String> unmatched = unmatched(run, 0, result);
+    if (!unmatched.isEmpty()) {
+      lines.add("--out " + String.join(", --out ", unmatched) + " matched nothing");
+    }
     lines.add(
         (exitCode(result) == 0 ? "" : "exit code " + exitCode(result) + " after ")
             + Words.time(result.path("seconds").asDouble(0))
@@ -166,15 +170,18 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     return result.path("gitChanged").asBoolean(false);
   }
 
-  /** Names the patterns of {@code --out} that matched nothing, as the user wrote them. */
-  private List<String> unmatched() throws IOException {
+  /** The patterns of {@code --out} that matched nothing for an item, as the user wrote them. */
+  static List<String> unmatched(RunRecord run, int item, JsonNode result) throws IOException {
     List<String> reported = Json.strings(result.path("unmatched"));
-    List<String> names = new ArrayList<>();
-    for (String pattern : run.arguments().all(RunOption.OUT)) {
-      if (run.project.patternFromRoot(pattern).filter(reported::contains).isPresent()) {
-        names.add("--out " + pattern);
-      }
+    if (reported.isEmpty()) {
+      return List.of();
     }
-    return names.isEmpty() ? List.of() : List.of(String.join(", ", names) + " matched nothing");
+    List<String> written = run.arguments().all(RunOption.OUT);
+    List<String> sent = new RunRequest(run.arguments(), run.items, run.project).out(item);
+    return IntStream.range(0, sent.size())
+        .filter(i -> reported.contains(sent.get(i)))
+        .mapToObj(written::get)
+        .distinct()
+        .toList();
   }
 }

@@ -10,6 +10,7 @@ import io.grapevine.cli.client.Words;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.Disk;
+import io.grapevine.files.FileNames;
 import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
@@ -64,12 +65,16 @@ final class SweepResults {
   private static final long SYNC_PAUSE_NANOS = 2_000_000_000L;
   private static final int LINE_BYTES_MAX = 64 << 10;
   private static final int CELL_LENGTH_MAX = 200;
+  private static final int CACHES_MAX = 5;
 
   /**
    * @param batch the id of the batch that ran the item
    * @param cells status, exit code, seconds, machine, and the last line of the output
+   * @param unmatched the patterns of {@code --out} that matched nothing, as the user wrote them
+   * @param caches the largest caches of the item's workspace
    */
-  private record Row(String batch, List<String> cells) {
+  private record Row(
+      String batch, List<String> cells, List<String> unmatched, List<String> caches) {
     boolean isDone() {
       return cells.getFirst().equals("done");
     }
@@ -118,8 +123,14 @@ final class SweepResults {
       rowBytes += added.length;
       for (String line : new String(added, UTF_8).lines().toList()) {
         JsonNode row = Json.read(line.getBytes(UTF_8));
-        if (row.size() == 3) {
-          rows.put(row.path(0).asInt(), new Row(row.path(1).asString(), Json.strings(row.path(2))));
+        if (row.size() == 5) {
+          rows.put(
+              row.path(0).asInt(),
+              new Row(
+                  row.path(1).asString(),
+                  Json.strings(row.path(2)),
+                  Json.strings(row.path(3)),
+                  Json.strings(row.path(4))));
         }
       }
     }
@@ -225,7 +236,10 @@ final class SweepResults {
       Row known = rows.get(item);
       if (known == null || !known.batch().equals(batch)) {
         try {
-          arrived.put(item, new Row(batch, cells(line, state, root.resolve(folders.get(item)))));
+          List<String> cells = cells(line, state, root.resolve(folders.get(item)));
+          JsonNode result = line.path("result");
+          arrived.put(
+              item, new Row(batch, cells, JobResult.unmatched(run, item, result), caches(result)));
         } catch (IOException failed) {
           first = first == null ? failed : first;
           if (failed instanceof PeerException lost && lost.isTemporary()) {
@@ -249,6 +263,13 @@ final class SweepResults {
     }
   }
 
+  private static List<String> caches(JsonNode result) {
+    return JobResult.caches(result).stream()
+        .filter(path -> !path.endsWith("__pycache__") && path.length() <= CELL_LENGTH_MAX)
+        .limit(CACHES_MAX)
+        .toList();
+  }
+
   /** An item whose files no machine has any more counts as failed, so that retry runs it. */
   private List<String> cells(JsonNode line, JsonNode state, Path folder) throws IOException {
     try {
@@ -268,7 +289,10 @@ final class SweepResults {
       StringBuilder text = new StringBuilder();
       for (Map.Entry<Integer, Row> row : arrived.entrySet()) {
         written.addAll(contents(root.resolve(folders.get(row.getKey()))));
-        byte[] line = Json.write(List.of(row.getKey(), batch, row.getValue().cells()));
+        Row value = row.getValue();
+        byte[] line =
+            Json.write(
+                List.of(row.getKey(), batch, value.cells(), value.unmatched(), value.caches()));
         // The line break comes first, so a line that a crash has cut spoils no other one.
         text.append('\n').append(new String(line, UTF_8));
       }
@@ -487,12 +511,50 @@ final class SweepResults {
     if (!failed.isEmpty()) {
       String why = Objects.requireNonNull(rows.get(failed.getFirst())).cells().getLast();
       text += "\n" + folders.get(failed.getFirst()) + " failed" + (why.isEmpty() ? "" : ": " + why);
+      text += lackedCaches(Objects.requireNonNull(rows.get(failed.getFirst())));
     }
+    text += unmatched();
     if (Files.exists(run.file("active"))) {
       Stream<String> lines = Files.readAllLines(run.file("active")).stream().distinct();
       List<String> active = lines.map(it -> Json.read(it.getBytes(UTF_8)).asString("")).toList();
       text += "\n" + ActiveFiles.warning(active);
     }
     return left.isEmpty() ? text : text + "\nTo run the rest again: grapevine retry " + run.number;
+  }
+
+  /**
+   * A line about the caches that every successful item had and a failed one lacked, or nothing.
+   * After {@code npm ci}, only one of a machine's workspaces has {@code node_modules}.
+   */
+  private String lackedCaches(Row failed) {
+    List<Row> done = rows.values().stream().filter(Row::isDone).toList();
+    boolean hasResult = !failed.cells().get(1).isEmpty();
+    if (done.isEmpty() || !hasResult || failed.caches().size() == CACHES_MAX) {
+      return "";
+    }
+    List<String> lacked = new ArrayList<>(done.getFirst().caches());
+    done.forEach(row -> lacked.retainAll(row.caches()));
+    lacked.removeAll(failed.caches());
+    lacked.replaceAll(path -> FileNames.printable(run.project.fromHere(path)));
+    return lacked.isEmpty()
+        ? ""
+        : "\nits workspace lacks %s, which the successful items had. Items that run at the same time share no caches, so let the command make what it needs"
+            .formatted(Words.some(lacked));
+  }
+
+  /** A line for each pattern of {@code --out} that matched nothing in a successful item. */
+  private String unmatched() {
+    Map<String, Integer> counts = new TreeMap<>();
+    for (Row row : rows.values()) {
+      if (row.isDone()) {
+        row.unmatched().forEach(pattern -> counts.merge(pattern, 1, Integer::sum));
+      }
+    }
+    StringBuilder lines = new StringBuilder();
+    counts.forEach(
+        (pattern, count) ->
+            lines.append(
+                "\n--out %s matched nothing in %s".formatted(pattern, Words.count(count, "item"))));
+    return lines.toString();
   }
 }

@@ -10,6 +10,7 @@ import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Settings;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
+import io.grapevine.run.folder.Project;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -34,7 +35,9 @@ class SweepResultsTest {
   @TempDir private Path folder;
   private HttpServer server;
   private SweepResults sweep;
+  private RunRecord run;
   private volatile int refusal;
+  private volatile String results = RESULTS;
 
   @BeforeEach
   void start() throws IOException {
@@ -44,13 +47,14 @@ class SweepResultsTest {
         call -> {
           try (call) {
             call.sendResponseHeaders(call.getRequestMethod().equals("GET") ? 200 : refusal, 0);
-            call.getResponseBody().write(RESULTS.getBytes(UTF_8));
+            call.getResponseBody().write(results.getBytes(UTF_8));
           }
         });
     server.start();
-    RunRecord run = new RunRecord(1, folder);
+    run = new RunRecord(1, folder);
     run.words = List.of("run", "echo", "{}");
     run.folder = folder;
+    run.project = new Project(folder, "");
     run.items = new Items(Map.of("", List.of("a", "b")));
     run.pending = List.of(0, 1);
     run.id = "batch";
@@ -81,6 +85,34 @@ class SweepResultsTest {
 
     assertThat(sweep.unfinished()).containsExactly(0);
     assertThat(sweep.report()).contains("No machine has its files");
+  }
+
+  @Test
+  void reportCountsTheItemsInWhichAPatternMatchedNothing() throws IOException {
+    run.words = List.of("run", "--out", "{}.jar", "--out", "*.log", "echo", "{}");
+    results =
+        """
+        {"item":1,"result":{"exitCode":0,"unmatched":["/a.jar","*.log"]}}
+        {"item":2,"result":{"exitCode":0,"unmatched":["/b.jar"]}}
+        """;
+
+    collect();
+
+    assertThat(sweep.report())
+        .contains("--out {}.jar matched nothing in 2 items", "*.log matched nothing in 1 item");
+  }
+
+  @Test
+  void reportNamesTheCacheThatOnlyAFailedItemLacked() throws IOException {
+    results =
+        """
+        {"item":1,"result":{"exitCode":0,"caches":[{"path":"node_modules"},{"path":".turbo"}]}}
+        {"item":2,"result":{"exitCode":1,"caches":[{"path":".turbo"}]}}
+        """;
+
+    collect();
+
+    assertThat(sweep.report()).contains("b failed\nits workspace lacks node_modules, which");
   }
 
   @Test
