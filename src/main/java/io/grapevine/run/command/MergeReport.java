@@ -47,6 +47,7 @@ record MergeReport(Outcome outcome, Project project) {
               moved.addAll(List.of(source, path, ends.getFirst(), ends.getLast()));
             });
     Map<String, Long> created = new TreeMap<>();
+    Set<String> links = new LinkedHashSet<>();
     List<String> changed = new ArrayList<>();
     Set<String> deleted = new LinkedHashSet<>();
     for (Change change : outcome.changes()) {
@@ -63,12 +64,18 @@ record MergeReport(Outcome outcome, Project project) {
         deleted.add(shown(name));
       } else if (change.before() == null || newFolders.contains(path)) {
         created.merge(name, after.size(), Long::sum);
+        if (after.target() != null) {
+          links.add(path);
+        }
       } else if (!isOnlyTouched(change)) {
         changed.add(shown(path));
       }
     }
     List<String> sized = new ArrayList<>();
-    created.forEach((path, size) -> sized.add(shown(path) + " (" + Words.size(size) + ")"));
+    created.forEach(
+        (path, size) ->
+            sized.add(
+                shown(path) + " (" + (links.contains(path) ? "link" : Words.size(size)) + ")"));
     return listed("; new here: ", sized)
         + listed("; changed: ", changed)
         + listed("; renamed: ", renamed)

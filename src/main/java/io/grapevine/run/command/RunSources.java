@@ -219,8 +219,10 @@ final class RunSources {
     return FileNames.join(source.base(), path);
   }
 
+  /** A bare dot would be unclear for the cache in which the user stands. */
   private String shown(String path) {
-    return FileNames.printable(project.fromHere(path));
+    return FileNames.printable(
+        path.equals(project.directory()) ? "../" + FileNames.name(path) : project.fromHere(path));
   }
 
   /** Says what has changed since the last run, as in "sent 1 file, 2 kB; with data (3 GB)". */

@@ -36,6 +36,14 @@ class MergeReportTest {
   }
 
   @Test
+  void summaryGivesNoSizeForASymlink() {
+    Change link = new Change("api/lib.so", null, Entry.link("api/lib.so", "lib.so.1"));
+
+    assertThat(report(List.of(link), Map.of(), List.of()).summary())
+        .isEqualTo("; new here: lib.so (link)");
+  }
+
+  @Test
   void conflictSaysWhereTheOtherVersionIs() {
     Conflict conflict = new Conflict("api/a", Conflict.Reason.CHANGED, "api/a.run-7");
 

@@ -289,6 +289,13 @@ class RunSourcesTest {
   }
 
   @Test
+  void firstLineNamesTheCacheInWhichTheUserStands() throws Exception {
+    sh("put a.c build/CMakeCache.txt");
+
+    assertThat(scanIn("build").describeLeftOut()).isEqualTo("left out ../build");
+  }
+
+  @Test
   void firstLineTellsOnlyWhatHasChangedSinceTheLastRun() throws Exception {
     sh("put a b .env node_modules/x");
     assertThat(firstLine()).isEqualTo("sent 2 files, 4 B; left out .env, node_modules");
