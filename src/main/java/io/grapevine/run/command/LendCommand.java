@@ -34,17 +34,7 @@ record LendCommand(Terminal terminal, PeerClient peer) {
     JsonNode lending = peer.call("GET", LENDING);
     Set<String> to = new LinkedHashSet<>(Json.strings(lending.path("to")));
     Set<String> read = new LinkedHashSet<>(Json.strings(lending.path("read")));
-    Set<String> named = new HashSet<>();
-    for (String names : arguments.all(RunOption.TO)) {
-      for (String name : names.split(",", -1)) {
-        // The removal of a machine has ended the lending to it.
-        if (to.contains(name) || !isOff || !MemberCommands.isRemoved(name, peer)) {
-          String id = to.contains(name) ? name : MemberCommands.peerId(name, peer);
-          named.add(id);
-          change(to, id, isOff);
-        }
-      }
-    }
+    Set<String> named = changeBorrowers(to, arguments, isOff);
     List<String> unnamed = noSandbox ? losingTheSandboxUnnamed(lending, named) : List.of();
     if (!unnamed.isEmpty()) {
       throw new UsageException(
@@ -79,6 +69,23 @@ record LendCommand(Terminal terminal, PeerClient peer) {
           .println("No machine may run commands here. To let one: grapevine lend --to NAME");
       printSandbox(lending.path("sandbox"));
     }
+  }
+
+  /** Adds or removes the machines of {@code --to}, and returns their ids. */
+  private Set<String> changeBorrowers(Set<String> to, Arguments arguments, boolean isOff)
+      throws IOException {
+    Set<String> named = new HashSet<>();
+    for (String names : arguments.all(RunOption.TO)) {
+      for (String name : names.split(",", -1)) {
+        // The removal of a machine has ended the lending to it.
+        if (to.contains(name) || !isOff || !MemberCommands.isRemoved(name, peer)) {
+          String id = to.contains(name) ? name : MemberCommands.peerId(name, peer);
+          named.add(id);
+          change(to, id, isOff);
+        }
+      }
+    }
+    return named;
   }
 
   /**
