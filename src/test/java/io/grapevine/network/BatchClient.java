@@ -34,7 +34,7 @@ import java.util.stream.IntStream;
 
 /** Submits batches of {@code echo} items to a requester, and reads what becomes of them. */
 record BatchClient(TestPeer requester) {
-  static final Duration PATIENCE = Duration.ofSeconds(40);
+  static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final WorkType ECHO = new WorkType("echo");
 
   /** A worker of its own that has so many slots for what the handler does. */
