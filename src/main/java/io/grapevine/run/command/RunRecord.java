@@ -252,7 +252,12 @@ final class RunRecord {
       close(FAILED, this + " did not start: " + why);
     } else {
       // A new run leaves no trace, and gives its number back.
-      new Folder(directory, null).delete();
+      try {
+        new Folder(directory, null).delete();
+      } catch (IOException kept) {
+        // NFS and FUSE keep a directory while its lock is open. That must not hide why the run
+        // failed, and a directory without a record counts as no run.
+      }
     }
   }
 
