@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -123,19 +124,26 @@ public final class DiskFaults implements AutoCloseable {
     }
   }
 
-  /** Takes the faults and the machines in turns, each at a random step. */
+  /**
+   * Takes the faults and the machines in turns, each at a random step. The property {@code
+   * disk.only} selects some by a regular expression, such as "laptop:FULL".
+   */
   private List<Trial> choose(int usual) {
     List<List<Trial>> kinds = new ArrayList<>();
     for (Machine victim : List.of(requester, worker)) {
       int steps = victim.disk().steps();
       System.out.printf("The workload has %d steps on the disk of %s%n", steps, victim);
       for (Fault fault : Fault.values()) {
-        List<Trial> kind = new ArrayList<>();
+        // The number of steps varies a little, and must not change which steps a seed chooses.
+        Random ranks = new Random(random.nextLong());
+        TreeMap<Long, Trial> byRank = new TreeMap<>();
         for (int step = 0; step < steps; step++) {
-          kind.add(new Trial(victim, fault, step));
+          byRank.put(ranks.nextLong(), new Trial(victim, fault, step));
         }
-        Collections.shuffle(kind, random);
-        kinds.add(kind);
+        List<Trial> kind = new ArrayList<>(byRank.values());
+        if ((victim + ":" + fault).matches(System.getProperty("disk.only", ".*"))) {
+          kinds.add(kind);
+        }
       }
     }
     Collections.shuffle(kinds, random);
@@ -173,7 +181,8 @@ public final class DiskFaults implements AutoCloseable {
         }
       };
     } catch (ExecutionException | TimeoutException | AssertionError broken) {
-      throw new AssertionError(what, broken);
+      // A summary of the build shows no causes.
+      throw new AssertionError(what + ": " + broken, broken);
     }
   }
 
