@@ -1154,7 +1154,7 @@ paths:
       requestBody:
         content:
           text/plain:
-            schema: {type: string}
+            schema: {type: string, minLength: 1}
         required: true
       responses:
         "200":

@@ -36,6 +36,7 @@ class Submit {
                 null,
                 null,
                 null,
+                null,
                 null);
     System.out.println(job.getStatus() + " " + job.getResult().getJson());
     System.out.println(batch.getStatus() + " " + batch.getSucceeded());

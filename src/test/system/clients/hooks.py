@@ -23,6 +23,8 @@ BEYOND_SCHEMAS = re.compile("|".join([
     # No pattern says which URLs can be parsed, or which addresses callbacks may reach.
     r"must be an absolute http or https URL",
     r'"(pointer|parameter)":"/?callback"',
+    # An empty string of lines is sent as no body at all.
+    r"The batch has no items",
     # The body has the digests of its own bytes.
     r"A line names no block",
 ]))
