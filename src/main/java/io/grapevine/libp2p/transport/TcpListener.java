@@ -21,12 +21,19 @@ public final class TcpListener implements AutoCloseable {
    */
   private static final Duration PAUSE = Duration.ofMillis(100);
 
+  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
+
   private final ServerSocket socket;
+  private final Thread accepting;
   private final Consumer<Socket> acceptor;
 
   private TcpListener(ServerSocket socket, Consumer<Socket> acceptor) {
     this.socket = socket;
     this.acceptor = acceptor;
+    this.accepting =
+        Thread.ofVirtual()
+            .name("libp2p-accept-" + socket.getLocalPort())
+            .unstarted(this::acceptLoop);
   }
 
   /**
@@ -46,7 +53,7 @@ public final class TcpListener implements AutoCloseable {
       throw new IOException("cannot listen on " + address + ": " + e.getMessage(), e);
     }
     TcpListener listener = new TcpListener(socket, acceptor);
-    Thread.ofVirtual().name("libp2p-accept-" + socket.getLocalPort()).start(listener::acceptLoop);
+    listener.accepting.start();
     return listener;
   }
 
@@ -74,9 +81,14 @@ public final class TcpListener implements AutoCloseable {
     }
   }
 
+  /** Returns when the port is free, which Java defers until the waiting thread has woken up. */
   @Override
   public void close() {
-
     Sockets.closeQuietly(socket);
+    try {
+      boolean _ = accepting.join(CLOSE_LIMIT);
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+    }
   }
 }
