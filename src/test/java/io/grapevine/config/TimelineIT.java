@@ -33,8 +33,7 @@ class TimelineIT extends PageFixture {
     browser.see("transcribe running");
     gate.countDown();
     browser.see("attic-nas garage-pc 1 done studio");
-    // The middle of the canvas is a little below that of the lanes, because of the axis.
-    browser.drag(".task-stream canvas", 0, -11, 0);
+    clickAlongTheMiddleLaneUntil("#/jobs/" + job);
     browser.see("Succeeded after");
     assertThat(browser.address()).endsWith("#/jobs/" + job);
   }
@@ -119,6 +118,25 @@ class TimelineIT extends PageFixture {
               return browser.textOf(".task-stream .details");
             },
             details -> details.contains(text));
+  }
+
+  /** Where a bar begins depends on how long its job has waited. */
+  private static void clickAlongTheMiddleLaneUntil(String address) {
+    int width =
+        Integer.parseInt(
+            browser.script("return document.querySelector('.task-stream canvas').clientWidth"));
+    Iterator<Integer> tenths = Stream.iterate(0, tenth -> tenth == 4 ? -3 : tenth + 1).iterator();
+    await(address)
+        .atMost(PATIENCE)
+        .until(
+            () -> {
+              if (!browser.address().endsWith(address)) {
+                // The middle of the canvas is a little below that of the lanes, because of the
+                // axis.
+                browser.drag(".task-stream canvas", tenths.next() * width / 10, -11, 0);
+              }
+              return browser.address().endsWith(address);
+            });
   }
 
   private static void focusTimeline() {
