@@ -34,8 +34,9 @@
     <service.content>static/**,python/**,META-INF/build-info.properties,META-INF/sbom/**</service.content>
     <service.beans>org/**,**/*__*.class,**/*SpringCGLIB*.class</service.beans>
     <maven-failsafe-plugin.version>${maven-surefire-plugin.version}</maven-failsafe-plugin.version>
-    <!-- Tests measure the live heap, so a full collection must leave no garbage. -->
-    <testJvm>${quickJvm} -XX:ReservedCodeCacheSize=200m -XX:SweeperThreshold=100 -XX:MarkSweepDeadRatio=0 -XX:MetaspaceSize=256m --enable-native-access=ALL-UNNAMED</testJvm>
+    <!-- Tests measure the live heap, so a full collection must leave no garbage. The export lets them count virtual threads. -->
+    <testJvm>${quickJvm} -XX:ReservedCodeCacheSize=200m -XX:SweeperThreshold=100 -XX:MarkSweepDeadRatio=0 -XX:MetaspaceSize=256m
+      --enable-native-access=ALL-UNNAMED --add-exports=java.base/jdk.internal.vm=ALL-UNNAMED</testJvm>
     <!-- The library of which the shade plugin keeps only a few classes. -->
     <trimmedCrypto>org.bouncycastle:bcprov-jdk18on</trimmedCrypto>
     <!-- The quick set, as expressions of JUnit tags: docs/develop/tests.md. The profiles full and rest choose other sets. -->

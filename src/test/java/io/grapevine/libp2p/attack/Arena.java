@@ -122,6 +122,7 @@ final class Arena implements AutoCloseable {
    */
   void endures(String name, int growthMib, Attack attack) throws Exception {
     int threadsBefore = Gauges.stackThreads();
+    assertThat(threadsBefore).as("threads of the honest peers").isPositive();
     long heapBefore = Gauges.liveHeap();
     heapLimit = heapBefore + growthMib * MIB;
     peakHeap = heapBefore;

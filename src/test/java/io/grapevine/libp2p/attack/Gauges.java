@@ -1,18 +1,12 @@
 package io.grapevine.libp2p.attack;
 
-import com.sun.management.HotSpotDiagnosticMXBean;
-import com.sun.management.HotSpotDiagnosticMXBean.ThreadDumpFormat;
-import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Measures heap and threads around an attack. */
 final class Gauges {
-  private static final Pattern STACK_THREAD =
-      Pattern.compile("\"(libp2p|pubsub)-(?!validator)[^\"]*\"");
+  private static final Pattern STACK_THREAD = Pattern.compile("(libp2p|pubsub)-(?!validator)");
 
   private Gauges() {}
 
@@ -28,26 +22,36 @@ final class Gauges {
   }
 
   /**
-   * Threads of the stack, virtual ones included, which no counter of the platform knows: taken from
-   * a dump by their names. The validators do not count: their number is fixed, and they start with
-   * the first messages.
+   * Counts the threads of the stack by their names, virtual ones included. The validators do not
+   * count: their number is fixed, and they start with the first messages.
+   *
+   * <p>The only public way to list virtual threads is a thread dump, which can crash Java 25 while
+   * they mount and unmount (JDK-8364343). So this asks the JDK's internal thread containers, which
+   * needs {@code --add-exports java.base/jdk.internal.vm=ALL-UNNAMED}.
    */
   static int stackThreads() {
     try {
-      Path folder = Files.createTempDirectory("threads");
-      Path dump = folder.resolve("dump.json");
-      ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
-          .dumpThreads(dump.toString(), ThreadDumpFormat.JSON);
-      Matcher names = STACK_THREAD.matcher(Files.readString(dump));
-      int count = 0;
-      while (names.find()) {
-        count++;
-      }
-      Files.delete(dump);
-      Files.delete(folder);
-      return count;
-    } catch (IOException e) {
-      throw new AssertionError("no thread dump could be written", e);
+      return count(
+          Class.forName("jdk.internal.vm.ThreadContainers").getMethod("root").invoke(null));
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("the threads cannot be listed; see testJvm in pom.xml", e);
     }
+  }
+
+  private static int count(Object container) throws ReflectiveOperationException {
+    int count = 0;
+    for (Object thread : members(container, "threads")) {
+      count += STACK_THREAD.matcher(((Thread) thread).getName()).lookingAt() ? 1 : 0;
+    }
+    for (Object child : members(container, "children")) {
+      count += count(child);
+    }
+    return count;
+  }
+
+  private static Object[] members(Object container, String method)
+      throws ReflectiveOperationException {
+    Class<?> type = Class.forName("jdk.internal.vm.ThreadContainer");
+    return ((Stream<?>) type.getMethod(method).invoke(container)).toArray();
   }
 }
