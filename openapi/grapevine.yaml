@@ -961,6 +961,39 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/jobs/{id}/channel:
+    x-feature: run
+    get:
+      operationId: openJobChannel
+      tags: [files]
+      summary: Open a channel of a running job as a WebSocket
+      description: >-
+        Only for the submitter, at the peer that has the job. Binary messages of at most 65536 bytes carry the bytes,
+        and an empty one ends its direction. A text message from the peer is JSON with status and detail, and ends the
+        channel with that error. The call waits ten seconds for a job that has not started.
+      security: [{key: [run]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - name: name
+          in: query
+          required: true
+          description: A kind that the job serves, then optionally a slash and an argument, as in port/6006.
+          schema: {type: string, pattern: '^[a-z][a-z0-9-]{0,31}(/[ -~]{0,1024})?$'}
+      responses:
+        "101":
+          description: The job has accepted the channel.
+          headers:
+            Grapevine-Attempt:
+              description: Number of the attempt.
+              schema: {type: integer}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "409": {$ref: "#/components/responses/ChannelRefused"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/trees:
     post:
       operationId: addFile
@@ -2169,6 +2202,12 @@ components:
             title: Job is finished
             status: 409
             detail: The job already has its outcome, which is final.
+    ChannelRefused:
+      description: "The job refuses the channel, or is over: `channel-refused`, `job-finished`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example: {type: /problems/channel-refused, title: Channel is refused, status: 409, detail: The command takes no input.}
     InputClosed:
       description: "Input is closed: `input-closed`."
       content:

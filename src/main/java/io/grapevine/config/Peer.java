@@ -2,6 +2,7 @@ package io.grapevine.config;
 
 import io.grapevine.callback.CallbackSender;
 import io.grapevine.coordination.Consoles;
+import io.grapevine.coordination.JobChannels;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.peer.PeerCoordination;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param pace that all workers keep together
  * @param files moves trees of files between peers
  * @param consoles the standard streams of its jobs at their workers
+ * @param channels opens channels to the attempts of its jobs
  * @param journal the peer's jobs
  * @param callbacks notifies clients that their jobs have ended; absent without the HTTP API
  * @param ledger the outcomes of all peers
@@ -42,6 +44,7 @@ public record Peer(
     SharedPace pace,
     FileExchange files,
     Consoles consoles,
+    JobChannels channels,
     JobJournal journal,
     @Nullable CallbackSender callbacks,
     OutcomeLedger ledger,

@@ -4,6 +4,7 @@ import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.Consoles;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.JobChannels;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.PrivateFiles;
@@ -161,6 +162,11 @@ public class PeerAutoConfiguration {
   @Bean
   Consoles grapevineConsoles(Peer peer) {
     return peer.consoles();
+  }
+
+  @Bean
+  JobChannels grapevineJobChannels(Peer peer) {
+    return peer.channels();
   }
 
   @Bean

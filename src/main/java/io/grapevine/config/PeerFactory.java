@@ -29,6 +29,7 @@ import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.resources.AccessList;
+import io.grapevine.network.ChannelStreams;
 import io.grapevine.network.ConsoleStreams;
 import io.grapevine.network.Libp2pJobNetwork;
 import io.grapevine.network.NetworkConfig;
@@ -222,6 +223,7 @@ final class PeerFactory {
         exchange.pace(coordination::workers),
         files,
         new ConsoleStreams(host, runner),
+        new ChannelStreams(host, runner),
         journal,
         sender,
         ledger,

@@ -38,6 +38,9 @@ public final class Topics {
   /** Stream with output or input of an attempt, see {@link ConsoleStreams}. */
   public static final String CONSOLE_PROTOCOL = "/grapevine/1/console";
 
+  /** Stream of one channel of an attempt, see {@link ChannelStreams}. */
+  public static final String CHANNEL_PROTOCOL = "/grapevine/1/channel";
+
   /** Stream of one HTTP call, named by the libp2p specification "HTTP". */
   public static final String HTTP_PROTOCOL = "/http/1.1";
 
@@ -53,6 +56,7 @@ public final class Topics {
           KEYS_PROTOCOL,
           REQUESTERS_PROTOCOL,
           CONSOLE_PROTOCOL,
+          CHANNEL_PROTOCOL,
           HTTP_PROTOCOL);
 
   private static final String OFFERS = "/grapevine/1/offers/";

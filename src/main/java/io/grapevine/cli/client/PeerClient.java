@@ -131,7 +131,7 @@ public final class PeerClient {
   }
 
   /** The token of the local peer never goes to another one. */
-  private @Nullable String key() throws CommandException {
+  @Nullable String key() throws CommandException {
     if (url().isPresent()) {
       return settings.environment().get(KEY);
     }
@@ -228,25 +228,31 @@ public final class PeerClient {
   }
 
   private PeerException refusal(String service, HttpURLConnection call) throws IOException {
-    int status = call.getResponseCode();
+    InputStream body = call.getErrorStream();
+    return refusal(
+        service,
+        call.getResponseCode(),
+        json(body == null ? InputStream.nullInputStream() : body),
+        Objects.requireNonNullElse(call.getHeaderField("Location"), ""));
+  }
+
+  PeerException refusal(String service, int status, JsonNode problem, String location) {
     if (status == HttpURLConnection.HTTP_UNAUTHORIZED && url().isPresent()) {
       return new PeerException(
           status, "The peer at %s needs one of its keys. Put it into %s.".formatted(service, KEY));
     }
-    InputStream body = call.getErrorStream();
-    JsonNode problem = json(body == null ? InputStream.nullInputStream() : body);
     String detail = problem.path("detail").asString(problem.path("title").asString(""));
     boolean isAboutTrust = problem.path("type").asString("").endsWith("/not-trusted");
     return new PeerException(
         status,
         problem.path("type").asString(""),
-        Objects.requireNonNullElse(call.getHeaderField("Location"), ""),
+        location,
         (REFUSALS.contains(status) || isAboutTrust) && !detail.isEmpty()
             ? detail
             : "The peer at %s answered with status %d. %s".formatted(service, status, detail));
   }
 
-  private static PeerException silent(String service, IOException cause) {
+  static PeerException silent(String service, IOException cause) {
     return new PeerException(
         PeerException.NO_ANSWER,
         "The peer at %s does not answer: %s. Look at its log."

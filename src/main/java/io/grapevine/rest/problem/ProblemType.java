@@ -62,6 +62,8 @@ public enum ProblemType {
       406, "Not acceptable", "The resource is not available in any media type named in Accept."),
   JOB_FINISHED(409, "Job is finished", "The job already has its outcome, which is final."),
   NO_RESULT(409, "No result", "The job is not over, or it did not succeed."),
+  CHANNEL_REFUSED(
+      409, "Channel is refused", "The job does not open this channel. The detail has the reason."),
   INPUT_CLOSED(
       409,
       "Input is closed",

@@ -12,7 +12,8 @@ final class RunAccess implements AccessRule {
       return Optional.of(Right.ADMIN); // The terms name paths of the owner.
     }
     boolean isInput = method.equals("POST") && path.matches("/api/v1/jobs/[^/]+/stdin");
-    return isInput || path.equals(FileRulesController.PATH)
+    boolean isChannel = path.matches("/api/v1/jobs/[^/]+/channel");
+    return isInput || isChannel || path.equals(FileRulesController.PATH)
         ? Optional.of(Right.RUN)
         : Optional.empty();
   }

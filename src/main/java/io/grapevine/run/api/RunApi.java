@@ -12,6 +12,7 @@ import org.springframework.context.annotation.Import;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnBean(Submissions.class)
 @Import({
+  ChannelController.class,
   ConsoleController.class,
   FileRulesController.class,
   LendingController.class,

@@ -45,6 +45,7 @@ final class HandlerRun {
   private final long startedNanos = System.nanoTime();
   private final CountDownLatch reported = new CountDownLatch(1);
   private @Nullable RunConsole console;
+  private final AttemptChannels channels = new AttemptChannels();
   private final AtomicLong sent = new AtomicLong();
   private volatile Optional<TraceParent> trace = Optional.empty();
 
@@ -95,6 +96,10 @@ final class HandlerRun {
       console = new RunConsole(reported);
     }
     return console;
+  }
+
+  AttemptChannels channels() {
+    return channels;
   }
 
   Content payload() {
@@ -221,6 +226,7 @@ final class HandlerRun {
     } catch (RuntimeException e) {
       LOG.error("The listener failed at the end of {}", assignment, e);
     } finally {
+      channels.end();
       reported.countDown();
     }
     return true;

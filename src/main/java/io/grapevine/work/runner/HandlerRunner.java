@@ -1,6 +1,8 @@
 package io.grapevine.work.runner;
 
+import io.grapevine.coordination.Channel;
 import io.grapevine.coordination.Consoles;
+import io.grapevine.coordination.JobChannels;
 import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.PayloadError;
@@ -49,7 +51,7 @@ import org.slf4j.event.Level;
  * thread is abandoned. While too many abandoned threads are alive, new runs fail immediately, so
  * that other workers get them.
  */
-public final class HandlerRunner implements JobRunner, Consoles {
+public final class HandlerRunner implements JobRunner, Consoles, JobChannels.Server {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerRunner.class);
 
   private static final Failure CANCELLED =
@@ -148,6 +150,18 @@ public final class HandlerRunner implements JobRunner, Consoles {
         .filter(run -> run.assignment().attempt().equals(attempt))
         .findAny()
         .map(HandlerRun::console);
+  }
+
+  /** Requesters choose the ids of their jobs, so the id alone does not say whose run it is. */
+  @Override
+  public void serve(PeerId requester, AttemptId attempt, Channel channel) throws IOException {
+    runs.values().stream()
+        .filter(run -> run.assignment().requester().equals(requester))
+        .filter(run -> run.assignment().attempt().equals(attempt))
+        .findAny()
+        .orElseThrow(AttemptChannels::ended)
+        .channels()
+        .serve(channel);
   }
 
   /** Runs in progress. */

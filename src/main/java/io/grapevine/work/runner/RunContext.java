@@ -11,6 +11,7 @@ import io.grapevine.job.StopSignal;
 import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.HeapBudget;
+import io.grapevine.work.ChannelHandler;
 import io.grapevine.work.Console;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
@@ -132,6 +133,13 @@ final class RunContext implements JobContext, AutoCloseable {
       throw WorkException.retryable("This item has to wait.").after(time);
     }
     Thread.sleep(time);
+  }
+
+  @Override
+  public void serve(String kind, ChannelHandler handler) {
+    if (item == null) {
+      run.channels().offer(kind, handler);
+    }
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.RunHandler;
+import io.grapevine.testing.FakeChannels;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,11 @@ public class RunSlice {
   IdentityProperties identity() throws IOException {
     return new IdentityProperties(
         Files.createTempDirectory(Path.of("target"), "run-api").resolve("peer.key"));
+  }
+
+  @Bean
+  FakeChannels channels() {
+    return new FakeChannels();
   }
 
   @Bean

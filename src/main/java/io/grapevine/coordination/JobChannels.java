@@ -1,0 +1,28 @@
+package io.grapevine.coordination;
+
+import io.grapevine.job.AttemptId;
+import io.grapevine.libp2p.peer.PeerId;
+import java.io.IOException;
+
+/** Port: opens channels to the attempts of this requester. Safe for use by many threads. */
+public interface JobChannels {
+  /**
+   * Opens a channel, and waits until the attempt has accepted it.
+   *
+   * @param name matches {@link Channel#NAME}
+   * @throws ChannelException if the worker refuses
+   * @throws IOException if the worker cannot be reached, or does not answer within 30 seconds
+   */
+  Channel open(PeerId worker, AttemptId attempt, String name) throws IOException;
+
+  /** The worker's side, which the network calls. */
+  interface Server {
+    /**
+     * Serves a channel, and returns when its handler has returned.
+     *
+     * @param requester as the handshake of the connection has proven it
+     * @throws ChannelException to refuse or end the channel with a message
+     */
+    void serve(PeerId requester, AttemptId attempt, Channel channel) throws IOException;
+  }
+}

@@ -1,0 +1,184 @@
+package io.grapevine.network;
+
+import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.JobChannels;
+import io.grapevine.job.AttemptId;
+import io.grapevine.libp2p.host.ProtocolBinding;
+import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.host.Swarm;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.network.wire.ChannelRequest;
+import io.grapevine.network.wire.WireFields;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.Pipe;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries each channel on one libp2p stream from the requester to the worker. The stream's window
+ * is the channel's flow control, and the connection's keep-alive detects a dead peer, so an idle
+ * channel sends nothing. A peer that is its own worker uses two pipes instead.
+ */
+public final class ChannelStreams implements JobChannels {
+  private static final Logger LOG = LoggerFactory.getLogger(ChannelStreams.class);
+
+  private static final int REQUEST_MAX = 2048;
+  private static final int STREAMS_PER_PEER = 256;
+  private static final Duration DIAL_LIMIT = Duration.ofSeconds(8);
+  private static final Duration ACCEPT_LIMIT = Duration.ofSeconds(30);
+
+  /** For the requester to read the last window of a channel whose handler has returned. */
+  private static final Duration DRAIN_LIMIT = Duration.ofMinutes(10);
+
+  /** A channel may be idle or blocked for as long as its attempt runs. */
+  private static final Duration UNLIMITED = Duration.ofDays(3650);
+
+  /** The worker's end of one channel. */
+  public interface Handler {
+    void serve(Channel channel) throws IOException;
+  }
+
+  private final Swarm host;
+  private final Server server;
+
+  /** Serves the protocol from now on. */
+  public ChannelStreams(Swarm host, Server server) {
+    this.host = host;
+    this.server = server;
+    host.register(new ProtocolBinding(Topics.CHANNEL_PROTOCOL, STREAMS_PER_PEER, this::serve));
+  }
+
+  @Override
+  public Channel open(PeerId worker, AttemptId attempt, String name) throws IOException {
+    return worker.equals(host.peerId())
+        ? openLocal(name, channel -> server.serve(worker, attempt, channel))
+        : awaitAcceptance(dial(worker, attempt, name));
+  }
+
+  private static Channel awaitAcceptance(FramedChannel channel) throws IOException {
+    CompletableFuture<Void> accepted = closeUnlessDone(channel, ACCEPT_LIMIT);
+    try {
+      channel.awaitAcceptance();
+      return channel;
+    } catch (IOException | RuntimeException failed) {
+      channel.close();
+      throw failed;
+    } finally {
+      accepted.complete(null);
+    }
+  }
+
+  private static CompletableFuture<Void> closeUnlessDone(Channel channel, Duration limit) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    var _ =
+        done.orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
+            .exceptionally(
+                _ -> {
+                  channel.close();
+                  return null;
+                });
+    return done;
+  }
+
+  private FramedChannel dial(PeerId worker, AttemptId attempt, String name) throws IOException {
+    Stream stream = host.open(worker, List.of(Topics.CHANNEL_PROTOCOL), DIAL_LIMIT);
+    try {
+      WireFields.send(
+          stream.output(),
+          ChannelRequest.newBuilder()
+              .setJobId(WireFields.jobId(attempt.job()))
+              .setAttempt(attempt.number())
+              .setName(name));
+      return channelOn(stream, name, false);
+    } catch (IOException | RuntimeException failed) {
+      stream.reset();
+      throw failed;
+    }
+  }
+
+  private static FramedChannel channelOn(Stream stream, String name, boolean isWorker) {
+    stream.readTimeout(UNLIMITED);
+    stream.writeTimeout(UNLIMITED);
+    return new FramedChannel(name, isWorker, stream.input(), stream.output(), stream::reset);
+  }
+
+  /** Opens a channel to a handler in this process, which runs on a virtual thread. */
+  public static Channel openLocal(String name, Handler handler) throws IOException {
+    Pipe up = Pipe.open();
+    Pipe down = Pipe.open();
+    Runnable abort = () -> closeAll(up.source(), up.sink(), down.source(), down.sink());
+    InputStream in = inputOf(up);
+    FramedChannel served = new FramedChannel(name, true, in, outputOf(down), abort);
+    Thread.ofVirtual().name("grapevine-channel").start(() -> serve(handler, served, in));
+    return awaitAcceptance(new FramedChannel(name, false, inputOf(down), outputOf(up), abort));
+  }
+
+  private static InputStream inputOf(Pipe pipe) {
+    return new BufferedInputStream(Channels.newInputStream(pipe.source()));
+  }
+
+  private static OutputStream outputOf(Pipe pipe) {
+    return new BufferedOutputStream(Channels.newOutputStream(pipe.sink()));
+  }
+
+  private static void closeAll(Closeable... ends) {
+    for (Closeable end : ends) {
+      try {
+        end.close();
+      } catch (IOException failed) {
+        LOG.debug("A pipe was not closed", failed);
+      }
+    }
+  }
+
+  private void serve(Stream stream) throws IOException {
+    stream.readTimeout(DIAL_LIMIT);
+    ChannelRequest request = WireFields.read(stream.input(), ChannelRequest.parser(), REQUEST_MAX);
+    String name = request.getName();
+    WireFields.require(Channel.NAME.matcher(name).matches(), "a channel has a malformed name");
+    AttemptId attempt = WireFields.attemptId(request.getJobId(), request.getAttempt());
+    serve(
+        channel -> server.serve(stream.remotePeer(), attempt, channel),
+        channelOn(stream, name, true),
+        stream.input());
+  }
+
+  /** The requester closes first, since a reset from here would destroy what it has not read. */
+  private static void serve(Handler handler, FramedChannel channel, InputStream raw) {
+    try (channel) {
+      ChannelException error = null;
+      try {
+        handler.serve(channel);
+      } catch (ChannelException refused) {
+        error = refused;
+      } catch (IOException broken) {
+        error =
+            ChannelException.temporary("The channel broke at the worker: " + broken.getMessage());
+      }
+      CompletableFuture<Void> drained = closeUnlessDone(channel, DRAIN_LIMIT);
+      try {
+        if (error == null) {
+          channel.closeWrite();
+        } else {
+          channel.fail(error);
+        }
+        raw.transferTo(OutputStream.nullOutputStream());
+      } finally {
+        drained.complete(null);
+      }
+    } catch (IOException closed) {
+      LOG.trace("The requester has closed a channel", closed);
+    }
+  }
+}

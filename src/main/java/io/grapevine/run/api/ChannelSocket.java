@@ -1,0 +1,162 @@
+package io.grapevine.run.api;
+
+import io.grapevine.coordination.Channel;
+import io.grapevine.rest.problem.ProblemException;
+import jakarta.websocket.CloseReason;
+import jakarta.websocket.Endpoint;
+import jakarta.websocket.EndpointConfig;
+import jakarta.websocket.Session;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Joins a client's WebSocket to a channel. A binary message carries bytes, and an empty one ends
+ * its direction. A text message from the peer reports an error. Both directions block instead of
+ * buffering, so the window of the channel reaches the client as TCP's own back pressure.
+ */
+final class ChannelSocket extends Endpoint {
+  private static final Logger LOG = LoggerFactory.getLogger(ChannelSocket.class);
+
+  /** Most bytes of a message, in both directions. */
+  private static final int MESSAGE_MAX = 64 << 10;
+
+  /** Keeps proxies from closing an idle connection, and finds a client that has vanished. */
+  private static final long HEARTBEAT_SECONDS = 20;
+
+  private static final String SEND_TIMEOUT = "org.apache.tomcat.websocket.BLOCKING_SEND_TIMEOUT";
+
+  private interface Send {
+    void run() throws IOException;
+  }
+
+  private final Channel channel;
+  private final Function<IOException, ProblemException> explain;
+  private final Runnable onEnd;
+  private final Lock sending = new ReentrantLock();
+  private final CountDownLatch ended = new CountDownLatch(1);
+  private final AtomicBoolean isEnded = new AtomicBoolean();
+  private volatile @Nullable Session session;
+
+  /**
+   * @param explain tells the client why the channel broke
+   * @param onEnd is called once
+   */
+  ChannelSocket(Channel channel, Function<IOException, ProblemException> explain, Runnable onEnd) {
+    this.channel = channel;
+    this.explain = explain;
+    this.onEnd = onEnd;
+    // The container never calls an endpoint whose client leaves during the handshake.
+    Thread.ofVirtual().name("grapevine-channel-heartbeat").start(this::beat);
+  }
+
+  @Override
+  public void onOpen(Session opened, EndpointConfig config) {
+    session = opened;
+    opened.setMaxBinaryMessageBufferSize(MESSAGE_MAX);
+    // A client may pause for as long as it likes, as a pager does.
+    opened.getUserProperties().put(SEND_TIMEOUT, TimeUnit.DAYS.toMillis(20));
+    opened.addMessageHandler(byte[].class, (byte[] message) -> toWorker(message));
+    Thread.ofVirtual().name("grapevine-channel-socket").start(() -> toClient(opened));
+  }
+
+  private void toWorker(byte[] message) {
+    try {
+      if (message.length == 0) {
+        channel.closeWrite();
+      } else {
+        channel.output().write(message);
+      }
+    } catch (IOException broken) {
+      LOG.trace("A channel takes no more bytes; its reader reports that", broken);
+    }
+  }
+
+  private void toClient(Session client) {
+    byte[] buffer = new byte[MESSAGE_MAX];
+    try {
+      for (int count = 0; count >= 0; ) {
+        try {
+          InputStream in = channel.input();
+          count = in.read(buffer);
+        } catch (IOException broken) {
+          fail(client, broken);
+          return;
+        }
+        ByteBuffer message = ByteBuffer.wrap(buffer, 0, Math.max(0, count));
+        send(() -> client.getBasicRemote().sendBinary(message));
+      }
+    } catch (IOException | IllegalStateException gone) {
+      end();
+    }
+  }
+
+  private void fail(Session client, IOException broken) throws IOException {
+    if (!isEnded.get()) {
+      ProblemException problem = explain.apply(broken);
+      var error = Map.of("status", problem.type().status(), "detail", problem.getMessage());
+      channel.close();
+      send(() -> client.getBasicRemote().sendText(JsonMapper.shared().writeValueAsString(error)));
+      send(client::close);
+      end();
+    }
+  }
+
+  /**
+   * An unsolicited pong needs no answer (RFC 6455, 5.5.3), which a blocked client could not give.
+   */
+  private void beat() {
+    try {
+      while (!ended.await(HEARTBEAT_SECONDS, TimeUnit.SECONDS)) {
+        Session client = session;
+        if (client == null) {
+          break;
+        }
+        send(() -> client.getBasicRemote().sendPong(ByteBuffer.allocate(0)));
+      }
+    } catch (IOException | IllegalStateException | InterruptedException gone) {
+      LOG.trace("The client of a channel has left", gone);
+    }
+    end();
+  }
+
+  private void send(Send write) throws IOException {
+    sending.lock();
+    try {
+      write.run();
+    } finally {
+      sending.unlock();
+    }
+  }
+
+  @Override
+  public void onClose(Session closed, CloseReason reason) {
+    end();
+  }
+
+  @Override
+  public void onError(Session failed, Throwable error) {
+    LOG.debug("The WebSocket of a channel has failed", error);
+    end();
+  }
+
+  /** Closes the channel. It may be repeated. */
+  void end() {
+    if (isEnded.compareAndSet(false, true)) {
+      ended.countDown();
+      channel.close();
+      onEnd.run();
+    }
+  }
+}
