@@ -2,6 +2,7 @@ package io.grapevine.cli;
 
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.PeerFolders;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
@@ -16,11 +17,15 @@ import io.grapevine.cli.launcher.Installer;
 import io.grapevine.cli.launcher.JavaOptions;
 import io.grapevine.cli.launcher.Signals;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /** Runs the command that the arguments name. Without one, the peer starts. */
 public final class CommandLine {
+  /** A peer logs to stdout, where {@code --json} allows nothing but JSON. */
+  private static final String LOG_FORMAT = "--logging.structured.format.console=";
+
   private final Terminal terminal;
 
   /** Reads, writes and finds everything through the terminal. */
@@ -55,11 +60,15 @@ public final class CommandLine {
       ClassArchive.update(status == Command.DONE && PeerClient.hasCalled());
       System.exit(status);
     }
-    List<String> settings = Arguments.settingsAmong(words);
+    List<String> settings = new ArrayList<>(Arguments.settingsAmong(words));
     if (Installer.jar().isPresent()) {
       for (CommandSet set : CommandTable.sets()) {
         set.beforePeerStarts(settings, terminal);
       }
+    }
+    if (Arguments.asksForJson(List.of(words))
+        && settings.stream().noneMatch(setting -> setting.startsWith(LOG_FORMAT))) {
+      settings.add(LOG_FORMAT + "ecs");
     }
     return settings.toArray(String[]::new);
   }
@@ -86,6 +95,7 @@ public final class CommandLine {
    */
   public int run(String... words) {
     List<String> all = List.of(words);
+    Terminal chosen = Arguments.asksForJson(all) ? terminal.withJson() : terminal;
     try {
       if (!all.isEmpty() && all.getFirst().equals(Completion.WORD)) {
         new Completion(terminal)
@@ -102,10 +112,21 @@ public final class CommandLine {
         throw new UsageException(
             "%s takes no arguments. See: grapevine help %<s".formatted(command.word()));
       }
-      return command.run(arguments, terminal);
+      return command.run(arguments, chosen);
     } catch (IOException failed) {
-      terminal.say(CommandException.explain(failed));
-      return first(all).orElse(ServiceCommand.START).exitCode(failed);
+      String message = CommandException.explain(failed);
+      int exitCode = first(all).orElse(ServiceCommand.START).exitCode(failed);
+      chosen.say(message);
+      chosen.json().error(codeOf(failed), message, exitCode);
+      return exitCode;
     }
+  }
+
+  private static String codeOf(IOException failure) {
+    return switch (failure) {
+      case UsageException _ -> "usage";
+      case PeerException peer -> peer.isTemporary() ? "unavailable" : "refused";
+      default -> "failed";
+    };
   }
 }

@@ -3,8 +3,10 @@ package io.grapevine.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.commands.Command;
+import io.grapevine.cli.commands.ServiceCommand;
 import io.grapevine.coordination.LocalHostName;
 import io.grapevine.job.Digest;
 import io.grapevine.libp2p.identity.KeyFile;
@@ -23,6 +25,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
 
 class CommandLineTest {
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -127,6 +132,34 @@ class CommandLineTest {
     assertThat(commands.run("join", invitation().toLine())).isEqualTo(Command.FAILED);
 
     assertThat(errors.toString(UTF_8)).contains("echo LINE | grapevine join");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "members --json --nonsense, usage, 2",
+    "--json members, usage, 2",
+    "nonsense --json, usage, 2",
+    "join --json LINE, failed, 1",
+    "members --json, unavailable, 1"
+  })
+  void failureIsTheOnlyJsonLine(String words, String code, int exitCode) {
+    assertThat(commands.run(words.split(" "))).isEqualTo(exitCode);
+
+    assertThat(out.toString(UTF_8)).hasLineCount(1).startsWith("{\"type\":\"error\",");
+    JsonNode error = Json.read(out.toByteArray());
+    assertThat(error.path("code").asString()).isEqualTo(code);
+    assertThat(error.path("exitCode").asInt()).isEqualTo(exitCode);
+    assertThat(errors.toString(UTF_8)).contains(error.path("message").asString());
+  }
+
+  @Test
+  void jsonReplacesTheTextAndIsAnOptionOfEveryCommand() {
+    assertThat(commands.run("help", "--json")).isEqualTo(Command.DONE);
+
+    assertThat(out.toString(UTF_8).lines())
+        .hasSizeGreaterThanOrEqualTo(ServiceCommand.values().length)
+        .allSatisfy(
+            line -> assertThat(line).startsWith("{\"type\":\"command\",").contains("[\"--json\"]"));
   }
 
   private static Invitation invitation() {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.GrapevineApplication;
+import io.grapevine.cli.client.Json;
 import io.grapevine.config.Peer;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobQuery;
@@ -60,6 +61,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.util.FileSystemUtils;
+import tools.jackson.databind.JsonNode;
 
 /** The real command, as a process, with two whole peers: a laptop, and a box that is lent to it. */
 @EnabledOnOs(OS.LINUX)
@@ -274,13 +276,47 @@ class RunCommandIT {
 
     command.toHandle().destroy();
 
-    assertThat(end(command).errors()).contains("cancelled");
+    assertThat(end(command).errors()).contains("cancelled").containsPattern("grapevine wait \\d+");
     await()
         .atMost(PATIENCE)
         .until(
             () ->
                 ProcessHandle.allProcesses()
                     .noneMatch(it -> it.info().commandLine().orElse("").endsWith("sleep 987.654")));
+  }
+
+  @Test
+  void jsonHasTheNumberFirstAndNothingThatTheCommandPrints() throws Exception {
+    Ended ended = run("run", "--json", "sh", "-c", "echo {}; echo made >new.txt; exit 3");
+
+    List<JsonNode> lines = ended.out().lines().map(it -> Json.read(it.getBytes(UTF_8))).toList();
+    assertThat(lines)
+        .extracting(it -> it.path("status").asString())
+        .containsExactly("open", "failed");
+    assertThat(ended.errors()).contains("run " + lines.getFirst().path("number").asInt(), "\n{}\n");
+    assertThat(Json.strings(lines.getLast().at("/result/files/created")))
+        .containsExactly("new.txt");
+    assertThat(ended.exitCode()).isEqualTo(3);
+  }
+
+  @Test
+  void commandsThatOnlyWatchLeaveTheRunAlone() throws Exception {
+    String script = "echo begun; read code; echo $code >last; exit $code";
+    Process owner = launch("laptop", "run", "--json", "sh", "-c", script);
+    int number = Json.read(owner.inputReader().readLine().getBytes(UTF_8)).path("number").asInt();
+    Process reader = launch("laptop", "logs", "-f", "" + number);
+    assertThat(reader.inputReader().readLine()).isEqualTo("begun");
+
+    interrupt(reader);
+
+    assertThat(end(reader).errors()).contains("goes on", "grapevine wait " + number);
+    assertThat(run("wait", "--timeout", "1s", "" + number).exitCode()).isEqualTo(75);
+    Process waiting = launch("laptop", "wait", "" + number);
+    owner.getOutputStream().write("7\n".getBytes(UTF_8));
+    owner.getOutputStream().flush();
+    assertThat(end(waiting).exitCode()).isEqualTo(7);
+    assertThat(folder.resolve("last")).hasContent("7");
+    assertThat(end(owner).exitCode()).isEqualTo(7);
   }
 
   @Test

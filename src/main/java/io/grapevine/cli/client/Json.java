@@ -2,6 +2,7 @@ package io.grapevine.cli.client;
 
 import java.io.ByteArrayOutputStream;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -66,7 +67,9 @@ public final class Json {
     return array.valueStream().map(JsonNode::asString).toList();
   }
 
-  /** Writes maps, collections, numbers and booleans as such, and other values as their text. */
+  /**
+   * Writes maps, collections, trees, numbers and booleans as such, and other values as their text.
+   */
   public static byte[] write(Object value) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (JsonGenerator json = FACTORY.createGenerator(ObjectWriteContext.empty(), bytes)) {
@@ -76,7 +79,9 @@ public final class Json {
   }
 
   private static void write(@Nullable Object value, JsonGenerator json) {
-    if (value instanceof Map<?, ?> members) {
+    if (value instanceof JsonNode tree) {
+      write(plain(tree), json);
+    } else if (value instanceof Map<?, ?> members) {
       json.writeStartObject();
       for (Map.Entry<?, ?> member : members.entrySet()) {
         write(member.getValue(), json.writeName(String.valueOf(member.getKey())));
@@ -93,5 +98,19 @@ public final class Json {
     } else {
       json.writeString(value.toString());
     }
+  }
+
+  /** The top level of a tree as a map, a collection or a scalar. A missing node becomes null. */
+  private static @Nullable Object plain(JsonNode tree) {
+    if (tree.isObject()) {
+      Map<String, JsonNode> members = new LinkedHashMap<>();
+      tree.forEachEntry(members::put);
+      return members;
+    } else if (tree.isArray()) {
+      return tree.values();
+    } else if (tree.isNumber()) {
+      return tree.numberValue();
+    }
+    return tree.isBoolean() ? tree.booleanValue() : tree.stringValueOpt().orElse(null);
   }
 }

@@ -4,6 +4,7 @@ import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
@@ -21,6 +22,7 @@ import java.util.Optional;
  * @param out gets the answers, and the output of runs
  * @param errors gets the lines of Grapevine itself
  * @param isInteractive whether a person reads what goes to {@code errors}
+ * @param json gets the answers for programs
  */
 public record Terminal(
     Map<String, String> environment,
@@ -28,9 +30,21 @@ public record Terminal(
     InputStream in,
     PrintStream out,
     PrintStream errors,
-    boolean isInteractive) {
+    boolean isInteractive,
+    JsonLines json) {
 
   private static final String DEVICE = "/dev/tty";
+
+  /** A terminal that prints text, and no JSON. */
+  public Terminal(
+      Map<String, String> environment,
+      Path folder,
+      InputStream in,
+      PrintStream out,
+      PrintStream errors,
+      boolean isInteractive) {
+    this(environment, folder, in, out, errors, isInteractive, JsonLines.OFF);
+  }
 
   /** That of this process. */
   public static Terminal ofProcess() {
@@ -66,10 +80,22 @@ public record Terminal(
       Process test =
           new ProcessBuilder("/bin/sh", "-c", "test -t 2").redirectError(Redirect.INHERIT).start();
       return new Terminal(
-          environment, folder, in, out, errors, test.onExit().join().exitValue() == 0);
+          environment, folder, in, out, errors, test.onExit().join().exitValue() == 0, json);
     } catch (IOException noShell) {
       return this;
     }
+  }
+
+  /** The same, but stdout gets the JSON lines, and the text for {@link #out} is discarded. */
+  public Terminal withJson() {
+    PrintStream discarded = new PrintStream(OutputStream.nullOutputStream());
+    return new Terminal(
+        environment, folder, in, discarded, errors, isInteractive, new JsonLines(out));
+  }
+
+  /** The same, with other streams for the text. */
+  public Terminal withOutput(PrintStream newOut, PrintStream newErrors) {
+    return new Terminal(environment, folder, in, newOut, newErrors, isInteractive, json);
   }
 
   /** Prints a line of Grapevine itself. */

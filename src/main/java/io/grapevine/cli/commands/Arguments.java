@@ -38,9 +38,9 @@ public record Arguments(
       String word = rest.remove();
       if (word.equals("--help") || word.equals("-h")) {
         List<String> topic = command == null ? List.of() : List.of(command.word());
-        return new Arguments(words, ServiceCommand.HELP, Map.of(), topic, List.of());
+        return new Arguments(words, ServiceCommand.HELP, jsonAmong(words), topic, List.of());
       } else if (List.of("--version", "-version", "-V").contains(word)) {
-        return new Arguments(words, ServiceCommand.VERSION, Map.of(), List.of(), List.of());
+        return new Arguments(words, ServiceCommand.VERSION, jsonAmong(words), List.of(), List.of());
       } else if (SETTING.matcher(word).matches()) {
         settings.add(word);
       } else if (command == null && CommandTable.named(word).isPresent()) {
@@ -62,6 +62,22 @@ public record Arguments(
     }
     return new Arguments(
         words, command == null ? ServiceCommand.START : command, options, operands, settings);
+  }
+
+  /** Whether the words ask for JSON, even if they cannot be parsed. */
+  public static boolean asksForJson(List<String> words) {
+    try {
+      return parse(words).has(ServiceOption.JSON);
+    } catch (UsageException wrong) {
+      return !jsonAmong(words).isEmpty();
+    }
+  }
+
+  private static Map<Option, List<String>> jsonAmong(List<String> words) {
+    int end = words.contains("--") ? words.indexOf("--") : words.size();
+    return words.subList(0, end).contains(ServiceOption.JSON.word())
+        ? Map.of(ServiceOption.JSON, List.of(""))
+        : Map.of();
   }
 
   /** The words that are settings of the peer, and no options of a command. */
@@ -88,7 +104,9 @@ public record Arguments(
     Option option = command == null ? null : command.option(parts[0]).orElse(null);
     if (option == null) {
       throw new UsageException(
-          "There is no option %s. %s".formatted(parts[0], advice(command, parts)));
+          parts[0].equals(ServiceOption.JSON.word())
+              ? "Write --json after the command, as in: grapevine members --json"
+              : "There is no option %s. %s".formatted(parts[0], advice(command, parts)));
     }
     String value = parts.length > 1 ? parts[1] : "";
     if (option.value().isEmpty()) {

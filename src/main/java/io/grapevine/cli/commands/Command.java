@@ -3,6 +3,7 @@ package io.grapevine.cli.commands;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -35,9 +36,16 @@ public interface Command {
   /** What it does, in one line without a full stop. */
   String summary();
 
-  /** Its options, in the order of the help. */
+  /** Its own options, in the order of the help. */
   default List<Option> options() {
     return List.of();
+  }
+
+  /** Its own options, and those that every command has. */
+  default List<Option> allOptions() {
+    List<Option> all = new ArrayList<>(options());
+    all.add(ServiceOption.JSON);
+    return all;
   }
 
   /**
@@ -60,7 +68,7 @@ public interface Command {
 
   /** The option with this spelling. */
   default Optional<Option> option(String spelling) {
-    for (Option option : options()) {
+    for (Option option : allOptions()) {
       if (option.spellings().contains(spelling)) {
         return Optional.of(option);
       }

@@ -53,7 +53,7 @@ public record Completion(Terminal terminal) {
     }
     List<String> operands = begun.startsWith("-") ? List.of() : values(command.operands());
     return operands.isEmpty()
-        ? command.options().stream().map(one -> one.word() + "\t" + one.summary()).toList()
+        ? command.allOptions().stream().map(one -> one.word() + "\t" + one.summary()).toList()
         : operands;
   }
 

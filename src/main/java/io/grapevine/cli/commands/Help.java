@@ -1,27 +1,55 @@
 package io.grapevine.cli.commands;
 
+import io.grapevine.cli.client.JsonLines;
+import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import java.io.PrintStream;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
-/** Prints the tables of commands and options for people. */
+/** Prints the tables of commands and options. */
 final class Help {
   private Help() {}
 
-  static void print(List<String> topic, PrintStream out) throws UsageException {
+  static void print(List<String> topic, Terminal terminal) throws UsageException {
+    PrintStream out = terminal.out();
     if (topic.isEmpty()) {
       printCommands(out);
+      CommandTable.listed().forEach(command -> print(command, terminal.json()));
       return;
     }
     Command command = Arguments.command(topic.getFirst());
-    String options = command.options().isEmpty() ? "" : " [OPTION ...]";
+    print(command, terminal.json());
     out.println(
-        ("Usage: grapevine " + command.word() + options + " " + command.operands()).strip());
-    out.printf("%s.%n%s", command.summary(), options.isEmpty() ? "" : System.lineSeparator());
-    for (Option option : command.options()) {
+        ("Usage: grapevine " + command.word() + " [OPTION ...] " + command.operands()).strip());
+    out.printf("%s.%n%n", command.summary());
+    for (Option option : command.allOptions()) {
       String usage = String.join(", ", option.spellings()) + " " + option.value();
       out.printf("  %-20s %s%n", usage, option.summary());
     }
+  }
+
+  private static void print(Command command, JsonLines json) {
+    List<Map<String, Object>> options = new ArrayList<>();
+    for (Option option : command.allOptions()) {
+      options.add(
+          new TreeMap<>(
+              Map.of(
+                  "spellings",
+                  option.spellings(),
+                  "value",
+                  option.value(),
+                  "summary",
+                  option.summary())));
+    }
+    json.line("command")
+        .with("name", command.word())
+        .with("operands", command.operands())
+        .with("summary", command.summary())
+        .with("options", options)
+        .print();
   }
 
   private static void printCommands(PrintStream out) {
@@ -38,6 +66,7 @@ final class Help {
         java -jar grapevine.jar takes the same commands; without one, it starts a peer here.
         start and join take settings: --grapevine.name=gpu-box, --spring.config.import=FILE
         GRAPEVINE_URL and GRAPEVINE_KEY name another peer than yours.
+        Every command takes --json, and then prints JSON objects for programs.
         """);
   }
 }

@@ -68,6 +68,7 @@ final class Joining {
       terminal
           .out()
           .println("This machine has joined. Next time, start its peer with: grapevine start");
+      terminal.json().line("joined").with("inviter", invitation.inviter()).print();
     } catch (CommandException
         | MalformedException
         | MembershipException

@@ -1,6 +1,7 @@
 package io.grapevine.cli.commands;
 
 import io.grapevine.cli.client.CommandException;
+import io.grapevine.cli.client.JsonLines;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.Terminal;
@@ -15,12 +16,17 @@ import java.util.function.Predicate;
 import tools.jackson.databind.JsonNode;
 
 /** The commands for the network and its members. */
-public record MemberCommands(PeerClient peer, PrintStream out) {
+public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
   private static final String MEMBERS = "/api/v1/network/members";
 
   void invite(boolean isForOwnMachine) throws IOException {
     JsonNode invitation =
         peer.call("POST", "/api/v1/network/invitations" + (isForOwnMachine ? "?mine=true" : ""));
+    json.line("invitation")
+        .with("line", invitation.path("line"))
+        .with("singleUse", invitation.path("singleUse"))
+        .with("warning", invitation.path("warning"))
+        .print();
     out.println("On the new machine, run:");
     out.println();
     out.printf("echo %s | grapevine join%n", invitation.path("line").asString());
@@ -42,14 +48,28 @@ public record MemberCommands(PeerClient peer, PrintStream out) {
   }
 
   public void list() throws IOException {
-    members(peer).forEach(member -> print(member, out));
+    members(peer).forEach(this::print);
   }
 
   public static List<JsonNode> members(PeerClient peer) throws IOException {
     return peer.call("GET", MEMBERS).path("items").valueStream().toList();
   }
 
-  private static void print(JsonNode member, PrintStream out) {
+  private void print(JsonNode member) {
+    JsonLines.Line line = json.line("member");
+    for (String name :
+        List.of(
+            "peerId",
+            "name",
+            "self",
+            "connected",
+            "lastSeen",
+            "administrator",
+            "mine",
+            "invitedBy")) {
+      line.with(name, member.path(name));
+    }
+    line.print();
     String role = member.path("administrator").asBoolean() ? "administrator" : "";
     if (member.path("mine").asBoolean()) {
       role = role.isEmpty() ? "yours" : "yours, " + role;
@@ -81,11 +101,13 @@ public record MemberCommands(PeerClient peer, PrintStream out) {
   void appoint(String wanted) throws IOException {
     String id = peerId(wanted, peer);
     peer.call("PUT", "/api/v1/network/administrators/" + id);
+    json.line("appointed").with("peerId", id).print();
     out.printf("%s is an administrator: it can invite and remove machines.%n", label(wanted, id));
   }
 
   void leave() throws IOException {
     int jobs = peer.call("POST", "/api/v1/network/leave").path("handedOver").asInt();
+    json.line("left").with("handedOver", jobs).print();
     out.printf(
         "This machine has left its network. Jobs that it handed over: %d. Stop the peer now.%n",
         jobs);
@@ -94,6 +116,7 @@ public record MemberCommands(PeerClient peer, PrintStream out) {
   public void remove(String wanted) throws IOException {
     String id = peerId(wanted, peer);
     peer.call("DELETE", MEMBERS + "/" + id);
+    json.line("removed").with("peerId", id).print();
     out.printf(
         "%s is removed. The others disconnect it, end its commands, and neither lend to it nor"
             + " trust it any more. Machines that are off do so when they are back.%n",
@@ -104,7 +127,7 @@ public record MemberCommands(PeerClient peer, PrintStream out) {
             .toList();
     if (!invited.isEmpty()) {
       out.println("It invited these machines, which stay. Remove those that you do not know:");
-      invited.forEach(member -> print(member, out));
+      invited.forEach(this::print);
     }
   }
 
@@ -166,6 +189,12 @@ public record MemberCommands(PeerClient peer, PrintStream out) {
     int wrong = 0;
     for (JsonNode finding : findings) {
       String severity = finding.path("severity").asString();
+      json.line("finding")
+          .with("severity", severity)
+          .with("subject", finding.path("subject"))
+          .with("message", finding.path("message"))
+          .with("advice", finding.path("advice"))
+          .print();
       out.printf(
           "%-8s %s: %s%n",
           severity, finding.path("subject").asString(), finding.path("message").asString());

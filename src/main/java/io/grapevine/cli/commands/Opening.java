@@ -22,6 +22,7 @@ final class Opening {
       throw new CommandException("The answer of the peer is no link. Check its address.");
     }
     terminal.out().println(link);
+    terminal.json().line("link").with("url", link).print();
     if (!fragment.isEmpty()) {
       terminal.say("the link works once, for ten minutes; the login ends when the peer stops");
     }

@@ -68,7 +68,7 @@ public enum ServiceCommand implements Command {
   public int run(Arguments arguments, Terminal terminal) throws IOException {
     List<String> given = arguments.operands();
     PeerClient peer = terminal.peer(arguments.settings());
-    MemberCommands members = new MemberCommands(peer, terminal.out());
+    MemberCommands members = new MemberCommands(peer, terminal.out(), terminal.json());
     switch (this) {
       case START -> {}
       case INVITE -> members.invite(arguments.has(ServiceOption.MINE));
@@ -84,10 +84,17 @@ public enum ServiceCommand implements Command {
       case REMOVE -> members.remove(String.join(" ", given));
       case OPEN -> Opening.open(peer, terminal);
       case DOCTOR -> members.doctor();
-      case FOLDER -> terminal.out().println(new PeerFolders(terminal).find());
+      case FOLDER -> {
+        Path folder = new PeerFolders(terminal).find();
+        terminal.out().println(folder);
+        terminal.json().line("folder").with("path", folder.toAbsolutePath()).print();
+      }
       case INSTALL -> Installer.install(jar(), terminal);
-      case VERSION -> terminal.out().println("Grapevine " + version());
-      case HELP -> Help.print(given, terminal.out());
+      case VERSION -> {
+        terminal.out().println("Grapevine " + version());
+        terminal.json().line("version").with("version", version()).print();
+      }
+      case HELP -> Help.print(given, terminal);
     }
     return startsPeer() ? START_PEER : DONE;
   }

@@ -2,12 +2,16 @@ package io.grapevine.cli.commands;
 
 import java.util.List;
 
-/** The options of the commands of the service; {@link ServiceCommand} says which has which. */
+/**
+ * The options of the commands of the service; {@link ServiceCommand} says which has which. All
+ * commands, also those of features, have {@link #JSON}.
+ */
 enum ServiceOption implements Option {
   MINE(
       "--mine",
       "For a machine of your own: your machines lend to each other, and trust each other"),
-  YES("-y --yes", "Agrees without asking that your other machines may run commands here");
+  YES("-y --yes", "Agrees without asking that your other machines may run commands here"),
+  JSON("--json", "Prints JSON objects for programs, one on each line of the standard output");
 
   private final String spellings;
   private final String summary;

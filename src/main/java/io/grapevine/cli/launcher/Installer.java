@@ -77,6 +77,7 @@ public final class Installer {
     write(zsh.resolve("_grapevine"), resource("complete.zsh"));
     write(fish.resolve("grapevine.fish"), resource("complete.fish"));
 
+    terminal.json().line("installed").with("path", bin.resolve("grapevine")).print();
     PrintStream out = terminal.out();
     out.printf("Installed %s. Begin with: grapevine help%n", bin.resolve("grapevine"));
     String shell = terminal.variable("SHELL").orElse("");

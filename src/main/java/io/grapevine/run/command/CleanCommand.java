@@ -64,6 +64,7 @@ record CleanCommand(Terminal terminal, PeerClient peer) {
             name
                 + " was not cleaned: it is off, or no longer lends to this machine. Try again"
                 + " later, or ask its owner to run: grapevine clean --lent");
+        terminal.json().line("not-cleaned").with("machine", name).print();
         status = Command.FAILED;
       }
     }
@@ -111,6 +112,14 @@ record CleanCommand(Terminal terminal, PeerClient peer) {
     long workspaces = freed.path("workspaces").asLong(0);
     long bytes = freed.path("bytes").asLong(0);
     long inUse = freed.path("inUse").asLong(0);
+    terminal
+        .json()
+        .line("cleaned")
+        .with("machine", machine)
+        .with("workspaces", workspaces)
+        .with("bytes", bytes)
+        .with("inUse", inUse)
+        .print();
     terminal
         .out()
         .println(

@@ -19,6 +19,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * This process keeps showing the output and brings the files back. After the third, and after any
  * other signal that ends this process, it waits a few seconds and leaves the rest to the {@link
  * Collector}.
+ *
+ * <p>However this process ends, its caller learns the number of a run that may exist. The number is
+ * printed before any waiting, since a caller's SIGKILL often follows its SIGTERM closely.
  */
 final class Interrupts implements Closeable {
   /** How long this process waits for the end of the run when it has to exit. */
@@ -32,6 +35,7 @@ final class Interrupts implements Closeable {
   private final CountDownLatch over = new CountDownLatch(1);
   private final Thread atExit = new Thread(this::cancelAtExit, "cancel");
   private final Closeable handler;
+  private boolean isAnnounced;
 
   /** Handles signals until it is closed. */
   Interrupts(Terminal terminal, PeerClient peer, RunRecord run, StatusLine status) {
@@ -41,6 +45,14 @@ final class Interrupts implements Closeable {
     this.status = status;
     Runtime.getRuntime().addShutdownHook(atExit);
     handler = Signals.handle("INT", this::interrupt);
+  }
+
+  /** Prints the first JSON line, with the number, unless that is done or there is no run. */
+  synchronized void announce() throws IOException {
+    if (!isAnnounced && (run.isSubmitted() || run.isClosed() || !run.variables.isEmpty())) {
+      isAnnounced = true;
+      new RunJson(terminal, peer).print(run);
+    }
   }
 
   private void interrupt() {
@@ -75,10 +87,13 @@ final class Interrupts implements Closeable {
         isNoted = run.requestCancel(StopSignal.TERMINATE);
         if (!run.isSubmitted() && run.variables.isEmpty()) {
           status.say("cancelled; nothing was started");
+          terminal.json().error("cancelled", "Nothing was started.", RunRecord.CANCELLED);
           run.abandon("It was cancelled.");
           return;
         }
       }
+      announce();
+      status.say("ending " + run + ". For its result: grapevine wait " + run.number);
       if (over.await(EXIT_SECONDS, TimeUnit.SECONDS)) {
         return;
       } else if (isNoted) {
@@ -94,8 +109,15 @@ final class Interrupts implements Closeable {
 
   @Override
   public void close() throws IOException {
-    over.countDown();
-    handler.close();
+    try (handler) {
+      announce();
+    } finally {
+      over.countDown();
+      removeHook();
+    }
+  }
+
+  private void removeHook() {
     try {
       Runtime.getRuntime().removeShutdownHook(atExit);
     } catch (IllegalStateException endsAlready) {

@@ -117,6 +117,7 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     if (!outcome.failures().isEmpty()) {
       throw new CommandException(report.failures() + "\n" + String.join("\n", lines));
     }
+    RunJson.saveResult(run, result, outcome);
     return String.join("\n", lines);
   }
 

@@ -20,6 +20,21 @@ record LendCommand(Terminal terminal, PeerClient peer) {
   private static final String LENDING = "/api/v1/lending";
 
   void run(Arguments arguments) throws IOException {
+    apply(arguments);
+    if (terminal.json().isOn()) {
+      JsonNode lending = peer.call("GET", LENDING);
+      terminal
+          .json()
+          .line("lending")
+          .with("to", lending.path("to"))
+          .with("read", lending.path("read"))
+          .with("user", lending.path("user"))
+          .with("sandbox", lending.path("sandbox").path("level"))
+          .print();
+    }
+  }
+
+  private void apply(Arguments arguments) throws IOException {
     boolean isOff = arguments.has(RunOption.OFF);
     boolean noSandbox = arguments.has(RunOption.NO_SANDBOX);
     boolean isChange = arguments.has(RunOption.TO) || arguments.has(RunOption.READ) || noSandbox;

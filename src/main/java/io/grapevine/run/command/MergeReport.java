@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,37 @@ import org.jspecify.annotations.Nullable;
 
 /** Puts the outcome of a merge into words, with the paths that the user would type. */
 record MergeReport(Outcome outcome, Project project) {
+  /** The most paths in each list of {@link #toJson}. */
+  static final int LISTED_MAX = 1000;
+
+  /**
+   * The files and symlinks by the kind of their change. A rename is a deleted and a created path,
+   * and directories are not listed.
+   */
+  Map<String, Object> toJson() {
+    Map<String, List<Object>> lists = new LinkedHashMap<>();
+    for (String kind : List.of("created", "changed", "deleted", "conflicts")) {
+      lists.put(kind, new ArrayList<>());
+    }
+    for (Change change : outcome.changes()) {
+      boolean was = change.before() != null && !isFolder(change.before());
+      boolean is = change.after() != null && !isFolder(change.after());
+      if ((was || is) && !isOnlyTouched(change)) {
+        String kind = was && is ? "changed" : is ? "created" : "deleted";
+        Objects.requireNonNull(lists.get(kind)).add(project.fromHere(change.path()));
+      }
+    }
+    for (Conflict conflict : outcome.conflicts()) {
+      Map<String, @Nullable Object> one = new LinkedHashMap<>();
+      one.put("path", project.fromHere(conflict.path()));
+      one.put("copy", conflict.copy() == null ? null : project.fromHere(conflict.copy()));
+      Objects.requireNonNull(lists.get("conflicts")).add(one);
+    }
+    Map<String, Object> json = new LinkedHashMap<>();
+    lists.forEach((kind, all) -> json.put(kind, all.subList(0, Math.min(LISTED_MAX, all.size()))));
+    json.put("truncated", lists.values().stream().anyMatch(all -> all.size() > LISTED_MAX));
+    return json;
+  }
 
   /** Such as "; new here: out/ (88 MB); changed: a.snap; deleted: old.snap", or nothing. */
   String summary() {

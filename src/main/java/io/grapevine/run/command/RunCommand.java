@@ -40,6 +40,10 @@ enum RunCommand implements Command {
   JOBS("", "Lists your runs", RunOption.ALL),
   LOGS("[RUN]", "Prints the output of a run, by default the latest", RunOption.FOLLOW),
   FETCH("[RUN]", "Waits for the end of a run, and brings its files back"),
+  WAIT(
+      "[RUN ...]",
+      "Waits until runs are over and their files are here, and exits with their code",
+      RunOption.WAIT_TIMEOUT),
   CANCEL("RUN ...", "Ends runs"),
   RETRY("[RUN]", "Runs again what has failed, with the files as they are now", RunOption.DETACH),
   UNDO("RUN", "Restores what a run has overwritten or deleted, and removes what it has added"),
@@ -101,6 +105,7 @@ enum RunCommand implements Command {
       case JOBS -> status = runs.jobs(arguments);
       case LOGS -> status = runs.logs(arguments);
       case FETCH -> status = runs.fetch(arguments);
+      case WAIT -> status = runs.await(arguments);
       case CANCEL -> status = runs.cancel(arguments);
       case RETRY -> status = runs.retry(arguments);
       case UNDO -> status = new UndoCommand(terminal, peer).run(arguments);
@@ -125,7 +130,7 @@ enum RunCommand implements Command {
   @Override
   public int exitCode(IOException failure) {
     // The low codes are those of the user's command.
-    return startsRun() ? RunRecord.FAILED : Command.super.exitCode(failure);
+    return startsRun() || this == WAIT ? RunRecord.FAILED : Command.super.exitCode(failure);
   }
 
   private boolean startsRun() {

@@ -35,7 +35,7 @@ public final class RunCommandSet implements CommandSet {
   @Override
   public List<String> complete(String kind, Terminal terminal) throws IOException {
     return switch (kind) {
-      case "RUN", "[RUN]", "RUN ..." -> latestRuns(terminal);
+      case "RUN", "[RUN]", "RUN ...", "[RUN ...]" -> latestRuns(terminal);
       case "SYSTEM" -> List.of("any", "linux");
       default -> List.of();
     };
@@ -59,7 +59,7 @@ public final class RunCommandSet implements CommandSet {
     if (!open.isEmpty()) {
       throw new CommandException(
           ("The files of %s could not reach this machine after it has left. Wait for them with"
-                  + " grapevine fetch, or use grapevine cancel. Then leave again.")
+                  + " grapevine wait, or use grapevine cancel. Then leave again.")
               .formatted(String.join(", ", open)));
     }
   }

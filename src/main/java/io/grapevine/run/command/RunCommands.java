@@ -16,6 +16,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -34,12 +36,14 @@ final class RunCommands {
   private final PeerClient peer;
   private final Runs runs;
   private final StatusLine status;
+  private final RunJson json;
 
   RunCommands(Terminal terminal, PeerClient peer) {
     this.terminal = terminal;
     this.peer = peer;
     runs = new Runs(terminal);
     status = new StatusLine(terminal);
+    json = new RunJson(terminal, peer);
   }
 
   int run(Arguments arguments) throws IOException {
@@ -72,6 +76,7 @@ final class RunCommands {
               + (code == 0
                   ? "nothing to do"
                   : "it did not succeed. To try again: grapevine retry " + earlier.number));
+      json.print(earlier);
       new Collector(terminal, peer).ensure();
       return code;
     }
@@ -122,7 +127,7 @@ final class RunCommands {
       throw new CommandException(
           (watch.isFinal()
                   ? "%s is over, but its files are not here. Get them first: grapevine fetch %d"
-                  : "%s is not over. Wait for it: grapevine fetch %d")
+                  : "%s is not over. Wait for it: grapevine wait %d")
               .formatted(run, run.number));
     }
     String ended = run.id;
@@ -130,6 +135,7 @@ final class RunCommands {
         run.items.isSweep() ? new SweepResults(peer, run).unfinished() : List.of(0);
     if (again.isEmpty() || (!run.items.isSweep() && run.exitCode == 0)) {
       terminal.say(run + " has succeeded; nothing to do");
+      json.print(run);
       return Command.DONE;
     }
     Map<String, String> variables =
@@ -154,19 +160,30 @@ final class RunCommands {
 
   /** Starts a run, and follows it unless it is detached. Meanwhile it gets the signals. */
   private int start(RunRecord run, boolean isDetached, Start start) throws IOException {
-    try (var _ = new Interrupts(terminal, peer, run, status);
+    try (Interrupts interrupts = new Interrupts(terminal, peer, run, status);
         var _ = new Collector(terminal, peer).standBy(run)) {
       run.isDetached = isDetached;
       submit(run, start);
+      interrupts.announce();
       if (isDetached && awaitAnswer(run)) {
         status.clear();
         terminal.out().println(run.number);
+        if (terminal.out().checkError()) {
+          terminal.say(Detachment.advice(run));
+        }
         return Command.DONE;
       }
       if (run.items.isSweep() && !run.id.isEmpty()) {
         status.say(run + ": " + Words.count(run.pending.size(), "item") + "; " + run.sent);
       }
-      return new RunFollower(terminal, peer, run, RunFollower.Role.OWNER, status).follow();
+      // With --json, stdout is reserved, so the command's own output goes to stderr unchanged.
+      Terminal shown =
+          terminal.json().isOn()
+              ? terminal.withOutput(terminal.errors(), terminal.errors())
+              : terminal;
+      int code = new RunFollower(shown, peer, run, RunFollower.Role.OWNER, status).follow();
+      json.print(run);
+      return code;
     }
   }
 
@@ -202,18 +219,41 @@ final class RunCommands {
 
   int logs(Arguments arguments) throws IOException {
     RunRecord run = find(arguments.operands());
-    if (arguments.has(RunOption.FOLLOW)) {
-      return new RunFollower(terminal, peer, run, RunFollower.Role.READER, status).follow();
+    int code = Command.DONE;
+    String state = run.problem;
+    try (JsonOutput output = new JsonOutput(terminal)) {
+      if (arguments.has(RunOption.FOLLOW)) {
+        code = watch(output.terminal(), run, RunFollower.Role.READER);
+      } else {
+        peer.requireRunning();
+        lookAt(run);
+        if (run.items.isSweep()) {
+          terminal.say("each item has its output in a folder of " + run.folder.resolve(run.name()));
+        } else if (!run.id.isEmpty() && !peer.call("GET", run.path()).path("attempts").isEmpty()) {
+          new RunOutput(output.terminal(), peer, run.id, status).print();
+        }
+        state = run.isClosed() ? "" : peek(run);
+        status.say(run.isClosed() ? run.report : run + " " + state);
+      }
     }
-    peer.requireRunning();
-    lookAt(run);
-    if (run.items.isSweep()) {
-      terminal.say("each item has its output in a folder of " + run.folder.resolve(run.name()));
-    } else if (!run.id.isEmpty() && !peer.call("GET", run.path()).path("attempts").isEmpty()) {
-      new RunOutput(terminal, peer, run.id, status).print();
+    json.print(run, state);
+    return code;
+  }
+
+  /** Follows a run that a signal to this process does not end. */
+  private int watch(Terminal shown, RunRecord run, RunFollower.Role role) throws IOException {
+    try (var _ = new Detachment(terminal, peer, run)) {
+      return new RunFollower(shown, peer, run, role, status).follow();
     }
-    status.say(run.isClosed() ? run.report : run + " " + peek(run));
-    return Command.DONE;
+  }
+
+  int await(Arguments arguments) throws IOException {
+    List<RunRecord> named = new ArrayList<>();
+    for (String number : new LinkedHashSet<>(arguments.operands())) {
+      named.add(find(List.of(number)));
+    }
+    return new WaitCommand(terminal, peer)
+        .run(named.isEmpty() ? List.of(find(List.of())) : named, arguments);
   }
 
   int fetch(Arguments arguments) throws IOException {
@@ -230,8 +270,9 @@ final class RunCommands {
           run.save();
         }
       }
-      int code = new RunFollower(terminal, peer, run, RunFollower.Role.SILENT, status).follow();
+      int code = watch(terminal, run, RunFollower.Role.SILENT);
       boolean isWhole = !hasFiles || !run.items.isSweep() || restoreDeleted(run);
+      json.print(run);
       return code == 0 && !isWhole ? RunRecord.FAILED : code;
     }
   }
@@ -265,6 +306,7 @@ final class RunCommands {
       } else {
         cancel(run);
       }
+      json.print(run);
     }
     new Collector(terminal, peer).ensure();
     return Command.DONE;
@@ -307,6 +349,7 @@ final class RunCommands {
       List<String> command = run.arguments().operands().stream().map(Installer::quoted).toList();
       String started = time.format(run.startedAt.atZone(ZoneId.systemDefault()));
       terminal.out().println(row("" + run.number, started, String.join(" ", command), state));
+      json.print(run, state);
     }
     new Collector(terminal, peer).ensure();
     return Command.DONE;

@@ -124,7 +124,7 @@ final class RunFiles {
   /** Lists what would go, for {@code --dry-run}. */
   void print() throws IOException {
     RunSources sources = scan();
-    sources.print(terminal.out());
+    sources.print(terminal);
     String git = git(sources).describe();
     if (!git.isEmpty()) {
       terminal.say(git);

@@ -28,6 +28,7 @@ enum RunOption implements Option {
   HOME("--home", "MACHINE", "Hands the run over to a machine that stays on"),
   YES("-y --yes", "", "Sends a large project without asking, and accepts unusual paths and braces"),
   FOLLOW("-f --follow", "", "Follows the output until the run ends"),
+  WAIT_TIMEOUT("--timeout", "TIME", "Returns with exit code 75 after this time; the runs go on"),
   ALL("-a --all", "", "Lists all runs, not only the open and the latest ones"),
   ALL_PROJECTS("-a --all", "", "Removes those of all your projects, and your home directory there"),
   LENT("--lent", "", "Removes what all borrowers have on this machine instead"),

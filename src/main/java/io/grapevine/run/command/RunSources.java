@@ -1,6 +1,8 @@
 package io.grapevine.run.command;
 
 import io.grapevine.cli.client.CommandException;
+import io.grapevine.cli.client.JsonLines;
+import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.client.Words;
 import io.grapevine.files.FileNames;
@@ -270,7 +272,8 @@ final class RunSources {
   }
 
   /** Lists each file and symlink that would go, and then each path that would not, with why. */
-  void print(PrintStream out) {
+  void print(Terminal terminal) {
+    PrintStream out = terminal.out();
     SortedMap<String, String> going = new TreeMap<>();
     SortedMap<String, String> staying = new TreeMap<>();
     SortedMap<String, Long> sizes = sizes();
@@ -286,6 +289,13 @@ final class RunSources {
         "Would send from %s: %s, %s%n",
         project.root(), Words.count(sizes.size(), "file"), Words.size(bytes));
     going.forEach((path, size) -> out.printf("%8s  %s%n", size, shown(path)));
+    JsonLines json = terminal.json();
+    for (String path : going.keySet()) {
+      json.line("file").with("path", project.fromHere(path)).with("bytes", sizes.get(path)).print();
+    }
+    staying.forEach(
+        (path, why) ->
+            json.line("left-out").with("path", project.fromHere(path)).with("reason", why).print());
     if (!staying.isEmpty()) {
       out.println("Would leave out:");
       staying.forEach((path, why) -> out.printf("  %s (%s)%n", shown(path), why));

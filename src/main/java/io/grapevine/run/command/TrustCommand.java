@@ -36,7 +36,9 @@ record TrustCommand(Terminal terminal, PeerClient peer, Function<String, Optiona
         decide(MemberCommands.peerId(name, peer), !isOff);
       }
     }
-    String names = MemberCommands.names(trusted(), peer);
+    trusted = trusted();
+    terminal.json().line("trust").with("trusted", trusted).print();
+    String names = MemberCommands.names(trusted, peer);
     terminal
         .out()
         .println(

@@ -56,6 +56,13 @@ record UndoCommand(Terminal terminal, PeerClient peer) {
       }
       boolean isWhole = outcome.conflicts().isEmpty() && outcome.failures().isEmpty();
       terminal.say(run + (isWhole ? " is undone" : " is partly undone") + report.summaryOfUndo());
+      terminal
+          .json()
+          .line("undone")
+          .with("number", run.number)
+          .with("complete", isWhole)
+          .with("files", new MergeReport(outcome, run.project).toJson())
+          .print();
       return isWhole ? Command.DONE : Command.FAILED;
     }
   }

@@ -134,7 +134,8 @@ class PeerClientTest {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try (var _ =
         AddressFile.publish(folder.resolve("access.key"), "http://127.0.0.1:" + port(), null)) {
-      new MemberCommands(new PeerClient(settings()), new PrintStream(out, true, UTF_8))
+      new MemberCommands(
+              new PeerClient(settings()), new PrintStream(out, true, UTF_8), JsonLines.OFF)
           .remove(wanted);
     }
     return out.toString(UTF_8);

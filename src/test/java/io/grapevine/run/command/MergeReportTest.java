@@ -36,6 +36,19 @@ class MergeReportTest {
   }
 
   @Test
+  void jsonListsEachFileByTheKindOfItsChange() {
+    List<Change> changes = Tree.diff(tree("api/a=1", "old/x=2"), tree("api/a=3", "api/out/y=4"));
+    Conflict conflict = new Conflict("api/b", Conflict.Reason.CHANGED, "api/b.run-7");
+
+    assertThat(report(changes, Map.of(), List.of(conflict)).toJson())
+        .containsEntry("created", List.of("out/y"))
+        .containsEntry("changed", List.of("a"))
+        .containsEntry("deleted", List.of("../old/x"))
+        .containsEntry("conflicts", List.of(Map.of("path", "b", "copy", "b.run-7")))
+        .containsEntry("truncated", false);
+  }
+
+  @Test
   void summaryGivesNoSizeForASymlink() {
     Change link = new Change("api/lib.so", null, Entry.link("api/lib.so", "lib.so.1"));
 
