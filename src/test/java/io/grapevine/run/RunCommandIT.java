@@ -421,7 +421,8 @@ class RunCommandIT {
     Files.writeString(folder.resolve("a.in"), "good");
     Files.writeString(folder.resolve("b.in"), "bad");
 
-    Ended first = run("run", "--each", "a.in,b.in", "sh", "-c", "grep good {} >out && echo *.in");
+    Ended first =
+        run("run", "--each", "a.in,b.in", "sh", "-c", "grep good {} >>{.}.out && echo *.in");
 
     assertThat(first.errors()).contains("2 items on 1 machine; 1 done, 1 failed; see run-");
     assertThat(first.exitCode()).isEqualTo(1);
@@ -436,7 +437,10 @@ class RunCommandIT {
 
     assertThat(second.exitCode()).as(second.errors()).isZero();
     Path results = folder.resolve(second.errors().replaceAll("(?s).*see (run-\\d+).*", "$1"));
-    assertThat(results.resolve("b.in/out")).hasContent("good now");
+    assertThat(folder.resolve("a.out")).hasContent("good");
+    assertThat(folder.resolve("b.out")).hasContent("good now");
+    assertThat(results.toFile().list()).containsOnly("table.csv", "logs", ".grapevine-results");
+    assertThat(results.resolve("logs").toFile().list()).containsOnly("a.in.out", "b.in.out");
     assertThat(Files.readString(results.resolve("table.csv")))
         .matches("item,status,.*\na.in,done,0,.*,box,a.in,a.in\nb.in,done,0,.*,box,b.in,b.in\n");
   }
@@ -550,32 +554,46 @@ class RunCommandIT {
   }
 
   @Test
-  void fetchOfASweepBringsBackDeletedFoldersOrNamesThem() throws Exception {
-    Ended sweep = run("run", "--each", "a,b", "sh", "-c", "echo {} >out; test {} = a -o -e ok");
-    Path results = folder.resolve(sweep.errors().replaceAll("(?s).*see (run-\\d+).*", "$1"));
-    Files.createFile(folder.resolve("ok"));
-    assertThat(run("retry").exitCode()).isZero();
+  void filesOfASweepLandAsInALoopAndFetchReversesTheirUndo() throws Exception {
+    for (String name : List.of("a", "b", "report", "shared")) {
+      Files.writeString(folder.resolve(name), "old " + name);
+    }
+    String script = "mkdir out; mv {} out/; rm shared; printf +{} >>report; echo {}";
 
-    FileSystemUtils.deleteRecursively(results.resolve("b"));
+    Ended sweep = run("run", "--each", "a,b", "sh", "-c", script);
+
+    assertThat(sweep.exitCode()).as(sweep.errors()).isZero();
+    assertThat(sweep.errors())
+        .containsPattern("new here: out/.*; deleted: a, b")
+        .containsPattern("written by several items.*: report")
+        .contains("only its own file: shared");
+    String name = sweep.errors().replaceAll("(?s).*see (run-\\d+).*", "$1");
+    assertThat(folder.toFile().list()).containsOnly("out", "report", "shared", name);
+    assertThat(folder.resolve("report")).hasContent("old report");
+    assertThat(folder.resolve(name + "/a/report")).hasContent("old report+a");
+
+    assertThat(run("undo", name.substring("run-".length())).exitCode()).isZero();
+    assertThat(folder.toFile().list()).containsOnly("a", "b", "report", "shared", name);
+
+    FileSystemUtils.deleteRecursively(folder.resolve(name));
     assertThat(run("fetch").exitCode()).isZero();
-    assertThat(results.resolve("b/out")).hasContent("b");
-
-    FileSystemUtils.deleteRecursively(results.resolve("a"));
-    Ended incomplete = run("fetch");
-    assertThat(incomplete.errors()).contains("cannot be brought back: a");
-    assertThat(incomplete.exitCode()).isEqualTo(125);
-    assertThat(results.resolve("table.csv")).content().contains("a,done,0");
+    assertThat(folder.resolve("out/b")).hasContent("old b");
+    assertThat(folder.resolve(name + "/b/report")).hasContent("old report+b");
+    assertThat(folder.resolve(name + "/logs/a.out")).hasContent("a");
+    assertThat(folder.resolve(name + "/table.csv")).content().contains("a,done,0");
   }
 
   @Test
   void sweepFollowsNoLinkThatAnotherRunHasLeftInItsFolder() throws Exception {
     Path config = Files.createDirectory(folder.resolve(".git")).resolve("config");
     Files.writeString(config, "mine");
-    Ended sweep = run("run", "--each", "a,b", "false", "{}");
+    String script = "echo {} | tee config; false";
+    Ended sweep = run("run", "--each", "a,b", "sh", "-c", script);
     String name = sweep.errors().replaceAll("(?s).*see (run-\\d+).*", "$1");
     // As for an item that has not ended yet.
     new Folder(folder.resolve(name).resolve("a"), null).delete();
-    run("run", "sh", "-c", "cd " + name + "; ln -s ../.git a; ln -s ../.git/config .table.csv");
+    String plant = "; ln -s ../.git a; ln -sf ../../.git/config logs/a.out";
+    run("run", "sh", "-c", "cd " + name + plant);
     assertThat(folder.resolve(name).resolve("a")).isSymbolicLink();
 
     run("retry", name.substring("run-".length()));

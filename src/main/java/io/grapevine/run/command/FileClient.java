@@ -81,6 +81,11 @@ final class FileClient {
     return blocks(tree, TransferProgress.NONE);
   }
 
+  /** The blocks of files that the peer has. They come fastest in this order. */
+  Blocks blocks(List<BlobId> files) {
+    return new Download(files.stream().map(Node::blob).toList(), true, TransferProgress.NONE);
+  }
+
   /** Like {@link #blocks(Tree)}, and tells the bytes that are read. */
   Blocks blocks(Tree tree, TransferProgress progress) {
     progress.expect(tree.size());

@@ -15,7 +15,8 @@ import java.util.Set;
 /**
  * Splits the files of a sweep, so that a file that an item names travels only to the machine that
  * runs this item. A file stays with the shared ones if another item may need it too: when a symlink
- * leads to it or to a folder above it, or when the command itself names it.
+ * leads to it or to a folder above it, when an item names a folder above it, or when the command
+ * itself names it.
  */
 final class ItemFiles {
   private final Tree all;
@@ -29,23 +30,38 @@ final class ItemFiles {
   ItemFiles(Project project, Items items, List<String> command, Tree all, Listing listing)
       throws IOException {
     this.all = all;
-    Set<String> linked = items.isSweep() ? linkTargets(listing) : Set.of();
+    Set<String> needed = new HashSet<>(items.isSweep() ? linkTargets(listing) : Set.of());
+    for (List<String> values : items.lists().values()) {
+      for (String value : values) {
+        fromRoot(project, value)
+            .flatMap(all::find)
+            .filter(entry -> entry.type() == Tree.Type.FOLDER)
+            .ifPresent(folder -> needed.add(folder.path()));
+      }
+    }
     String text = String.join(" ", command);
     for (int item = 0; item < items.count(); item++) {
       List<Tree.Entry> files = new ArrayList<>();
       for (String value : items.item(item).values()) {
         fromRoot(project, value)
             .flatMap(all::find)
-            .filter(file -> file.content() != null && !isAtOrBelow(file.path(), linked))
+            .filter(file -> file.content() != null && !isAtOrBelow(file.path(), needed))
             .filter(file -> !text.contains(FileNames.name(file.path())))
             .ifPresent(files::add);
       }
       files.forEach(file -> paths.add(file.path()));
+      for (Tree.Entry file : List.copyOf(files)) {
+        // The folders keep their modes, which a tree would otherwise make up.
+        for (String at = FileNames.parent(file.path()); !at.isEmpty(); at = FileNames.parent(at)) {
+          all.find(at).ifPresent(files::add);
+        }
+      }
       byItem.add(files);
     }
   }
 
-  private static Optional<String> fromRoot(Project project, String value) throws IOException {
+  /** The path that a word would be, from the root. Empty if it is none, or leads outside. */
+  static Optional<String> fromRoot(Project project, String value) throws IOException {
     try {
       return project.fromRoot(value);
     } catch (InvalidPathException noPath) {
@@ -81,7 +97,7 @@ final class ItemFiles {
     return paths.isEmpty() ? all : all.filter(path -> !paths.contains(path));
   }
 
-  /** The files that an item gets in addition. */
+  /** The files that an item gets in addition, and the folders above them. */
   List<Tree.Entry> of(int item) {
     return byItem.get(item);
   }

@@ -117,10 +117,11 @@ record Items(Map<String, List<String>> lists) {
   }
 
   /**
-   * A name for each item's folder, such as a.wav or rate=0.1,seed=5. No two differ by case only.
+   * A name for each item's logs and folder, such as a.wav or rate=0.1,seed=5. No two differ by case
+   * only.
    */
   List<String> folders() {
-    Set<String> used = new HashSet<>(Set.of(SweepResults.TABLE));
+    Set<String> used = new HashSet<>(Set.of(SweepTable.FILE, ItemLogs.FOLDER));
     Pattern odd = Pattern.compile("^[.-]|[^\\p{L}\\p{N}.,=+@_-]");
     List<String> folders = new ArrayList<>();
     for (int index = 0; index < count(); index++) {

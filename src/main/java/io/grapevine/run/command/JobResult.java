@@ -55,10 +55,9 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
    * The requester has the files of each result. It is another peer after {@code --home}. If it has
    * lost them, the machine that made them may still have them.
    */
-  static List<String> sources(RunRecord run, JsonNode job, JsonNode result) throws UsageException {
+  static List<String> sources(RunRecord run, JsonNode job, String worker) throws UsageException {
     Optional<String> home = run.arguments().value(RunOption.HOME);
     String requester = home.orElse(job.path("requester").asString(""));
-    String worker = result.path("peerId").asString("");
     return home.isEmpty() && PeerId.ofText(worker).isPresent()
         ? List.of(requester, worker)
         : List.of(requester);
@@ -105,7 +104,8 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     boolean isFresh = run.arguments().has(RunOption.FRESH);
     lines.addAll(isFresh ? List.of() : workspaces.missedBy(result, !run.isDetached));
     lines.addAll(report.warnings());
-    List<String> unmatched = unmatched(run, 0, result);
+    List<String> out = new RunRequest(run.arguments(), run.items, run.project).out(0);
+    List<String> unmatched = unmatched(run, out, result);
     if (!unmatched.isEmpty()) {
       lines.add("--out " + String.join(", --out ", unmatched) + " matched nothing");
     }
@@ -141,8 +141,9 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
 
   private Outcome merge(BlobId outputs, Tree sent, StatusLine status) throws IOException {
     FileClient client = new FileClient(peer);
+    String worker = result.path("peerId").asString("");
     client.fetch(
-        outputs, sources(run, job, result), new ProgressBar(run + " fetches", status::show));
+        outputs, sources(run, job, worker), new ProgressBar(run + " fetches", status::show));
     Tree all = client.tree(outputs);
     if (all.entry("files") == null && all.entry("deleted") == null) {
       return Outcome.NONE;
@@ -171,14 +172,18 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     return result.path("gitChanged").asBoolean(false);
   }
 
-  /** The patterns of {@code --out} that matched nothing for an item, as the user wrote them. */
-  static List<String> unmatched(RunRecord run, int item, JsonNode result) throws IOException {
+  /**
+   * The patterns of {@code --out} that matched nothing, as the user wrote them.
+   *
+   * @param sent the patterns as the worker got them
+   */
+  static List<String> unmatched(RunRecord run, List<String> sent, JsonNode result)
+      throws IOException {
     List<String> reported = Json.strings(result.path("unmatched"));
     if (reported.isEmpty()) {
       return List.of();
     }
     List<String> written = run.arguments().all(RunOption.OUT);
-    List<String> sent = new RunRequest(run.arguments(), run.items, run.project).out(item);
     return IntStream.range(0, sent.size())
         .filter(i -> reported.contains(sent.get(i)))
         .mapToObj(written::get)

@@ -13,11 +13,25 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * The folder {@code run-10/}, which has the results of a sweep, or of a run that moved git's HEAD.
- * A marker in it keeps it from going along with later runs, unless they name it.
+ * The folder {@code run-10/}, which has the table and the logs of a sweep and the files that
+ * several items wrote, or the files of a run that moved git's HEAD. A marker in it keeps it from
+ * going along with later runs, unless they name it.
  */
 final class ResultFolder {
   private ResultFolder() {}
+
+  /** Creates and marks a folder of results, unless it is there. */
+  static void create(Path folder) throws IOException {
+    removeLink(folder);
+    mark(Disk.createDirectories(folder));
+  }
+
+  /** The results of another run can have a link with this name, which leads to the user's files. */
+  static void removeLink(Path path) throws IOException {
+    if (Files.isSymbolicLink(path)) {
+      Files.delete(path);
+    }
+  }
 
   /** Marks a folder of results, if it exists. */
   static void mark(Path folder) throws IOException {

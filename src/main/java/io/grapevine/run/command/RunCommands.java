@@ -131,8 +131,7 @@ final class RunCommands {
               .formatted(run, run.number));
     }
     String ended = run.id;
-    List<Integer> again =
-        run.items.isSweep() ? new SweepResults(peer, run).unfinished() : List.of(0);
+    List<Integer> again = run.items.isSweep() ? new SweepTable(run).unfinished() : List.of(0);
     if (again.isEmpty() || (!run.items.isSweep() && run.exitCode == 0)) {
       terminal.say(run + " has succeeded; nothing to do");
       json.print(run);
@@ -149,9 +148,22 @@ final class RunCommands {
           if (!run.isClosed() || !run.id.equals(ended)) {
             throw new CommandException("Another command has started " + run + " again.");
           }
+          if (run.items.isSweep()) {
+            retract(run, again);
+          }
           run.reopen(again);
           new RunStarter(terminal, peer, status).start(run, variables);
         });
+  }
+
+  /** The items of a retry must not meet the files that they have left. */
+  private void retract(RunRecord run, List<Integer> items) throws IOException {
+    int count = new SweepResults(terminal, peer, run).retract(items);
+    if (count > 0) {
+      status.say(
+          "the files of %s that did not succeed are in %s/ITEM/ until new ones come"
+              .formatted(Words.count(count, "item"), run.name()));
+    }
   }
 
   private interface Start {
@@ -228,7 +240,9 @@ final class RunCommands {
         peer.requireRunning();
         lookAt(run);
         if (run.items.isSweep()) {
-          terminal.say("each item has its output in a folder of " + run.folder.resolve(run.name()));
+          terminal.say(
+              "the output of the items is in "
+                  + run.folder.resolve(run.name()).resolve(ItemLogs.FOLDER));
         } else if (!run.id.isEmpty() && !peer.call("GET", run.path()).path("attempts").isEmpty()) {
           new RunOutput(output.terminal(), peer, run.id, status).print();
         }
@@ -277,19 +291,17 @@ final class RunCommands {
     }
   }
 
-  /** Brings back the folders of a sweep that were deleted. Returns false if some stay missing. */
+  /** Brings back the files of a sweep that were deleted. Returns false if some stay missing. */
   private boolean restoreDeleted(RunRecord run) {
     try (var _ = run.lock()) {
       List<String> missing =
-          run.isClosed() ? new SweepResults(peer, run).restoreDeleted() : List.of();
+          run.isClosed() ? new SweepResults(terminal, peer, run).restoreDeleted() : List.of();
       if (!missing.isEmpty()) {
-        status.say(
-            "deleted from %s, and cannot be brought back: %s"
-                .formatted(run.name(), Words.some(missing)));
+        status.say("deleted here, and no machine has it any more: " + Words.some(missing));
       }
       return missing.isEmpty();
     } catch (IOException failed) {
-      status.say("folders of " + run.name() + " are missing: " + CommandException.explain(failed));
+      status.say("files of " + run + " are missing: " + CommandException.explain(failed));
       return false;
     }
   }

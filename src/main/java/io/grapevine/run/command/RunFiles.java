@@ -30,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** The files that go along with a run: its project, those of {@code --with}, those of its items. */
 final class RunFiles {
@@ -44,6 +45,7 @@ final class RunFiles {
 
   private final Map<String, Object> shared = new HashMap<>();
   private final Map<Integer, BlobId> own = new HashMap<>();
+  private @Nullable List<String> untouchable;
 
   RunFiles(Terminal terminal, PeerClient peer, RunRecord run) throws IOException {
     this.terminal = terminal;
@@ -55,8 +57,13 @@ final class RunFiles {
 
   /** Tells what a result may touch in the project, given the tree from which it was made. */
   FileRules rules(Tree sent) throws IOException {
-    List<String> out = new RunRequest(run.arguments(), run.items, project).out(0);
-    return FileRules.atRequester(project.root(), sent, out, untouchable());
+    return rules(sent, new RunRequest(run.arguments(), run.items, project).out(0));
+  }
+
+  /** The same for an item, with its patterns of {@code --out}. */
+  FileRules rules(Tree sent, List<String> out) throws IOException {
+    untouchable = untouchable == null ? untouchable() : untouchable;
+    return FileRules.atRequester(project.root(), sent, out, untouchable);
   }
 
   /** The paths of the project that no result changes. Those of {@code --with} are read-only. */
@@ -184,8 +191,13 @@ final class RunFiles {
     Upload upload = new Upload(peer);
     TransferProgress bar = new ProgressBar(run + " sends", status::show);
     Snapshot snapshot = snapshot(folder(), listing, upload, bar, status);
-    Tree all = withStartDirectory(snapshot.tree());
-    git.requireAllIn(all);
+    git.requireAllIn(snapshot.tree());
+    boolean hasResults = run.items.isSweep() && run.isRetry;
+    Tree all =
+        withStartDirectory(
+            hasResults
+                ? new SweepResults(terminal, peer, run).withoutResults(snapshot.tree())
+                : snapshot.tree());
     ItemFiles items = new ItemFiles(project, run.items, run.arguments().operands(), all, listing);
     List<Tree> trees = new ArrayList<>(List.of(items.shared()));
     List<Integer> owners = new ArrayList<>();
@@ -200,7 +212,7 @@ final class RunFiles {
     for (int i = 0; i < owners.size(); i++) {
       own.put(owners.get(i), ids.get(i + 1));
     }
-    run.saveSentTree(trees.getFirst());
+    run.saveSentTree(all);
     uploadWith(sources, status);
     report(sources, git, status);
   }

@@ -99,8 +99,8 @@ record RunJson(Terminal terminal, PeerClient peer) {
     }
     Map<String, Object> sweep = new LinkedHashMap<>();
     sweep.put("items", run.items.count());
-    sweep.put("done", run.items.count() - new SweepResults(peer, run).unfinished().size());
-    sweep.put("table", run.folder.resolve(run.name()).resolve(SweepResults.TABLE));
+    sweep.put("done", run.items.count() - new SweepTable(run).unfinished().size());
+    sweep.put("table", run.folder.resolve(run.name()).resolve(SweepTable.FILE));
     return sweep;
   }
 }

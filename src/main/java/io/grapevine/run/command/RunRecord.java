@@ -71,7 +71,7 @@ final class RunRecord {
   /** The arguments of {@code grapevine}. */
   List<String> words = List.of();
 
-  /** Where it was started. A sweep's results are in a folder there. */
+  /** Where it was started. A sweep's table and logs are in a folder there. */
   Path folder = Path.of("");
 
   /** The project around {@link #folder}, whose files go along and return. */
@@ -141,7 +141,7 @@ final class RunRecord {
     return file("undo");
   }
 
-  /** The tree that was sent, which is the base of the merge. */
+  /** The tree that was sent, with the files of all items. It is the base of the merge. */
   Tree sentTree() throws IOException {
     Tree known = sentTree;
     return known != null ? known : Tree.parse(Files.readAllBytes(file("sent")));
@@ -365,6 +365,10 @@ final class RunRecord {
     pending = json.path("pending").valueStream().map(JsonNode::asInt).toList();
     variables = new TreeMap<>();
     json.path("variables").forEachEntry((name, value) -> variables.put(name, value.asString()));
+    if (!id.isEmpty() && !id.equals(json.path("id").asString(""))) {
+      // Another process has retried the run, with other files.
+      sentTree = null;
+    }
     id = json.path("id").asString("");
     sent = json.path("sent").asString("");
     withSize = json.path("withSize").asLong(0);

@@ -10,11 +10,13 @@ import io.grapevine.run.folder.Project;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TimeZone;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
@@ -206,6 +208,28 @@ final class RunRequest {
       variables.put(parts[0], value);
     }
     return variables;
+  }
+
+  /**
+   * The paths from the root that belong to an item, so that it may delete them: its values, and the
+   * arguments that are made from them, such as {@code logs/{}.txt}.
+   */
+  Set<String> ownPaths(int item) throws IOException {
+    List<String> words = new ArrayList<>(items.item(item).values());
+    for (String operand : arguments.operands()) {
+      String word = placeholders.fill(operand, item);
+      if (!word.equals(operand)) {
+        words.add(word);
+      }
+    }
+    Set<String> paths = new HashSet<>();
+    for (String word : words) {
+      // An empty value or "." names the directory of the command, which all items share.
+      ItemFiles.fromRoot(project, word)
+          .filter(path -> !path.isEmpty() && !(project.directory() + "/").startsWith(path + "/"))
+          .ifPresent(paths::add);
+    }
+    return paths;
   }
 
   /** The payload of an item, without its files. */

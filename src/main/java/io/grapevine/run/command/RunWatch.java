@@ -265,7 +265,7 @@ final class RunWatch {
   private void describe() {
     isWaiting = false;
     if (run.items.isSweep()) {
-      state = sweep == null ? "" : "has " + sweep.progress(job);
+      state = "has " + SweepTable.progress(run, job);
     } else {
       boolean runs = job.path("status").asString("").equals("RUNNING");
       state = runs ? "runs on " + job.path("workerName").asString("another machine") : "";
@@ -280,15 +280,9 @@ final class RunWatch {
     run.home = "";
     if (run.items.isSweep()) {
       if (sweep == null || !sweep.isOf(run.id)) {
-        sweep = new SweepResults(peer, run);
+        sweep = new SweepResults(terminal, peer, run);
       }
       sweep.collect(job, isFinal());
-      for (JsonNode result : sweep.takeFirstResults()) {
-        long bytes = run.sentTree().size() + run.withSize;
-        new KnownWorkspaces(terminal, run.project)
-            .learn(result, bytes, run.arguments().has(RunOption.FRESH));
-      }
-      describe();
     }
     if (isFinal()) {
       finish();
@@ -313,7 +307,6 @@ final class RunWatch {
       return run.arguments().value(RunOption.AFTER).map("waits for run "::concat).orElse("starts");
     }
     job = peer.call("GET", run.path());
-    sweep = run.items.isSweep() ? new SweepResults(peer, run) : null;
     describe();
     if (hasNoMachine()) {
       explain();
@@ -398,7 +391,7 @@ final class RunWatch {
               ? " is cancelled: "
               : code == RunRecord.TIMED_OUT ? " is out of time: " : ": ";
       int failed = code == RunRecord.FAILED ? Command.FAILED : code;
-      run.close(sweep.unfinished().isEmpty() ? 0 : failed, run + end + sweep.report());
+      run.close(sweep.isComplete() ? 0 : failed, run + end + sweep.finish());
     } else if (job.hasNonNull("result")) {
       JsonNode result = job.path("result").path("json");
       String report = new JobResult(terminal, peer, run, job, result).bringBack(status);

@@ -23,10 +23,11 @@ record UndoCommand(Terminal terminal, PeerClient peer) {
     }
     RunRecord run = new Runs(terminal).find(arguments.operands().getFirst());
     try (var _ = run.lock()) {
-      if (run.items.isSweep()) {
+      if (run.items.isSweep() && !run.isClosed()) {
         throw new CommandException(
-            "%s is a sweep, which has changed none of your files. All its results are in %s"
-                .formatted(run, run.folder.resolve(run.name())));
+            ("%s still brings files back. Wait for it with grapevine fetch %d, or end it with"
+                    + " grapevine cancel %<d")
+                .formatted(run, run.number));
       } else if (Files.notExists(run.undoLog())) {
         throw new CommandException(
             run.isClosed()

@@ -75,9 +75,15 @@ public final class Folder {
     return new FolderMerge(Disk.createDirectories(root), index(), run, undo, Disk::sync);
   }
 
-  /** As {@link #merge} for a new folder, without undo, for a caller that syncs many at once. */
-  public FolderMerge fill(String run) {
-    return new FolderMerge(root, index(), run, null, _ -> {});
+  /**
+   * Returns what brings the changes of a sweep's items into this folder.
+   *
+   * @param sent the tree from which the items started, with the files of all of them
+   * @param sentNanos as for {@link FolderMerge#merge}
+   */
+  public SweepMerge mergeSweep(
+      SweepMerge.Layout layout, Tree sent, long sentNanos, SweepMerge.Contents contents) {
+    return new SweepMerge(root, index(), layout, sent, sentNanos, contents, Disk::sync);
   }
 
   /** Deletes the folder and its index, whatever its depth and its permissions. */

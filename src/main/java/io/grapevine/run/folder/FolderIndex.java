@@ -45,6 +45,9 @@ public final class FolderIndex {
   private Map<String, Hashed> files = new HashMap<>();
   private byte[] secret = new byte[0];
 
+  /** Whether {@link #files} may be changed, which a map of the caller may not. */
+  private boolean ownsFiles = true;
+
   /** The records in the log; negative if it must be written anew. */
   private int logged = -1;
 
@@ -78,28 +81,42 @@ public final class FolderIndex {
 
   /** Remembers these files beside the others. */
   public void add(Map<String, Hashed> more) {
-    Map<String, Hashed> all = new HashMap<>(files.size() < Tree.ENTRIES_MAX ? files : Map.of());
-    all.putAll(more);
-    replace(all);
+    Map<String, Hashed> added = unknownAmong(more);
+    if (!ownsFiles || files.size() >= Tree.ENTRIES_MAX) {
+      files = new HashMap<>(files.size() < Tree.ENTRIES_MAX ? files : Map.of());
+      ownsFiles = true;
+    }
+    files.putAll(more);
+    store(added);
   }
 
   /** Remembers these files, and may forget all others. It keeps the map. */
   public void replace(Map<String, Hashed> current) {
+    Map<String, Hashed> added = unknownAmong(current);
+    files = current;
+    ownsFiles = false;
+    store(added);
+  }
+
+  private Map<String, Hashed> unknownAmong(Map<String, Hashed> some) {
     Map<String, Hashed> added = new HashMap<>();
-    for (Map.Entry<String, Hashed> entry : current.entrySet()) {
+    for (Map.Entry<String, Hashed> entry : some.entrySet()) {
       Hashed known = find(entry.getKey(), entry.getValue().stamp());
       if (known == null || !known.content().equals(entry.getValue().content())) {
         added.put(entry.getKey(), entry.getValue());
       }
     }
-    files = current;
+    return added;
+  }
+
+  private void store(Map<String, Hashed> added) {
     if (file == null) {
       return;
     }
     try {
-      if (logged < 0 || logged + added.size() > current.size() * 5L / 4 + OUTDATED_MIN) {
+      if (logged < 0 || logged + added.size() > files.size() * 5L / 4 + OUTDATED_MIN) {
         rewrite(file);
-        logged = current.size();
+        logged = files.size();
       } else if (!added.isEmpty()) {
         Files.write(file, segment(encode(added)), APPEND);
         logged += added.size();

@@ -23,6 +23,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -74,10 +75,16 @@ public final class FolderMerge {
   /**
    * The changes that the rules let in, those among them that go beside their path, and the rest.
    */
-  private record Screened(List<Change> changes, Map<String, Reason> barred, List<String> refused) {
+  record Screened(List<Change> changes, Map<String, Reason> barred, List<String> refused) {
     Screened() {
       this(new ArrayList<>(), new HashMap<>(), new ArrayList<>());
     }
+  }
+
+  /** Chooses the source of a pass, once its steps are known. */
+  @FunctionalInterface
+  interface Sources {
+    Source of(List<Change> steps) throws IOException;
   }
 
   private final Path root;
@@ -115,17 +122,10 @@ public final class FolderMerge {
       return Outcome.NONE;
     }
     List<Pass> earlier = recover();
-    Traits traits = Traits.of(root, draftPrefix + "probe");
-    LocalFiles here = new LocalFiles(root, index, traits);
+    Traits traits = traits();
+    LocalFiles here = look(traits);
     Screened screened = screen(claimed, rules, false);
-    List<Change> changes = new ArrayList<>();
-    for (Change change : screened.changes()) {
-      boolean isFetched =
-          change.before() == null
-              && !screened.barred().containsKey(change.path())
-              && rules.isCache(change.path(), isFolder(change.after()));
-      changes.add(isFetched ? basedOnHere(change, here, sentNanos) : change);
-    }
+    List<Change> changes = withBases(screened, rules, here, sentNanos);
     ResultTimes times = new ResultTimes(sent, run, changes, traits.nowNanos());
     Pass first = earlier.stream().filter(it -> it.result().equals(run.id())).findAny().orElse(null);
     long ceiling = first == null ? times.ceiling(root, rules, here) : first.ceiling();
@@ -158,8 +158,8 @@ public final class FolderMerge {
       return new Outcome(List.of(), Map.of(), List.of(), Map.of(), moved.refused());
     }
     recover();
-    Traits traits = Traits.of(root, draftPrefix + "probe");
-    return apply(Tree.EMPTY, moved, new LocalFiles(root, index, traits), traits, run, 0);
+    Traits traits = traits();
+    return apply(Tree.EMPTY, moved, look(traits), traits, run, 0);
   }
 
   /**
@@ -171,32 +171,94 @@ public final class FolderMerge {
   public Outcome undo() throws IOException {
     Path directory = Objects.requireNonNull(undo);
     UndoLog log = new UndoLog(directory);
-    List<Change> back = UndoLog.inverse(recover());
-    Traits traits = Traits.of(root, draftPrefix + "probe");
-    Outcome outcome =
-        execute(
-            new LocalFiles(root, index, traits),
-            traits,
-            here -> new MergePlan(Tree.EMPTY, back, Map.of(), here, null),
-            writer ->
-                writer.run((folder, name, it) -> restore(log, folder, name, it), null, List.of()),
-            List.of());
+    log.catchUp();
+    MergeWriter.discard(root, log.lastDrafts());
+    Outcome outcome = withoutCopies(log.inverse(), kept(log));
     if (outcome.conflicts().isEmpty() && outcome.failures().isEmpty()) {
       new Folder(directory, null).delete();
     }
     return outcome;
   }
 
+  /**
+   * Undoes some of the log's changes. It logs them afterwards: a step that was logged but not made
+   * would hide the old file from the next try.
+   */
+  Outcome revert(UndoLog log, List<Change> back) throws IOException {
+    Outcome outcome = withoutCopies(back, kept(log));
+    if (!outcome.changes().isEmpty()) {
+      durability.sync(log.append(new Pass("", 0, outcome.changes(), List.of())));
+    }
+    for (Change change : outcome.changes()) {
+      if (change.after() != null) {
+        // The restored file is a hard link to this one.
+        Files.deleteIfExists(log.placeOf(change.after()));
+      }
+    }
+    return outcome;
+  }
+
+  /** Deletes entries as far as they are unchanged, and keeps nothing. */
+  void remove(Collection<Change> deletions) throws IOException {
+    withoutCopies(deletions, (_, _, _) -> {});
+  }
+
+  private Outcome withoutCopies(Collection<Change> changes, Source source) throws IOException {
+    Traits traits = traits();
+    return execute(
+        look(traits),
+        traits,
+        here -> new MergePlan(Tree.EMPTY, changes, Map.of(), here, null),
+        writer -> writer.run(source, null, List.of()),
+        List.of());
+  }
+
+  private static Source kept(UndoLog log) {
+    return (folder, name, entry) -> copy(log.placeOf(entry), true, folder, name, entry);
+  }
+
+  /**
+   * Merges changes that have been screened and have their final times.
+   *
+   * @param log keeps what is replaced; null to keep nothing
+   */
+  Outcome write(
+      Tree base,
+      Collection<Change> changes,
+      Map<String, Reason> barred,
+      @Nullable UndoLog log,
+      Sources sources)
+      throws IOException {
+    Traits traits = traits();
+    return execute(
+        look(traits),
+        traits,
+        here -> new MergePlan(base, changes, barred, here, suffix),
+        writer -> run(writer, sources.of(writer.stepsToLog()), log, "", 0),
+        List.of());
+  }
+
+  /** Probes the file system of the root. */
+  Traits traits() throws IOException {
+    return Traits.of(root, draftPrefix + "probe");
+  }
+
+  /** Returns a fresh view of the root. */
+  LocalFiles look(Traits traits) {
+    return new LocalFiles(root, index, traits);
+  }
+
   /** Removes the drafts that a killed process has left, and returns the passes so far. */
   private List<Pass> recover() throws IOException {
-    List<Pass> passes = undo == null ? List.of() : new UndoLog(undo).passes();
+    List<Pass> passes = undo == null ? List.of() : new UndoLog(undo).catchUp();
     if (!passes.isEmpty()) {
       MergeWriter.discard(root, passes.getLast().drafts());
     }
     return passes;
   }
 
-  private static Screened screen(List<Change> claimed, FileRules rules, boolean admitsCaches)
+  /** Applies the rules to what a worker claims. */
+  static Screened screen(List<Change> claimed, FileRules rules, boolean admitsCaches)
       throws IOException {
     Screened screened = new Screened();
     Set<String> dropped = new HashSet<>();
@@ -231,6 +293,20 @@ public final class FolderMerge {
     return screened;
   }
 
+  /** The screened changes. A cache that was not sent gets its old version here as the base. */
+  static List<Change> withBases(Screened screened, FileRules rules, LocalFiles here, long sentNanos)
+      throws IOException {
+    List<Change> changes = new ArrayList<>();
+    for (Change change : screened.changes()) {
+      boolean isFetched =
+          change.before() == null
+              && !screened.barred().containsKey(change.path())
+              && rules.isCache(change.path(), isFolder(change.after()));
+      changes.add(isFetched ? basedOnHere(change, here, sentNanos) : change);
+    }
+    return changes;
+  }
+
   private static Change basedOnHere(Change change, LocalFiles here, long sentNanos) {
     FileStamp stamp = here.stamp(change.path());
     if (stamp == null || stamp.isFolder() != isFolder(change.after())) {
@@ -250,12 +326,15 @@ public final class FolderMerge {
         first,
         traits,
         here -> new MergePlan(sent, screened.changes(), screened.barred(), here, suffix),
-        writer -> {
-          Pass pass = new Pass(run.id(), ceiling, writer.stepsToLog(), writer.drafts());
-          writer.run(
-              source, log, log == null || pass.steps().isEmpty() ? List.of() : log.append(pass));
-        },
+        writer -> run(writer, source, log, run.id(), ceiling),
         screened.refused());
+  }
+
+  private static void run(
+      MergeWriter writer, Source source, @Nullable UndoLog log, String result, long ceiling)
+      throws IOException {
+    Pass pass = new Pass(result, ceiling, writer.stepsToLog(), writer.drafts());
+    writer.run(source, log, log == null || pass.steps().isEmpty() ? List.of() : log.append(pass));
   }
 
   private Outcome execute(
@@ -283,11 +362,12 @@ public final class FolderMerge {
         renames.keySet().retainAll(new HashSet<>(made.stream().map(Change::path).toList()));
         return new Outcome(made, renames, plan.conflicts(), failures, refused);
       }
-      here = new LocalFiles(root, index, traits);
+      here = look(traits);
     }
   }
 
-  private static void download(Blocks blocks, OpenFolder folder, String name, Entry entry)
+  /** Creates a file from its blocks, or a symlink. */
+  static void download(Blocks blocks, OpenFolder folder, String name, Entry entry)
       throws IOException {
     BlobId content = entry.content();
     if (content == null) {
@@ -322,13 +402,14 @@ public final class FolderMerge {
     return size;
   }
 
-  private static void restore(UndoLog log, OpenFolder folder, String name, Entry entry)
+  /** Creates a file or a symlink from one on this machine, and checks its content. */
+  static void copy(Path from, boolean mayLink, OpenFolder folder, String name, Entry entry)
       throws IOException {
-    UndoLog.duplicate(log.placeOf(entry), folder.path().resolve(name), true);
+    UndoLog.duplicate(from, folder.path().resolve(name), mayLink);
     if (entry.content() != null) {
       Hashed hashed = FileBlocks.hash(folder, name, entry.size(), Digest::of);
       if (hashed == null || !hashed.content().equals(entry.content())) {
-        throw new IOException("its copy " + log.placeOf(entry) + " has changed");
+        throw new IOException("its copy " + from + " has changed");
       }
     }
   }

@@ -291,7 +291,7 @@ final class MergePlan {
   }
 
   /** The other paths that would be part of the same database. */
-  private static List<String> relativesOf(String path) {
+  static List<String> relativesOf(String path) {
     String database = databaseOf(path);
     List<String> family = new ArrayList<>(List.of(database));
     SIDECARS.forEach(sidecar -> family.add(database + sidecar));
@@ -299,7 +299,8 @@ final class MergePlan {
     return family;
   }
 
-  private static String databaseOf(String path) {
+  /** The database of which the path would be a sidecar; else the path itself. */
+  static String databaseOf(String path) {
     for (String sidecar : SIDECARS) {
       if (path.endsWith(sidecar) && FileNames.name(path).length() > sidecar.length()) {
         return path.substring(0, path.length() - sidecar.length());

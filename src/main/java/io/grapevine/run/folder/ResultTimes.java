@@ -68,14 +68,7 @@ final class ResultTimes {
     if (written.length == 0) {
       return ceiling;
     }
-    List<String> folders = new ArrayList<>(List.of(""));
-    for (Entry entry : sent.entries()) {
-      if (MergePlan.isFolder(entry) && !FileRules.isGit(entry.path())) {
-        folders.add(entry.path());
-      }
-    }
-    Map<String, Long> edits = new ConcurrentHashMap<>();
-    Parallel.forEach(folders, folder -> findEdits(root, folder, rules, edits));
+    Map<String, Long> edits = edits(root, sent, floor, rules);
     for (Change change : changes) {
       if (edits.containsKey(change.path())
           && !MergePlan.isMetadataOnly(change)
@@ -86,7 +79,22 @@ final class ResultTimes {
     return edits.values().stream().mapToLong(edit -> edit - 1).reduce(ceiling, Math::min);
   }
 
-  private void findEdits(Path root, String path, FileRules rules, Map<String, Long> edits)
+  /** The times of the files in the sent directories that are new or changed since the floor. */
+  static Map<String, Long> edits(Path root, Tree sent, long floor, FileRules rules)
+      throws IOException {
+    List<String> folders = new ArrayList<>(List.of(""));
+    for (Entry entry : sent.entries()) {
+      if (MergePlan.isFolder(entry) && !FileRules.isGit(entry.path())) {
+        folders.add(entry.path());
+      }
+    }
+    Map<String, Long> edits = new ConcurrentHashMap<>();
+    Parallel.forEach(folders, folder -> findEdits(root, sent, floor, folder, rules, edits));
+    return edits;
+  }
+
+  private static void findEdits(
+      Path root, Tree sent, long floor, String path, FileRules rules, Map<String, Long> edits)
       throws IOException {
     try (OpenFolder folder = OpenFolder.of(root, path)) {
       folder.forEachName(
@@ -112,7 +120,11 @@ final class ResultTimes {
 
   /** The changes with the times that they get here. */
   List<Change> translate(long ceiling) {
-    LongUnaryOperator fit = fit(written, floor, ceiling);
+    return translate(changes, fit(written, floor, ceiling));
+  }
+
+  /** The changes with the times that {@link #fit} gives them. */
+  static List<Change> translate(List<Change> changes, LongUnaryOperator fit) {
     List<Change> timed = new ArrayList<>();
     for (Change change : changes) {
       Entry it = change.after();

@@ -54,6 +54,14 @@ final class UndoLog {
 
   private final Path directory;
 
+  /** The number of records that {@link #catchUp} has read. */
+  private int known;
+
+  /** For each path, the change that leads back to the state before the first of those records. */
+  private final Map<String, Change> back = new TreeMap<>();
+
+  private List<String> lastDrafts = List.of();
+
   UndoLog(Path directory) {
     this.directory = directory;
   }
@@ -66,9 +74,7 @@ final class UndoLog {
     out.writeLong(pass.ceiling());
     out.writeInt(pass.steps().size());
     for (Change step : pass.steps()) {
-      out.writeUTF(step.path());
-      write(out, step.before());
-      write(out, step.after());
+      write(out, step);
     }
     out.writeInt(pass.drafts().size());
     for (String draft : pass.drafts()) {
@@ -78,6 +84,17 @@ final class UndoLog {
     Files.createDirectories(directory);
     Path file = Files.write(record(count()), bytes.toByteArray(), CREATE_NEW, WRITE);
     return List.of(file, directory, directory.resolveSibling(""));
+  }
+
+  static void write(DataOutputStream out, Change change) throws IOException {
+    out.writeUTF(change.path());
+    write(out, change.before());
+    write(out, change.after());
+  }
+
+  static Change readChange(DataInputStream in) throws IOException {
+    String path = in.readUTF();
+    return new Change(path, read(in, path), read(in, path));
   }
 
   private static void write(DataOutputStream out, @Nullable Entry entry) throws IOException {
@@ -90,15 +107,22 @@ final class UndoLog {
     }
   }
 
-  /** The intact records, the oldest first. */
-  List<Pass> passes() throws IOException {
+  /** Reads the records that this object has not read yet. Returns the intact ones, oldest first. */
+  List<Pass> catchUp() throws IOException {
+    if (known > 0 && Files.notExists(record(known - 1))) {
+      // The run was undone, or the log has expired.
+      known = 0;
+      back.clear();
+    }
     List<Pass> passes = new ArrayList<>();
-    for (int number = 0, count = count(); number < count; number++) {
-      byte[] bytes = Files.readAllBytes(record(number));
+    for (; Files.exists(record(known)); known++) {
+      byte[] bytes = Files.readAllBytes(record(known));
       int end = Math.max(0, bytes.length - Digest.SIZE_BYTES);
       byte[] digest = Digest.of(Arrays.copyOf(bytes, end)).toBytes();
       if (Arrays.equals(digest, Arrays.copyOfRange(bytes, end, bytes.length))) {
         passes.add(read(new DataInputStream(new ByteArrayInputStream(bytes))));
+        passes.getLast().steps().forEach(this::invert);
+        lastDrafts = passes.getLast().drafts();
       }
     }
     return passes;
@@ -107,8 +131,7 @@ final class UndoLog {
   private static Pass read(DataInputStream in) throws IOException {
     Pass pass = new Pass(in.readUTF(), in.readLong(), new ArrayList<>(), new ArrayList<>());
     for (int left = in.readInt(); left > 0; left--) {
-      String path = in.readUTF();
-      pass.steps().add(new Change(path, read(in, path), read(in, path)));
+      pass.steps().add(readChange(in));
     }
     for (int left = in.readInt(); left > 0; left--) {
       pass.drafts().add(in.readUTF());
@@ -130,7 +153,7 @@ final class UndoLog {
   }
 
   private int count() {
-    int count = 0;
+    int count = known;
     while (Files.exists(record(count))) {
       count++;
     }
@@ -141,25 +164,37 @@ final class UndoLog {
     return directory.resolve("pass-" + number);
   }
 
-  /**
-   * The changes that lead back to the state before the first pass. If the user has edited a path
-   * between two passes, they lead back to that edit.
-   */
-  static List<Change> inverse(List<Pass> passes) {
-    Map<String, Change> back = new TreeMap<>();
-    for (Pass pass : passes) {
-      for (Change step : pass.steps()) {
-        Change earlier = back.get(step.path());
-        Entry original =
-            earlier != null
-                    && (isSame(earlier.before(), step.before())
-                        || isSame(earlier.before(), step.after()))
-                ? earlier.after()
-                : step.before();
-        back.put(step.path(), new Change(step.path(), step.after(), original));
-      }
+  private void invert(Change step) {
+    Change earlier = back.get(step.path());
+    Entry original =
+        earlier != null
+                && (isSame(earlier.before(), step.before())
+                    || isSame(earlier.before(), step.after()))
+            ? earlier.after()
+            : step.before();
+    if (step.after() == null && original == null) {
+      back.remove(step.path());
+    } else {
+      back.put(step.path(), new Change(step.path(), step.after(), original));
     }
-    return back.values().stream().filter(it -> it.before() != null || it.after() != null).toList();
+  }
+
+  /**
+   * The changes that lead back to the state before the first pass, as of the last {@link #catchUp}.
+   * If the user has edited a path between two passes, they lead back to that edit.
+   */
+  List<Change> inverse() {
+    return List.copyOf(back.values());
+  }
+
+  /** The one of {@link #inverse()} for a path; null if there is none. */
+  @Nullable Change inverse(String path) {
+    return back.get(path);
+  }
+
+  /** The temporary files of the last pass that was read. A killed process may have left them. */
+  List<String> lastDrafts() {
+    return lastDrafts;
   }
 
   private static boolean isSame(@Nullable Entry one, @Nullable Entry other) {

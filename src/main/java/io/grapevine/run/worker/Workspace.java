@@ -221,7 +221,8 @@ final class Workspace {
   /**
    * What the command has changed. The blocks of the files are in the store afterwards.
    *
-   * @param isItem whether the run is an item of a sweep, whose files go to a folder of their own
+   * @param isItem whether the run is an item of a sweep, after which other items still lack its
+   *     files
    */
   WorkingCopy.Changes changes(boolean isItem) throws IOException {
     return folders.copy(name).collect(sent, !isItem, store);

@@ -66,8 +66,8 @@ class ItemsTest {
 
   @Test
   void foldersStayInsideAndApart() throws IOException {
-    assertThat(items("../x,..,A,a,table.csv,./b").folders())
-        .containsExactly("_._x", "_.", "A", "a~4", "table.csv~5", "b");
+    assertThat(items("../x,..,A,a,table.csv,./b,logs").folders())
+        .containsExactly("_._x", "_.", "A", "a~4", "table.csv~5", "b", "logs~7");
   }
 
   @Test
@@ -80,7 +80,7 @@ class ItemsTest {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     byte[] log = "1%\r50%\r100%\nwindows\r\nlast\r".getBytes(UTF_8);
 
-    SweepResults.keepLastStates(new ByteArrayInputStream(log), out);
+    ItemLogs.keepLastStates(new ByteArrayInputStream(log), out);
 
     assertThat(out.toString(UTF_8)).isEqualTo("100%\nwindows\r\nlast\r");
   }

@@ -26,6 +26,14 @@ class RunRequestTest {
   }
 
   @Test
+  void itemOwnsThePathsThatItNamesButNeverTheDirectoryOfTheCommand() throws IOException {
+    RunRequest request = request("--each a,. gzip shared logs/{}.txt");
+
+    assertThat(request.ownPaths(0)).hasSize(2).allMatch(it -> it.matches("(.*/)?(a|logs/a.txt)"));
+    assertThat(request.ownPaths(1)).singleElement().asString().endsWith("logs/..txt");
+  }
+
+  @Test
   void commandThatIsTooLongIsRefusedBeforeAnythingIsSent() {
     assertThatThrownBy(() -> request("wc" + " data/sample.csv".repeat(5000)).requireValidCommands())
         .hasMessageContaining("Let a shell expand");

@@ -327,19 +327,20 @@ class RunSourcesTest {
   }
 
   @Test
-  void fileOfAnItemIsSharedIfALinkOrTheCommandNamesIt() throws Exception {
-    sh("put in/v1 in/v2 in/base in/own; ln -s v2 in/latest");
+  void fileOfAnItemIsSharedIfALinkTheCommandOrAnotherItemNamesIt() throws Exception {
+    sh("put in/v1 in/v2 in/base in/own in/d/x; ln -s v2 in/latest");
     TrackedFiles tracked = new TrackedFiles(root, home.resolve("cache"), shell.environment());
     Listing listing = new Selection(root, tracked, Map.of(), SendMemory.empty()).list();
     Tree all = new Folder(root, null).snapshot(listing, Digest::of, TransferProgress.NONE).tree();
-    Items items = Items.parse(List.of("./own,v2,latest,base"), InputStream.nullInputStream(), '\n');
+    Items items =
+        Items.parse(List.of("./own,v2,latest,base,d,d/x"), InputStream.nullInputStream(), '\n');
 
     ItemFiles files =
         new ItemFiles(new Project(root, "in"), items, List.of("diff", "base", "{}"), all, listing);
 
-    assertThat(files.of(0)).extracting(Tree.Entry::path).containsExactly("in/own");
+    assertThat(files.of(0)).extracting(Tree.Entry::path).containsExactly("in/own", "in");
     assertThat(files.shared().entries())
         .extracting(Tree.Entry::path)
-        .containsExactly("in", "in/base", "in/latest", "in/v1", "in/v2");
+        .containsExactly("in", "in/base", "in/d", "in/d/x", "in/latest", "in/v1", "in/v2");
   }
 }

@@ -8,13 +8,18 @@ import com.sun.net.httpserver.HttpServer;
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Settings;
+import io.grapevine.cli.client.Terminal;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
 import io.grapevine.run.folder.Project;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -34,6 +39,8 @@ class SweepResultsTest {
 
   @TempDir private Path folder;
   private HttpServer server;
+  private Terminal terminal;
+  private PeerClient peer;
   private SweepResults sweep;
   private RunRecord run;
   private volatile int refusal;
@@ -60,7 +67,11 @@ class SweepResultsTest {
     run.id = "batch";
     String url = "http://127.0.0.1:" + server.getAddress().getPort();
     Settings settings = new Settings(List.of(), Map.of(PeerClient.URL, url));
-    sweep = new SweepResults(new PeerClient(settings), run);
+    peer = new PeerClient(settings);
+    PrintStream out = new PrintStream(OutputStream.nullOutputStream());
+    Map<String, String> variables = Map.of("HOME", folder.toString());
+    terminal = new Terminal(variables, folder, InputStream.nullInputStream(), out, out, false);
+    sweep = new SweepResults(terminal, peer, run);
   }
 
   @AfterEach
@@ -83,8 +94,8 @@ class SweepResultsTest {
 
     collect();
 
-    assertThat(sweep.unfinished()).containsExactly(0);
-    assertThat(sweep.report()).contains("No machine has its files");
+    assertThat(new SweepTable(run).unfinished()).containsExactly(0);
+    assertThat(sweep.finish()).contains("No machine has its files");
   }
 
   @Test
@@ -98,7 +109,7 @@ class SweepResultsTest {
 
     collect();
 
-    assertThat(sweep.report())
+    assertThat(sweep.finish())
         .contains("--out {}.jar matched nothing in 2 items", "*.log matched nothing in 1 item");
   }
 
@@ -112,18 +123,36 @@ class SweepResultsTest {
 
     collect();
 
-    assertThat(sweep.report()).contains("b failed\nits workspace lacks node_modules, which");
+    assertThat(sweep.finish()).contains("b failed\nits workspace lacks node_modules, which");
   }
 
   @Test
   void tableGuardsEveryFormulaAndLeavesNumbersAlone() {
-    assertThat(Stream.of("=A1", "-2+A1", "+A1", "@A1", "\t=A1", "a;=A1").map(SweepResults::cell))
+    assertThat(Stream.of("=A1", "-2+A1", "+A1", "@A1", "\t=A1", "a;=A1").map(SweepTable::cell))
         .containsExactly("'=A1", "'-2+A1", "'+A1", "'@A1", "' =A1", "a;'=A1");
-    assertThat(Stream.of("-0.5", "-1e-3", "a=b").map(SweepResults::cell))
+    assertThat(Stream.of("-0.5", "-1e-3", "a=b").map(SweepTable::cell))
         .containsExactly("-0.5", "-1e-3", "a=b");
   }
 
+  @Test
+  void tableHasDistinctColumnsAndQuotesCommasQuotesAndLineBreaks() throws IOException {
+    Map<String, List<String>> lists = new LinkedHashMap<>();
+    lists.put("", List.of("a,b"));
+    lists.put("item", List.of("say \"x\""));
+    lists.put("seconds", List.of("1\n2"));
+    run.items = new Items(lists);
+
+    assertThat(new SweepTable(run).toCsv("open"))
+        .startsWith(
+            """
+            item,{item},{seconds},status,exit_code,seconds,machine,last_line,folder
+            "a,b","say ""x\""","1
+            2",open,,,,,\
+            """);
+  }
+
   private void collect() throws IOException {
+    sweep = new SweepResults(terminal, peer, run);
     sweep.collect(Json.read(new byte[0]), true);
   }
 }

@@ -1,0 +1,108 @@
+package io.grapevine.run.command;
+
+import io.grapevine.cli.client.Words;
+import io.grapevine.files.FileNames;
+import io.grapevine.run.command.SweepTable.Row;
+import io.grapevine.run.folder.SweepMerge.Summary;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Puts the end of a sweep into words. */
+record SweepReport(RunRecord run, Collection<Row> rows, Summary files) {
+  /** The most caches that a row names. */
+  static final int CACHES_MAX = 5;
+
+  /**
+   * The first line is like "1000 items on 4 machines; 996 done, 4 failed; see run-10/table.csv".
+   */
+  String text() {
+    int count = run.items.count();
+    List<Row> done = rows.stream().filter(Row::isDone).toList();
+    List<Row> failed = rows.stream().filter(Row::hasFailed).toList();
+    int left = count - done.size() - failed.size();
+    long machines = rows.stream().map(Row::machine).filter(it -> !it.isEmpty()).distinct().count();
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        Words.count(count, "item")
+            + (machines == 0 ? "" : " on " + Words.count(machines, "machine"))
+            + ("; " + done.size() + " done")
+            + (failed.isEmpty() ? "" : ", " + failed.size() + " failed")
+            + (left == 0 ? "" : ", " + left + " not run")
+            + ("; see " + run.name() + "/" + SweepTable.FILE));
+    lines.addAll(aboutFiles());
+    if (!failed.isEmpty()) {
+      Row first = failed.getFirst();
+      String why = first.lastLine().isEmpty() ? "" : ": " + first.lastLine();
+      lines.add(run.items.folders().get(first.item()) + " failed" + why);
+      lines.add(lackedCaches(first, done));
+    }
+    lines.addAll(unmatched(done));
+    lines.add(done.size() == count ? "" : "To run the rest again: grapevine retry " + run.number);
+    lines.removeIf(String::isEmpty);
+    return String.join("\n", lines);
+  }
+
+  /** What has landed, and each difference from a loop on this machine. */
+  private List<String> aboutFiles() {
+    MergeReport merge = new MergeReport(files.outcome(), run.project);
+    List<String> lines = new ArrayList<>(List.of(merge.summary().replaceFirst("^; ", "")));
+    if (!files.contested().isEmpty()) {
+      lines.add(
+          ("written by several items, so each version is in %s/ITEM/, and the original is"
+                  + " restored or still absent: %s")
+              .formatted(run.name(), shown(files.contested())));
+    }
+    if (!files.spared().isEmpty()) {
+      lines.add("not deleted, since an item deletes only its own file: " + shown(files.spared()));
+    }
+    long changedGit = rows.stream().filter(Row::changedGit).count();
+    if (changedGit > 0) {
+      lines.add(
+          "%s changed HEAD or refs of git, which never come back; the files are in %s/ITEM/"
+              .formatted(Words.count(changedGit, "item"), run.name()));
+    }
+    lines.addAll(merge.warnings());
+    List<String> active = ActiveFiles.among(files.apart());
+    if (!active.isEmpty()) {
+      lines.add(ActiveFiles.warning(active.stream().map(run.project::fromHere).toList()));
+    }
+    return lines;
+  }
+
+  private String shown(List<String> paths) {
+    return Words.some(paths.stream().map(run.project::fromHere).map(FileNames::printable).toList());
+  }
+
+  /**
+   * A line about the caches that every successful item had and a failed one lacked, or nothing.
+   * After {@code npm ci}, only one of a machine's workspaces has {@code node_modules}.
+   */
+  private String lackedCaches(Row failed, List<Row> done) {
+    if (done.isEmpty() || !failed.hasResult() || failed.caches().size() == CACHES_MAX) {
+      return "";
+    }
+    List<String> lacked = new ArrayList<>(done.getFirst().caches());
+    done.forEach(row -> lacked.retainAll(row.caches()));
+    lacked.removeAll(failed.caches());
+    return lacked.isEmpty()
+        ? ""
+        : ("its workspace lacks %s, which the successful items had. Items that run at the same time"
+                + " share no caches, so let the command make what it needs")
+            .formatted(shown(lacked));
+  }
+
+  /** A line for each pattern of {@code --out} that matched nothing in a successful item. */
+  private static List<String> unmatched(List<Row> done) {
+    Map<String, Integer> counts = new TreeMap<>();
+    done.forEach(row -> row.unmatched().forEach(pattern -> counts.merge(pattern, 1, Integer::sum)));
+    List<String> lines = new ArrayList<>();
+    counts.forEach(
+        (pattern, count) ->
+            lines.add(
+                "--out %s matched nothing in %s".formatted(pattern, Words.count(count, "item"))));
+    return lines;
+  }
+}
