@@ -916,6 +916,45 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/jobs/{id}/output:
+    x-feature: run
+    get:
+      operationId: getJobOutput
+      tags: [files]
+      summary: Read both outputs of a command in their order
+      description: >-
+        As for the standard output, but in records: the file descriptor (1 or 2) in one byte, three zeros, the length in
+        four bytes (big-endian), and the bytes. An empty record is a heartbeat.
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - name: stdout
+          in: query
+          description: Number of the first byte of the standard output, from 0.
+          schema: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
+        - name: stderr
+          in: query
+          description: Number of the first byte of the standard error, from 0.
+          schema: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
+        - $ref: "#/components/parameters/OutputAttempt"
+        - $ref: "#/components/parameters/OutputFollow"
+      responses:
+        "200":
+          description: The records.
+          headers:
+            Grapevine-Attempt:
+              description: Number of the attempt; 0 if there is none.
+              schema: {type: integer}
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/jobs/{id}/stdin:
     x-feature: run
     post:

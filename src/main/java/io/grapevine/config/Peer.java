@@ -1,7 +1,6 @@
 package io.grapevine.config;
 
 import io.grapevine.callback.CallbackSender;
-import io.grapevine.coordination.Consoles;
 import io.grapevine.coordination.JobChannels;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.PeerHttp;
@@ -28,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * @param http connects to the HTTP API of other peers
  * @param pace that all workers keep together
  * @param files moves trees of files between peers
- * @param consoles the standard streams of its jobs at their workers
  * @param channels opens channels to the attempts of its jobs
  * @param journal the peer's jobs
  * @param callbacks notifies clients that their jobs have ended; absent without the HTTP API
@@ -43,7 +41,6 @@ public record Peer(
     PeerHttp http,
     SharedPace pace,
     FileExchange files,
-    Consoles consoles,
     JobChannels channels,
     JobJournal journal,
     @Nullable CallbackSender callbacks,

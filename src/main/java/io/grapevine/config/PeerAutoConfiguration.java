@@ -1,7 +1,6 @@
 package io.grapevine.config;
 
 import io.grapevine.coordination.BatchService;
-import io.grapevine.coordination.Consoles;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.JobChannels;
@@ -157,11 +156,6 @@ public class PeerAutoConfiguration {
   @Bean
   FileExchange grapevineFileExchange(Peer peer) {
     return peer.files();
-  }
-
-  @Bean
-  Consoles grapevineConsoles(Peer peer) {
-    return peer.consoles();
   }
 
   @Bean

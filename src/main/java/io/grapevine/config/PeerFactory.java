@@ -30,7 +30,6 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.resources.AccessList;
 import io.grapevine.network.ChannelStreams;
-import io.grapevine.network.ConsoleStreams;
 import io.grapevine.network.Libp2pJobNetwork;
 import io.grapevine.network.NetworkConfig;
 import io.grapevine.network.PeerNetwork;
@@ -222,7 +221,6 @@ final class PeerFactory {
         exchange.http(!network.open()),
         exchange.pace(coordination::workers),
         files,
-        new ConsoleStreams(host, runner),
         new ChannelStreams(host, runner),
         journal,
         sender,

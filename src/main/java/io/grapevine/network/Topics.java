@@ -35,9 +35,6 @@ public final class Topics {
   /** Stream on which requesters greet each other and hand jobs over. */
   public static final String REQUESTERS_PROTOCOL = "/grapevine/1/requesters";
 
-  /** Stream with output or input of an attempt, see {@link ConsoleStreams}. */
-  public static final String CONSOLE_PROTOCOL = "/grapevine/1/console";
-
   /** Stream of one channel of an attempt, see {@link ChannelStreams}. */
   public static final String CHANNEL_PROTOCOL = "/grapevine/1/channel";
 
@@ -55,7 +52,6 @@ public final class Topics {
           BLOCKS_PROTOCOL,
           KEYS_PROTOCOL,
           REQUESTERS_PROTOCOL,
-          CONSOLE_PROTOCOL,
           CHANNEL_PROTOCOL,
           HTTP_PROTOCOL);
 

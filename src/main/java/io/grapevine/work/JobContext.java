@@ -8,7 +8,6 @@ import io.grapevine.job.StopSignal;
 import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.OutputStream;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import tools.jackson.core.JacksonException;
@@ -125,22 +124,6 @@ public interface JobContext {
    * @param kind up to 32 lower-case letters, digits and hyphens
    */
   default void serve(String kind, ChannelHandler handler) {}
-
-  /**
-   * Lets the job's owner follow and feed these streams until the handler returns. Call it once,
-   * when the files exist. An item of a batch has no followers.
-   */
-  default void attach(Console console) {}
-
-  /**
-   * Gives up the middle of an attached output, from {@link Console#KEPT_BYTES} on.
-   *
-   * @param end position up to which the handler wants to discard it
-   * @return the position up to which it may; smaller while a follower still needs the bytes
-   */
-  default long discard(Path output, long end) {
-    return end;
-  }
 
   /**
    * The payload as a JSON tree. For a large one, this waits until the worker has the memory.

@@ -1,30 +1,18 @@
 package io.grapevine.testing;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.Consoles;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Node;
-import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
 
-/** A real store, a second one for all other peers, and the streams of their commands. */
-public final class FakeFiles extends NoFiles implements Consoles {
+/** A real store, and a second one for all other peers. */
+public final class FakeFiles extends NoFiles {
   public final BlockStore remote;
-
-  /** The standard output so far. An attempt without one cannot be reached. */
-  public final Map<AttemptId, String> outputs = new ConcurrentHashMap<>();
-
-  /** The input so far, with a full stop at its end. */
-  public final Map<AttemptId, String> inputs = new ConcurrentHashMap<>();
 
   private final BlockStore store;
 
@@ -61,36 +49,5 @@ public final class FakeFiles extends NoFiles implements Consoles {
     for (Node child : node.children(remote)) {
       copy(child);
     }
-  }
-
-  @Override
-  public Output read(
-      PeerId other, AttemptId attempt, boolean isError, long offset, boolean follow) {
-    return new Output() {
-      private int position = (int) offset;
-
-      @Override
-      public int read(byte[] buffer) throws IOException {
-        String text = outputs.get(attempt);
-        if (text == null) {
-          throw new IOException("the worker is off");
-        }
-        byte[] bytes = text.substring(Math.min(position, text.length())).getBytes(UTF_8);
-        System.arraycopy(bytes, 0, buffer, 0, bytes.length);
-        position += bytes.length;
-        LockSupport.parkNanos(1_000_000);
-        return bytes.length == 0 && !follow ? -1 : bytes.length;
-      }
-
-      @Override
-      public void close() {}
-    };
-  }
-
-  @Override
-  public Intake write(PeerId other, AttemptId attempt, Input input) {
-    String text = new String(input.bytes(), UTF_8) + (input.isLast() ? "." : "");
-    inputs.merge(attempt, text, String::concat);
-    return Intake.ACCEPTED;
   }
 }

@@ -6,7 +6,6 @@ import io.grapevine.coordination.ChannelException;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobChannels;
 import io.grapevine.job.Job;
-import io.grapevine.job.JobId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.jobs.JobGate;
@@ -62,29 +61,42 @@ final class ChannelController {
     if (!Channel.NAME.matcher(name).matches()) {
       throw Parameters.wrong("name", "must be a kind and an optional argument, as in port/6006");
     }
-    JobId jobId = Parameters.jobId(id);
-    Job.Attempt attempt;
-    try (JobWatch watch = new JobWatch(service, jobId)) {
+    JobWatch watch = new JobWatch(service, Parameters.jobId(id));
+    ChannelSocket socket = null;
+    try {
       requireAllowed(watch.get(), caller, request);
-      attempt = awaitAttempt(watch);
+      Job.Attempt attempt = awaitAttempt(watch);
+      socket = connect(watch, attempt, name);
+      response.setIntHeader(ConsoleController.ATTEMPT, attempt.id().number());
+    } finally {
+      if (socket == null) {
+        watch.close();
+      }
     }
+    upgrade(request, response, socket);
+  }
+
+  /** The socket closes the watch when it ends. */
+  private ChannelSocket connect(JobWatch watch, Job.Attempt attempt, String name) {
     if (!sockets.tryAcquire()) {
       throw ProblemException.temporary(
           ProblemType.TOO_MANY_STREAMS, "This peer has too many open channels. Close some.");
     }
-    ChannelSocket socket = null;
+    Runnable onEnd =
+        () -> {
+          watch.close();
+          sockets.release();
+        };
     try {
-      Channel channel = channels.open(attempt.worker(), attempt.id(), name);
-      socket = new ChannelSocket(channel, broken -> explain(attempt, broken), sockets::release);
+      Channel channel = watch.open(channels, attempt, name);
+      return new ChannelSocket(channel, broken -> explain(attempt, broken), onEnd);
     } catch (IOException refused) {
+      sockets.release();
       throw explain(attempt, refused);
-    } finally {
-      if (socket == null) {
-        sockets.release();
-      }
+    } catch (RuntimeException failed) {
+      sockets.release();
+      throw failed;
     }
-    response.setIntHeader(ConsoleController.ATTEMPT, attempt.id().number());
-    upgrade(request, response, socket);
   }
 
   private void requireAllowed(Job job, Caller caller, HttpServletRequest request) {

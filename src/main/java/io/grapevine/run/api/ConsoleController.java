@@ -3,10 +3,11 @@ package io.grapevine.run.api;
 import static org.springframework.http.MediaType.APPLICATION_OCTET_STREAM_VALUE;
 
 import io.grapevine.coordination.Caller;
-import io.grapevine.coordination.Consoles;
+import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.ChannelException;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobChannels;
 import io.grapevine.job.Job;
-import io.grapevine.job.JobId;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
@@ -14,10 +15,15 @@ import io.grapevine.rest.files.Trees;
 import io.grapevine.rest.jobs.JobGate;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.run.console.OutputCursor;
+import io.grapevine.run.console.RunInput;
+import io.grapevine.run.console.StandardStream;
+import io.grapevine.run.worker.Lending;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import java.io.DataInputStream;
 import java.io.IOException;
-import java.util.Arrays;
+import java.io.OutputStream;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
@@ -31,24 +37,44 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The standard streams of a job. They pass through this peer, which stores nothing of them. */
+/**
+ * The standard streams of a run as plain HTTP calls, on the channels {@code output} and {@code
+ * input}. The bytes pass through this peer, which stores nothing of them.
+ */
 @RestController
 @RequestMapping("/api/v1/jobs/{id}")
 final class ConsoleController {
   /** The header with the number of the attempt whose stream this is. */
   static final String ATTEMPT = "Grapevine-Attempt";
 
+  /** An offset in the name of a channel has at most 18 digits. */
+  private static final long OFFSET_LIMIT = 1L << 59;
+
   private final CoordinationService service;
-  private final Consoles consoles;
+  private final JobChannels channels;
   private final Trees trees;
   private final Semaphore streams;
 
   ConsoleController(
-      CoordinationService service, Consoles consoles, Trees trees, RestProperties properties) {
+      CoordinationService service, JobChannels channels, Trees trees, RestProperties properties) {
     this.service = service;
-    this.consoles = consoles;
+    this.channels = channels;
     this.trees = trees;
     this.streams = new Semaphore(properties.eventStreamsMax());
+  }
+
+  @GetMapping("/output")
+  void readBoth(
+      @PathVariable String id,
+      @RequestParam(defaultValue = "0") long stdout,
+      @RequestParam(defaultValue = "0") long stderr,
+      @RequestParam(defaultValue = "0") int attempt,
+      @RequestParam(defaultValue = "false") boolean follow,
+      HttpServletRequest request,
+      HttpServletResponse response)
+      throws IOException, InterruptedException {
+    OutputCursor from = new OutputCursor(checked("stdout", stdout), checked("stderr", stderr));
+    send(id, attempt, from, follow, request, response);
   }
 
   @GetMapping({"/stdout", "/stderr"})
@@ -60,11 +86,24 @@ final class ConsoleController {
       HttpServletRequest request,
       HttpServletResponse response)
       throws IOException, InterruptedException {
-    requireNotNegative(offset);
+    boolean isError = request.getServletPath().endsWith("/stderr");
+    StandardStream stream = isError ? StandardStream.STDERR : StandardStream.STDOUT;
+    send(
+        id, attempt, OutputCursor.of(stream, checked("offset", offset)), follow, request, response);
+  }
+
+  private void send(
+      String id,
+      int attempt,
+      OutputCursor from,
+      boolean follow,
+      HttpServletRequest request,
+      HttpServletResponse response)
+      throws IOException, InterruptedException {
     enter();
     try (JobWatch job = new JobWatch(service, Parameters.jobId(id))) {
-      new OutputResponse(job, consoles, trees, request, response)
-          .send(attempt, offset, follow && request.getMethod().equals("GET"));
+      new OutputResponse(job, channels, trees, request, response)
+          .send(attempt, from, follow && request.getMethod().equals("GET"));
     } finally {
       streams.release();
     }
@@ -82,57 +121,43 @@ final class ConsoleController {
       HttpServletRequest request,
       HttpServletResponse response)
       throws InterruptedException {
-    requireNotNegative(offset == null ? 0 : offset);
-    byte[] bytes = body == null ? new byte[0] : body;
-    JobId jobId = Parameters.jobId(id);
+    Input input = new Input(body == null ? new byte[0] : body, end);
+    input.offset = offset == null ? Input.APPEND : checked("offset", offset);
     enter();
-    try (JobWatch job = new JobWatch(service, jobId)) {
-      requireSubmitter(job.get(), caller);
-      int number = attempt;
-      int done = 0;
-      do {
-        int next = Math.min(bytes.length, done + Consoles.PIECE_MAX);
-        Consoles.Input input =
-            new Consoles.Input(
-                offset == null ? Consoles.Input.APPEND : offset + done,
-                Arrays.copyOfRange(bytes, done, next),
-                end && next == bytes.length);
-        number = feed(job, number, input, ClientConnection.of(request));
-        done = next;
-      } while (done < bytes.length);
-      response.setIntHeader(ATTEMPT, number);
+    try (JobWatch job = new JobWatch(service, Parameters.jobId(id))) {
+      // The readers of a job may follow it, but may not tell its command what to do.
+      if (!caller.mayDirect(job.get().spec())) {
+        throw ProblemException.of(
+            ProblemType.RIGHT_MISSING, "Only the client that submitted a job may send it input.");
+      }
+      response.setIntHeader(ATTEMPT, feed(job, attempt, input, ClientConnection.of(request)));
     } finally {
       streams.release();
     }
   }
 
-  /** Waits until the command has started and has room. Returns the number of the attempt. */
-  private int feed(JobWatch watch, int wanted, Consoles.Input input, ClientConnection client)
+  /** Waits until the command has taken the input. Returns the number of the attempt. */
+  private int feed(JobWatch watch, int wanted, Input input, ClientConnection client)
       throws InterruptedException {
+    int number = wanted;
     while (!client.isClosed()) {
       Job job = watch.get();
       Job.Attempt attempt = JobWatch.current(job);
       if (job.status().isFinal()) {
         throw closed("The job is over.");
-      }
-      if (attempt != null) {
-        if (wanted != 0 && wanted != attempt.id().number()) {
-          throw closed("The command has started again. Send its input from the beginning.");
-        }
-        Consoles.Intake intake;
-        try {
-          intake = consoles.write(attempt.worker(), attempt.id(), input);
+      } else if (!job.spec().type().equals(Lending.TYPE)) {
+        throw closed("Only a command takes input.");
+      } else if (attempt != null && number != 0 && number != attempt.id().number()) {
+        throw closed("The command has started again. Send its input from the beginning.");
+      } else if (attempt != null) {
+        try (Channel channel = watch.open(channels, attempt, RunInput.CHANNEL)) {
+          number = attempt.id().number();
+          input.sendOver(channel);
+          return number;
         } catch (IOException broken) {
-          // The bytes may have arrived, and only an offset keeps them from arriving twice.
-          if (input.offset() == Consoles.Input.APPEND) {
-            break;
+          if (broken instanceof ChannelException refusal && !refusal.isTemporary()) {
+            throw closed(String.valueOf(refusal.getMessage()));
           }
-          intake = Consoles.Intake.LATER;
-        }
-        if (intake == Consoles.Intake.ACCEPTED) {
-          return attempt.id().number();
-        } else if (intake == Consoles.Intake.CLOSED) {
-          throw closed("The job takes no input at this offset, or its input is closed.");
         }
       }
       watch.pause();
@@ -140,18 +165,45 @@ final class ConsoleController {
     throw OutputResponse.unreachable();
   }
 
-  /** The readers of a job may follow it, but may not tell its command what to do. */
-  private static void requireSubmitter(Job job, Caller caller) {
-    if (!caller.mayDirect(job.spec())) {
-      throw ProblemException.of(
-          ProblemType.RIGHT_MISSING, "Only the client that submitted a job may send it input.");
+  /** The body of one call. */
+  private static final class Input {
+    static final long APPEND = -1;
+
+    private final byte[] bytes;
+    private final boolean isLast;
+    private long offset;
+
+    Input(byte[] bytes, boolean isLast) {
+      this.bytes = bytes;
+      this.isLast = isLast;
+    }
+
+    /** Skips the bytes that the worker has, so it can be repeated. */
+    void sendOver(Channel channel) throws IOException {
+      DataInputStream confirmations = new DataInputStream(channel.input());
+      long confirmed = confirmations.readLong();
+      offset = offset == APPEND ? confirmed : offset;
+      if (confirmed < offset) {
+        throw new ChannelException("The input has only %d bytes so far.".formatted(confirmed));
+      }
+      int skipped = (int) Math.min(confirmed - offset, bytes.length);
+      channel.output().write(bytes, skipped, bytes.length - skipped);
+      if (isLast) {
+        channel.closeWrite();
+        confirmations.transferTo(OutputStream.nullOutputStream());
+        return;
+      }
+      while (confirmed < offset + bytes.length) {
+        confirmed = confirmations.readLong();
+      }
     }
   }
 
-  private static void requireNotNegative(long offset) {
-    if (offset < 0 || offset > Long.MAX_VALUE / 2) {
-      throw Parameters.wrong("offset", "must be a number of bytes, from 0");
+  private static long checked(String parameter, long offset) {
+    if (offset < 0 || offset > OFFSET_LIMIT) {
+      throw Parameters.wrong(parameter, "must be a number of bytes, from 0");
     }
+    return offset;
   }
 
   private void enter() {

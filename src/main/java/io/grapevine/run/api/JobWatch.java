@@ -1,15 +1,22 @@
 package io.grapevine.run.api;
 
+import io.grapevine.coordination.Channel;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobChannels;
+import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.run.worker.Lending;
+import java.io.IOException;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
@@ -19,16 +26,59 @@ final class JobWatch implements AutoCloseable {
   private static final long PAUSE_MIN_MILLIS = 20;
   private static final long PAUSE_MAX_MILLIS = 1000;
 
+  /** The last output of an attempt may arrive shortly after the news of its end. */
+  private static final Executor AFTER_LAST_WORDS =
+      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread);
+
+  private record Guarded(AttemptId attempt, Channel channel) {}
+
   private final CoordinationService service;
   private final JobId id;
   private final Semaphore changes = new Semaphore(0);
   private final CoordinationService.Watch watch;
+  private final AtomicBoolean isCheckDue = new AtomicBoolean();
+  private volatile @Nullable Guarded guarded;
   private long pauseMillis = PAUSE_MIN_MILLIS;
 
   JobWatch(CoordinationService service, JobId id) {
     this.service = service;
     this.id = id;
-    this.watch = service.watch(id, _ -> changes.release());
+    this.watch = service.watch(id, _ -> onChange());
+  }
+
+  private void onChange() {
+    changes.release();
+    checkSoon();
+  }
+
+  /**
+   * Opens a channel, which is closed when its attempt is given up while this watch is open. A
+   * worker that has fallen silent cannot end the channel itself.
+   */
+  Channel open(JobChannels channels, Job.Attempt attempt, String name) throws IOException {
+    Channel channel = channels.open(attempt.worker(), attempt.id(), name);
+    guarded = new Guarded(attempt.id(), channel);
+    if (hasChanged()) {
+      checkSoon();
+    }
+    return channel;
+  }
+
+  private void checkSoon() {
+    if (guarded != null && isCheckDue.compareAndSet(false, true)) {
+      AFTER_LAST_WORDS.execute(this::closeIfGivenUp);
+    }
+  }
+
+  private void closeIfGivenUp() {
+    isCheckDue.set(false);
+    Guarded open = guarded;
+    if (open != null) {
+      Job.Attempt current = service.journal().find(id).map(JobWatch::current).orElse(null);
+      if (current == null || !current.id().equals(open.attempt())) {
+        open.channel().close();
+      }
+    }
   }
 
   Job get() {
@@ -43,7 +93,7 @@ final class JobWatch implements AutoCloseable {
   }
 
   /** Whether the job has changed since {@link #get}. */
-  boolean hasChanged() {
+  private boolean hasChanged() {
     return changes.availablePermits() > 0;
   }
 
@@ -83,6 +133,7 @@ final class JobWatch implements AutoCloseable {
 
   @Override
   public void close() {
+    guarded = null;
     watch.close();
   }
 }

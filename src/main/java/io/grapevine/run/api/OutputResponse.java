@@ -1,10 +1,13 @@
 package io.grapevine.run.api;
 
+import static java.util.Objects.requireNonNull;
 import static org.springframework.http.MediaType.APPLICATION_OCTET_STREAM_VALUE;
 
-import io.grapevine.coordination.Consoles;
+import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.JobChannels;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Job;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.ClientConnection;
@@ -13,18 +16,28 @@ import io.grapevine.rest.files.Trees;
 import io.grapevine.rest.jobs.ResponseHeaders;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.work.Console;
+import io.grapevine.run.console.OutputCursor;
+import io.grapevine.run.console.OutputLog;
+import io.grapevine.run.console.OutputOrder;
+import io.grapevine.run.console.OutputRecord;
+import io.grapevine.run.console.StandardStream;
+import io.grapevine.run.worker.Lending;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Duration;
+import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 
 /**
  * One response with the output of a job: from the worker while the job runs, then from its result.
  * It has the bytes of one attempt. It ends in order only if nothing is missing; else its connection
- * is closed, and the client asks again.
+ * is closed, and the client asks again. One output is sent as it is, and both as {@link
+ * OutputRecord}s.
  */
 final class OutputResponse {
   /** A peer that forwards the call waits twice as long for the headers. */
@@ -36,17 +49,17 @@ final class OutputResponse {
   private static final Duration FETCH_WAIT = Duration.ofSeconds(1);
 
   private final JobWatch watch;
-  private final Consoles consoles;
+  private final JobChannels channels;
   private final Trees trees;
   private final HttpServletRequest request;
   private final HttpServletResponse response;
-  private final boolean isError;
-  private final byte[] buffer = new byte[Consoles.PIECE_MAX];
+  private final OutputRecord record = new OutputRecord();
 
   /** The attempt in which {@link #position} counts; 0 for the one that comes. */
   private int attempt;
 
-  private long position;
+  private OutputCursor position = OutputCursor.START;
+
   private boolean follows;
 
   /** Whether the worker has sent all that it had. */
@@ -56,22 +69,21 @@ final class OutputResponse {
 
   OutputResponse(
       JobWatch watch,
-      Consoles consoles,
+      JobChannels channels,
       Trees trees,
       HttpServletRequest request,
       HttpServletResponse response) {
     this.watch = watch;
-    this.consoles = consoles;
+    this.channels = channels;
     this.trees = trees;
     this.request = request;
     this.response = response;
-    this.isError = request.getServletPath().endsWith("/stderr");
   }
 
-  void send(int knownAttempt, long offset, boolean follow)
+  void send(int knownAttempt, OutputCursor from, boolean follow)
       throws IOException, InterruptedException {
     attempt = knownAttempt;
-    position = offset;
+    position = from;
     follows = follow;
     try {
       if (!sendAll()) {
@@ -94,7 +106,7 @@ final class OutputResponse {
         return false;
       }
       boolean isWhole;
-      if (current == null) {
+      if (current == null || !job.spec().type().equals(Lending.TYPE)) {
         isWhole = isOver || !follows;
       } else if (isOver) {
         isWhole = sendStored(job, current.worker());
@@ -127,7 +139,7 @@ final class OutputResponse {
       if (response.isCommitted()) {
         return false;
       }
-      position = attempt == 0 ? position : 0;
+      position = attempt == 0 ? position : position.rewound();
       attempt = number;
     }
     return true;
@@ -145,25 +157,19 @@ final class OutputResponse {
 
   /** False if the worker did not send all. */
   private boolean sendLive(Job.Attempt current) throws IOException {
-    Job.Attempt latest = current;
     boolean isReading = true;
-    try (Consoles.Output output =
-        consoles.read(current.worker(), current.id(), isError, position, follows)) {
-      for (int count = output.read(buffer); count >= 0; count = output.read(buffer)) {
-        isReading = false;
+    try (Channel channel = watch.open(channels, current, position.channel(follows))) {
+      InputStream in = channel.input();
+      if (follows) {
         begin();
-        if (count > 0) {
-          response.getOutputStream().write(buffer, 0, count);
-          response.flushBuffer();
-          position += count;
-          sentNanos = System.nanoTime();
-        }
-        latest = watch.hasChanged() ? JobWatch.current(watch.get()) : latest;
-        // The last words of an attempt that has ended still pass.
-        boolean isReplaced = latest != null && !latest.id().equals(current.id());
-        if (isReplaced || (count == 0 && (latest == null || hasClientLeft()))) {
+      }
+      while (record.readFrom(in)) {
+        if (record.length() == 0 ? hasClientLeft() : !position.wants(record.stream())) {
           return false;
         }
+        isReading = false;
+        sendRecord();
+        response.flushBuffer();
         isReading = true;
       }
       return true;
@@ -175,27 +181,32 @@ final class OutputResponse {
     }
   }
 
+  private void sendRecord() throws IOException {
+    begin();
+    boolean isFramed =
+        position.wants(StandardStream.STDOUT) && position.wants(StandardStream.STDERR);
+    if (isFramed) {
+      record.writeTo(response.getOutputStream());
+    } else {
+      record.writeBodyTo(response.getOutputStream());
+    }
+    if (isFramed || record.length() > 0) {
+      position = position.after(record);
+      sentNanos = System.nanoTime();
+    }
+  }
+
   /** False while the files of the result are on their way. */
   private boolean sendStored(Job job, PeerId worker) throws IOException, InterruptedException {
     BlobId outputs = watch.outputs(job).orElse(null);
-    if (outputs == null || (position > Console.KEPT_BYTES && isDrained)) {
+    if (outputs == null) {
       return true;
-    }
-    if (position > Console.KEPT_BYTES) {
-      throw ProblemException.of(
-          ProblemType.NOT_FOUND,
-          "Beyond 1 GiB, only the end of the output is kept. Read it from the offset 1073741824.");
-    }
-    if (!trees.isResultOf(job, outputs)) {
+    } else if (!trees.isResultOf(job, outputs)) {
       throw Trees.notFound();
     }
-    Optional<Tree> tree = trees.find(outputs);
-    BlobId file =
-        tree.flatMap(found -> found.find(isError ? "stderr" : "stdout"))
-            .map(Tree.Entry::content)
-            .filter(content -> content.size() > position)
-            .orElse(null);
-    if (tree.isEmpty() || (file != null && !trees.has(outputs, file))) {
+    Tree tree = trees.find(outputs).orElse(null);
+    Map<String, BlobId> files = tree == null ? Map.of() : unsentFiles(tree);
+    if (tree == null || !files.values().stream().allMatch(file -> trees.has(outputs, file))) {
       boolean isHere =
           trees.fetch(outputs, List.of(worker, job.requester()), FETCH_WAIT).complete();
       if (isHere && trees.find(outputs).isEmpty()) {
@@ -203,12 +214,56 @@ final class OutputResponse {
       }
       return false;
     }
-    if (file != null && request.getMethod().equals("GET")) {
-      begin();
-      trees.bytes(outputs, file).slice(position, file.size()).stream()
-          .transferTo(response.getOutputStream());
+    if (request.getMethod().equals("GET")) {
+      sendFiles(outputs, files);
     }
     return true;
+  }
+
+  /** The outputs of which the client lacks bytes, by name, and their order if it lacks both. */
+  private Map<String, BlobId> unsentFiles(Tree tree) {
+    Map<String, BlobId> files = new HashMap<>();
+    for (StandardStream stream : StandardStream.values()) {
+      long offset = position.offset(stream);
+      if (offset > OutputLog.KEPT_BYTES && !isDrained) {
+        throw ProblemException.of(
+            ProblemType.NOT_FOUND,
+            "Beyond 1 GiB, only the end of the output is kept. Read it from the offset"
+                + " 1073741824.");
+      }
+      tree.find(stream.fileName())
+          .map(Tree.Entry::content)
+          .filter(file -> position.wants(stream) && offset <= OutputLog.KEPT_BYTES)
+          .filter(file -> offset < file.size())
+          .ifPresent(file -> files.put(stream.fileName(), file));
+    }
+    tree.find(OutputOrder.FILE_NAME)
+        .map(Tree.Entry::content)
+        .filter(file -> files.size() == 2 && file.size() <= OutputOrder.BYTES_MAX)
+        .ifPresent(file -> files.put(OutputOrder.FILE_NAME, file));
+    return files;
+  }
+
+  private void sendFiles(BlobId outputs, Map<String, BlobId> files) throws IOException {
+    Map<StandardStream, DataInputStream> sources = new EnumMap<>(StandardStream.class);
+    OutputCursor sizes = OutputCursor.START;
+    for (StandardStream stream : StandardStream.values()) {
+      BlobId file = files.get(stream.fileName());
+      if (file != null) {
+        Bytes rest = trees.bytes(outputs, file).slice(position.offset(stream), file.size());
+        sources.put(stream, new DataInputStream(rest.stream()));
+        sizes = sizes.with(stream, file.size());
+      }
+    }
+    BlobId order = files.get(OutputOrder.FILE_NAME);
+    byte[] stored =
+        order == null ? new byte[0] : trees.bytes(outputs, order).stream().readAllBytes();
+    OutputOrder.Reader turns = new OutputOrder(stored).reader();
+    for (OutputOrder.Turn turn; (turn = turns.next(position, sizes)) != null; ) {
+      long left = turn.end() - position.offset(turn.stream());
+      record.fill(turn.stream(), left, requireNonNull(sources.get(turn.stream()))::readFully);
+      sendRecord();
+    }
   }
 
   private boolean hasClientLeft() {

@@ -27,6 +27,9 @@ final class RunFollower {
 
   private static final long PAUSE_MILLIS_MAX = 500;
 
+  /** Between looks at a job whose console is connected, and so reports each change. */
+  private static final long QUIET_MILLIS_MAX = 5000;
+
   /** Tries in a row that fail before the peer has said anything about the job. */
   private static final int FAILURES_MAX = 3;
 
@@ -70,9 +73,12 @@ final class RunFollower {
         return giveUp();
       }
       // A short run is over soon after its end, and a long one costs little.
-      long pause = Math.clamp((System.nanoTime() - began) / 20_000_000, 10, PAUSE_MILLIS_MAX);
-      if (output == null || output.await(pause)) {
+      long share = (System.nanoTime() - began) / 20_000_000;
+      long pause = Math.clamp(share, 10, PAUSE_MILLIS_MAX);
+      if (output == null || output.await(0)) {
         pause(output == null ? pause : pause / 5);
+      } else {
+        output.awaitNews(watch.isRunning() ? Math.clamp(share, 10, QUIET_MILLIS_MAX) : pause);
       }
     }
   }

@@ -10,9 +10,9 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 
 /** Copies the output of a run to the terminal, and the terminal's input to the run. */
 final class RunOutput {
@@ -26,7 +26,8 @@ final class RunOutput {
   private final ConsoleClient console;
   private final StatusLine status;
   private final boolean hadTerminal = Terminal.isOpen();
-  private final List<Thread> copies = new ArrayList<>();
+  private final CountDownLatch printed = new CountDownLatch(1);
+  private final Semaphore news = new Semaphore(0);
 
   private volatile boolean hasPrinted;
   private volatile boolean isLineOpen;
@@ -36,44 +37,44 @@ final class RunOutput {
   RunOutput(Terminal terminal, PeerClient peer, String job, StatusLine status) {
     this.terminal = terminal;
     this.status = status;
-    console = new ConsoleClient(peer, job);
+    console = new ConsoleClient(peer, job, news::release);
   }
 
   /** Prints what there is so far. */
   void print() throws IOException {
-    console.output("stdout", new Sink(terminal.out())).copy(false);
-    console.output("stderr", new Sink(terminal.errors())).copy(false);
+    console.copyOutput(new Sink(terminal.out()), new Sink(terminal.errors()), false);
   }
 
   /** Prints in the background, until the run is over. */
   void follow() {
-    var out = console.output("stdout", new Sink(terminal.out()));
-    var errors = console.output("stderr", new Sink(terminal.errors()));
-    copies.add(start(() -> out.copy(true), true));
-    copies.add(start(() -> errors.copy(true), true));
+    Sink out = new Sink(terminal.out());
+    Sink errors = new Sink(terminal.errors());
+    start("output", () -> console.copyOutput(out, errors, true), printed::countDown);
   }
 
   /** Passes the input on in the background. A command need not read it. */
   void passInput() {
-    var input = console.input(terminal.in());
-    start(input::copy, false);
+    InputSender input = new InputSender(terminal.in(), InputSender.KEPT_MAX);
+    start("input", () -> console.copyInput(input), () -> {});
   }
 
-  private Thread start(Copy copy, boolean isNeeded) {
+  private void start(String direction, Copy copy, Runnable atEnd) {
     Runnable repeated =
         () -> {
           try {
             while (!completes(copy)) {
+              news.release();
               RunFollower.pause(RETRY_MILLIS);
             }
           } catch (IOException failed) {
-            if (isNeeded) {
-              isIncomplete = true;
-              status.say("the output is not complete: " + failed.getMessage());
-            }
+            isIncomplete = true;
+            status.say("the " + direction + " is not complete: " + failed.getMessage());
+          } finally {
+            atEnd.run();
+            news.release();
           }
         };
-    return Thread.ofPlatform().daemon().name("run-console").start(repeated);
+    Thread.ofPlatform().daemon().name("run-" + direction).start(repeated);
   }
 
   private static boolean completes(Copy copy) throws IOException {
@@ -95,12 +96,20 @@ final class RunOutput {
    */
   boolean await(long millis) throws InterruptedIOException {
     try {
-      for (Thread copy : copies) {
-        if (!copy.join(Duration.ofMillis(millis))) {
-          return false;
-        }
-      }
-      return true;
+      return printed.await(millis, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException stopped) {
+      throw new InterruptedIOException("The command was interrupted.");
+    }
+  }
+
+  /**
+   * Waits at most for this time until the console has a sign that the run has changed: a new
+   * attempt, a lost connection, the end of the output, or a reader that has left.
+   */
+  void awaitNews(long millis) throws InterruptedIOException {
+    try {
+      boolean _ = news.tryAcquire(millis, TimeUnit.MILLISECONDS);
+      news.drainPermits();
     } catch (InterruptedException stopped) {
       throw new InterruptedIOException("The command was interrupted.");
     }
@@ -158,6 +167,7 @@ final class RunOutput {
         target.write(bytes, offset, length);
         if (target.checkError() && !isUnread && (!hadTerminal || Terminal.isOpen())) {
           isUnread = true;
+          news.release();
           if (target.equals(terminal.out()) && !mayBePipe("/dev/stdout")) {
             status.say("the output cannot be written, so the run is ended. Is its disk full?");
           }

@@ -5,15 +5,16 @@ import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.IoAction;
 import io.grapevine.files.Tree;
+import io.grapevine.job.BlobId;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.console.OutputOrder;
 import io.grapevine.run.folder.WorkingCopy;
-import io.grapevine.work.Console;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -153,7 +154,13 @@ final class Execution {
    * @param pin owner of the blocks that the run needs
    * @param fetch fetches the trees of the payload again
    */
-  WorkResult run(JobContext job, RunPayload payload, RunPeer peer, Object pin, IoAction fetch)
+  WorkResult run(
+      JobContext job,
+      RunPayload payload,
+      RunConsole console,
+      RunPeer peer,
+      Object pin,
+      IoAction fetch)
       throws IOException, InterruptedException, WorkException {
     BlockStore store = peer.files().store().chargedTo(job.requester().toString());
     Workspace space = new Workspace(payload, machine.folders(), state.folders(), store, fetch);
@@ -169,16 +176,17 @@ final class Execution {
       if (job.signal().isPresent()) {
         throw WorkException.retryable("The run was stopped before its command began.");
       }
-      start(payload, space);
+      start(payload, space, console);
+    } else {
+      console.resume(supervisor);
     }
     Runnable checkpoint = () -> checkpoint(payload, space, peer, job.requester(), awarded);
-    OutputStream stdin = payload.stdin() ? supervisor.stdin() : null;
-    job.attach(new Console(supervisor.stdout(), supervisor.stderr(), stdin));
     while (true) {
       int status;
       try {
-        status = await(job, payload, checkpoint);
+        status = await(job, payload, console, checkpoint);
       } finally {
+        console.pause();
         stopSaving();
       }
       long nanos = System.nanoTime() - state.startNanos() - supervisor.sinceEnd().toNanos();
@@ -190,25 +198,25 @@ final class Execution {
       if (isOrderly && supervisor.status().isPresent() && !supervisor.hasWholeOutput()) {
         throw new DiskShortageException(OUTPUT_LOST);
       }
-      if (status == 0 || !mayRetry(job, payload)) {
+      if (status == 0 || !mayRetry(job, payload, console)) {
         explain(status, payload, space);
-        return result(status, Math.max(0, nanos), space, peer, job.share().isPresent());
+        return result(status, Math.max(0, nanos), space, peer, console, job.share().isPresent());
       }
       supervisor.note(
           "exit code %d; retry %d of %d".formatted(status, state.starts(), payload.retries()));
-      start(payload, space);
+      start(payload, space, console);
     }
   }
 
-  private boolean mayRetry(JobContext job, RunPayload payload) throws IOException {
+  private boolean mayRetry(JobContext job, RunPayload payload, RunConsole console)
+      throws IOException {
     if (isOutOfMemory || job.signal().isPresent() || state.starts() > payload.retries()) {
       return false;
     }
-    // With an empty input the command could succeed, and its result would be wrong.
-    if (supervisor.hasHadInput()) {
-      supervisor.note("no retry, since the input is used up. Put the input into a file.");
+    if (!console.canRepeat()) {
+      supervisor.note("no retry, since the input is too large to keep. Put it into a file.");
     }
-    return !supervisor.hasHadInput();
+    return console.canRepeat();
   }
 
   /** Whether the command was started, also by an earlier process. */
@@ -234,7 +242,7 @@ final class Execution {
     return processes().name();
   }
 
-  private void start(RunPayload payload, Workspace space) throws IOException {
+  private void start(RunPayload payload, Workspace space, RunConsole console) throws IOException {
     Files.createDirectories(folder);
     int process;
     if (payload.image().isPresent()) {
@@ -252,13 +260,12 @@ final class Execution {
     isChild = true;
     isEnded = false;
     state = state.started(process);
+    console.prepare();
     Path draft = folder.resolve(STATE + ".new");
     Files.write(draft, JsonMapper.shared().writeValueAsBytes(state));
     Files.move(draft, folder.resolve(STATE), StandardCopyOption.ATOMIC_MOVE);
     supervisor.release();
-    if (!payload.stdin() || state.starts() > 1) {
-      supervisor.endInput();
-    }
+    console.start(supervisor);
   }
 
   private Sandbox.Entrance enterSandbox(RunPayload payload, Workspace space) throws IOException {
@@ -293,7 +300,7 @@ final class Execution {
   }
 
   /** Returns the exit status. Looks often at first, since most commands are short. */
-  private int await(JobContext job, RunPayload payload, Runnable checkpoint)
+  private int await(JobContext job, RunPayload payload, RunConsole console, Runnable checkpoint)
       throws IOException, InterruptedException, WorkException {
     long begun = System.nanoTime();
     long checked = begun;
@@ -317,7 +324,7 @@ final class Execution {
       if (now - checked > SECOND) {
         checked = now;
         machine.folders().disk().probe();
-        supervisor.trimOutput(job);
+        supervisor.trimOutput(console.output());
         requireWelcome(job, checkpoint);
         isOutOfMemory = usesTooMuchMemory(payload);
         if (isOutOfMemory) {
@@ -450,7 +457,8 @@ final class Execution {
     }
   }
 
-  private WorkResult result(int status, long nanos, Workspace space, RunPeer peer, boolean isItem)
+  private WorkResult result(
+      int status, long nanos, Workspace space, RunPeer peer, RunConsole console, boolean isItem)
       throws IOException {
     BlockStore store = space.store();
     WorkingCopy.Changes changes = space.changes(isItem);
@@ -466,6 +474,11 @@ final class Execution {
         long modified = Files.getLastModifiedTime(output).to(TimeUnit.NANOSECONDS);
         entries.add(Tree.Entry.file(output.toFile().getName(), blob.finish(), modified));
       }
+    }
+    byte[] order = console.output().order();
+    if (order.length > 0) {
+      BlobId blob = Blobs.write(store, new ByteArrayInputStream(order));
+      entries.add(Tree.Entry.file(OutputOrder.FILE_NAME, blob, 0));
     }
     ObjectNode result = JsonMapper.shared().createObjectNode().put("exitCode", status);
     result.put("seconds", TimeUnit.NANOSECONDS.toMillis(nanos) / 1e3);

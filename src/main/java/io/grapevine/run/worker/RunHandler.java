@@ -339,6 +339,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     Object pin = new Object();
     String shortage = null;
     long needed = 0;
+    RunConsole console = new RunConsole(job, payload, attempts.resolve(name));
     try {
       if (job.isResumed() && (execution == null || !execution.hasSurvived())) {
         throw WorkException.retryable("The command did not survive a restart of this machine.");
@@ -353,7 +354,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
       }
       running.add(execution);
       return execution.run(
-          job, payload, own, pin, () -> fetchAgain(job, payload, own.files(), pin));
+          job, payload, console, own, pin, () -> fetchAgain(job, payload, own.files(), pin));
     } catch (IOException | IllegalArgumentException failed) {
       shortage = shortageBehind(failed, job);
       needed = failed instanceof DiskFullException full ? full.neededBytes() : 0;
@@ -364,6 +365,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
           close(execution, job.isCancelled() ? CLOSE_WAIT : CLEAN_UP_WAIT);
         }
       }
+      console.close();
       own.files().release(pin);
     }
     // Now the folders of this run can go, too.

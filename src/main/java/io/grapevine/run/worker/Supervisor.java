@@ -5,8 +5,9 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.work.Console;
-import io.grapevine.work.JobContext;
+import io.grapevine.run.console.OutputLog;
+import io.grapevine.run.console.RunInput;
+import io.grapevine.run.console.StandardStream;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -46,7 +47,7 @@ import java.util.stream.IntStream;
  */
 final class Supervisor {
   /** Bytes of each output that are kept from its beginning. */
-  static final long HEAD = Console.KEPT_BYTES;
+  static final long HEAD = OutputLog.KEPT_BYTES;
 
   /** Bytes of each output that are kept before its end. */
   static final long TAIL = 64L << 20;
@@ -127,8 +128,6 @@ final class Supervisor {
   private static final int DESCRIPTORS = 10;
 
   private final Path folder;
-  private final Input input = new Input();
-  private volatile boolean hasHadInput;
 
   /**
    * A program to start.
@@ -161,14 +160,9 @@ final class Supervisor {
     return folder.resolve("stderr");
   }
 
-  /** The input of the command. A write waits while the command does not read. */
-  OutputStream stdin() {
-    return input;
-  }
-
-  /** Whether this process of the peer has been given any input for the command. */
-  boolean hasHadInput() {
-    return hasHadInput;
+  /** The input of the command. */
+  RunInput.Pipe stdin() {
+    return new Input();
   }
 
   /**
@@ -435,9 +429,10 @@ final class Supervisor {
   }
 
   /** Frees the disk under the middle of endless output. The offsets stay as they are. */
-  void trimOutput(JobContext job) {
-    for (Path output : List.of(stdout(), stderr())) {
-      long middle = job.discard(output, output.toFile().length() - TAIL) - HEAD;
+  void trimOutput(OutputLog log) {
+    for (StandardStream stream : StandardStream.values()) {
+      Path output = folder.resolve(stream.fileName());
+      long middle = log.discard(stream, output.toFile().length() - TAIL) - HEAD;
       if (middle > 0) {
         int file = Linux.open(output, O_RDWR);
         Linux.call("fallocate", file, /* a hole, at the same size */ 3, HEAD, middle);
@@ -462,31 +457,42 @@ final class Supervisor {
     }
   }
 
-  private final class Input extends OutputStream {
-    @Override
-    public void write(int value) throws IOException {
-      write(new byte[] {(byte) value});
-    }
+  /** It opens the FIFO for each call, since the command sees no end while any writer has it. */
+  private final class Input implements RunInput.Pipe {
+    private static final int POLLOUT = 4;
 
     @Override
-    public void write(byte[] bytes, int offset, int length) throws IOException {
-      if (length > 0) {
-        hasHadInput = true;
-      }
-      int pauses = 0;
-      for (int done = 0; done < length; ) {
-        if (status().isPresent() || Thread.currentThread().isInterrupted()) {
-          throw new IOException("the command reads no more input");
-        }
-        int count = offer("stdin", bytes, offset + done, length - done);
-        done += count;
-        pauses = count > 0 ? 0 : Math.min(pauses + 1, 200);
-        LockSupport.parkNanos(pauses * 250_000L);
+    public int offer(byte[] bytes, int offset, int length) {
+      return hasEnded() ? 0 : Supervisor.this.offer("stdin", bytes, offset, length);
+    }
+
+    /** Without its shell the FIFO has no reader, and would swallow any amount. */
+    private boolean hasEnded() {
+      try {
+        return status().isPresent();
+      } catch (IOException gone) {
+        return true;
       }
     }
 
     @Override
-    public void close() {
+    public void awaitRoom() {
+      if (hasEnded()) {
+        LockSupport.parkNanos(20_000_000);
+        return;
+      }
+      int pipe = Linux.open(folder.resolve("stdin"), O_RDWR | O_NONBLOCK);
+      try (Arena memory = Arena.ofConfined()) {
+        // A struct pollfd on a little-endian machine.
+        MemorySegment request = memory.allocateFrom(JAVA_INT, pipe, POLLOUT);
+        Linux.call("poll", request.address(), 1, 1000);
+      } finally {
+        Linux.call("close", pipe);
+      }
+    }
+
+    @Override
+    public void end() {
       endInput();
     }
   }

@@ -44,7 +44,6 @@ final class HandlerRun {
   private final long limitNanos;
   private final long startedNanos = System.nanoTime();
   private final CountDownLatch reported = new CountDownLatch(1);
-  private @Nullable RunConsole console;
   private final AttemptChannels channels = new AttemptChannels();
   private final AtomicLong sent = new AtomicLong();
   private volatile Optional<TraceParent> trace = Optional.empty();
@@ -89,13 +88,6 @@ final class HandlerRun {
 
   synchronized boolean isSuspended() {
     return stopReason instanceof RunResult.Suspended;
-  }
-
-  synchronized RunConsole console() {
-    if (console == null) {
-      console = new RunConsole(reported);
-    }
-    return console;
   }
 
   AttemptChannels channels() {

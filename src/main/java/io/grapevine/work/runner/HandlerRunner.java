@@ -1,7 +1,6 @@
 package io.grapevine.work.runner;
 
 import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.Consoles;
 import io.grapevine.coordination.JobChannels;
 import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.JobTracing;
@@ -51,7 +50,7 @@ import org.slf4j.event.Level;
  * thread is abandoned. While too many abandoned threads are alive, new runs fail immediately, so
  * that other workers get them.
  */
-public final class HandlerRunner implements JobRunner, Consoles, JobChannels.Server {
+public final class HandlerRunner implements JobRunner, JobChannels.Server {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerRunner.class);
 
   private static final Failure CANCELLED =
@@ -126,30 +125,6 @@ public final class HandlerRunner implements JobRunner, Consoles, JobChannels.Ser
             .flatMap(handler -> handler.variants().stream())
             .limit(Variant.COUNT_MAX)
             .toList();
-  }
-
-  @Override
-  public Output read(
-      PeerId requester, AttemptId attempt, boolean isError, long offset, boolean follow)
-      throws IOException {
-    return console(requester, attempt)
-        .orElseThrow(() -> new IOException(attempt + " does not run here"))
-        .read(isError, offset, follow);
-  }
-
-  @Override
-  public Intake write(PeerId requester, AttemptId attempt, Input input) throws IOException {
-    Optional<RunConsole> console = console(requester, attempt);
-    return console.isPresent() ? console.get().write(input) : Intake.LATER;
-  }
-
-  /** Requesters choose the ids of their jobs, so the id alone does not say whose run it is. */
-  private Optional<RunConsole> console(PeerId requester, AttemptId attempt) {
-    return runs.values().stream()
-        .filter(run -> run.assignment().requester().equals(requester))
-        .filter(run -> run.assignment().attempt().equals(attempt))
-        .findAny()
-        .map(HandlerRun::console);
   }
 
   /** Requesters choose the ids of their jobs, so the id alone does not say whose run it is. */

@@ -12,12 +12,10 @@ import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.work.ChannelHandler;
-import io.grapevine.work.Console;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Queue;
@@ -140,18 +138,6 @@ final class RunContext implements JobContext, AutoCloseable {
     if (item == null) {
       run.channels().offer(kind, handler);
     }
-  }
-
-  @Override
-  public void attach(Console console) {
-    if (item == null) {
-      run.console().attach(console);
-    }
-  }
-
-  @Override
-  public long discard(Path file, long end) {
-    return item == null ? run.console().discard(file, end) : end;
   }
 
   /** The pause for which an item has asked; absent if it began its work. */

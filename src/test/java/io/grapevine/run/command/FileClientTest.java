@@ -5,18 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
-import static org.awaitility.Awaitility.await;
 
 import io.grapevine.cli.client.PeerClient;
-import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.Settings;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
-import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
-import io.grapevine.job.Job;
 import io.grapevine.rest.RestTest;
 import io.grapevine.run.api.RunSlice;
 import io.grapevine.run.folder.ChangeWatch;
@@ -26,29 +22,23 @@ import io.grapevine.run.folder.Snapshot;
 import io.grapevine.run.folder.WorkingCopy;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.FakeFiles;
-import io.grapevine.testing.JobStories;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Import;
 
-/** The clients for files and streams against the real controllers. */
+/** The client for files against the real controllers. */
 @Import(RunSlice.class)
 class FileClientTest extends RestTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   @Autowired private FakeFiles files;
   private final AtomicLong sent = new AtomicLong();
@@ -109,78 +99,6 @@ class FileClientTest extends RestTest {
     client.fetch(id, List.of(Peers.numbered(1).toString()), TransferProgress.NONE);
 
     assertThat(client.tree(id).find("stdout")).isPresent();
-  }
-
-  @Test
-  void streamsGoOnAfterALostConnectionAndBeginAgainAtAnotherWorker() throws Exception {
-    Job job = service.given("run", "{}", Map.of());
-    AttemptId first = new AttemptId(job.id(), 1);
-    AttemptId second = new AttemptId(job.id(), 2);
-    ConsoleClient console = new ConsoleClient(peer(), job.id().toString());
-    ByteArrayOutputStream seen = new ByteArrayOutputStream();
-
-    ConsoleClient.Output output = console.output("stdout", seen);
-    ConsoleClient.Input input = console.input(new ByteArrayInputStream("in".getBytes(UTF_8)));
-    List<FutureTask<Void>> copies = List.of(repeat(() -> output.copy(true)), repeat(input::copy));
-
-    files.outputs.put(first, "a");
-    JobStories.start(service, job);
-    await().atMost(PATIENCE).until(() -> seen.size() == 1 && "in.".equals(files.inputs.get(first)));
-    files.outputs.remove(first);
-    files.outputs.put(first, "ab");
-    await().atMost(PATIENCE).until(() -> seen.size() == 2);
-    files.outputs.put(second, "A");
-    JobStories.failOver(service, job);
-    await()
-        .atMost(PATIENCE)
-        .until(() -> seen.size() == 3 && "in.".equals(files.inputs.get(second)));
-    files.outputs.remove(second);
-    String result = "{\"outputs\":\"%s\"}".formatted(remoteOutputs("ABC"));
-    JobStories.deliver(service, job, 2, "application/json", result);
-
-    for (FutureTask<Void> copy : copies) {
-      copy.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-    }
-    assertThat(seen.toString(UTF_8)).isEqualTo("abABC");
-
-    assertThat(get("/api/v1/jobs/" + job.id() + "/stdout?offset=1").body()).isEqualTo("BC");
-    assertThat(get("/api/v1/jobs/" + job.id() + "/stderr").body()).isEmpty();
-  }
-
-  @Test
-  void outputWithoutFollowingIsWhatThereIsSoFar() throws Exception {
-    Job job = service.given("run", "{}", Map.of());
-    String path = "/api/v1/jobs/" + job.id() + "/stdout?offset=3";
-    assertThat(header(get(path), "Grapevine-Attempt")).isEqualTo("0");
-
-    files.outputs.put(new AttemptId(job.id(), 1), "so far");
-    JobStories.start(service, job);
-
-    assertThat(get(path).body()).isEqualTo("far");
-    assertThat(get(path + "&attempt=7").body()).isEqualTo("so far");
-  }
-
-  private interface Copy {
-    void run() throws IOException;
-  }
-
-  private static FutureTask<Void> repeat(Copy copy) {
-    FutureTask<Void> task =
-        new FutureTask<>(
-            () -> {
-              while (true) {
-                try {
-                  copy.run();
-                  return null;
-                } catch (PeerException lost) {
-                  if (!lost.isTemporary()) {
-                    throw lost;
-                  }
-                }
-              }
-            });
-    Thread.ofPlatform().daemon().start(task);
-    return task;
   }
 
   private BlobId remoteOutputs(String stdout) throws IOException {

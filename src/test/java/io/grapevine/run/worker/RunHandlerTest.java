@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.grapevine.coordination.Channel;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Tree;
@@ -19,13 +20,16 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.StopSignal;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.console.OutputRecord;
 import io.grapevine.run.worker.WorkFolders.Freed;
+import io.grapevine.testing.FakeChannels;
 import io.grapevine.testing.NoFiles;
-import io.grapevine.work.Console;
+import io.grapevine.work.ChannelHandler;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -196,7 +200,7 @@ class RunHandlerTest {
     lines(first, 1);
 
     assertThat(stdout(sh("ls; mkdir .venv; echo 1 >.venv/x").put("project", "a"))).isEmpty();
-    stdin(first).close();
+    type(first, "", true);
     running.get();
 
     assertThat(stdout(sh("ls -A").put("project", "a"))).isEqualTo(".venv\n");
@@ -320,15 +324,14 @@ class RunHandlerTest {
     Context job = new Context(sh("echo begun; cat /dev/stdin").put("stdin", true));
     Future<?> first = start(job);
     lines(job, 1);
-    stdin(job).write("one ".getBytes(UTF_8));
+    type(job, "one ", false);
     suspend(job, first);
 
     handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG, LONG));
     job.isResumed = true;
     Future<JsonNode> second = start(job);
     lines(job, 1);
-    stdin(job).write("x".repeat(300_000).getBytes(UTF_8));
-    stdin(job).close();
+    type(job, "x".repeat(300_000), true);
 
     assertThat(outputs(second.get())).containsEntry("stdout", "begun\none " + "x".repeat(300_000));
   }
@@ -407,16 +410,26 @@ class RunHandlerTest {
   }
 
   @Test
-  void failedCommandDoesNotRunAgainWithoutItsInput() throws Exception {
-    Context job = new Context(sh("echo try; cat; false").put("retries", 2).put("stdin", true));
+  void failedCommandRunsAgainWithTheSameInput() throws Exception {
+    Context job = new Context(sh("wc -c; false").put("retries", 2).put("stdin", true));
     Future<JsonNode> run = start(job);
+
+    type(job, "x".repeat(300_000), true);
+
+    assertThat(outputs(run.get())).containsEntry("stdout", "300000\n".repeat(3));
+  }
+
+  @Test
+  void commandThatRunsAgainGetsTheInputThatComesOnlyThen() throws Exception {
+    String script = "test -e tried || { touch tried; read -r _; exit 1; }; echo again; cat";
+    Context job = new Context(sh(script).put("retries", 1).put("stdin", true));
+    Future<JsonNode> run = start(job);
+    type(job, "early\n", false);
     lines(job, 1);
 
-    stdin(job).write("input\n".getBytes(UTF_8));
-    stdin(job).close();
+    type(job, "late\n", true);
 
-    assertThat(outputs(run.get())).containsEntry("stdout", "try\ninput\n");
-    assertThat(outputs(run.get()).get("stderr")).contains("the input is used up");
+    assertThat(outputs(run.get())).containsEntry("stdout", "again\nearly\nlate\n");
   }
 
   @Test
@@ -658,7 +671,7 @@ class RunHandlerTest {
     run.cancel(true);
     await().until(() -> job.wasSuspended);
     job.isSuspended = false;
-    job.console = null;
+    job.channels.clear();
   }
 
   private JsonNode run(JsonNode payload) throws Exception {
@@ -669,8 +682,27 @@ class RunHandlerTest {
     return outputs(run(payload)).getOrDefault("stdout", "");
   }
 
-  private static OutputStream stdin(Context job) {
-    return Objects.requireNonNull(Objects.requireNonNull(job.console).stdin());
+  /** Adds to the input, and waits until the worker has confirmed it. */
+  private static void type(Context job, String text, boolean isLast) throws IOException {
+    try (Channel channel = open(job, "input")) {
+      DataInputStream confirmations = new DataInputStream(channel.input());
+      long confirmed = confirmations.readLong();
+      long end = confirmed + text.length();
+      channel.output().write(text.getBytes(UTF_8));
+      while (confirmed < end) {
+        confirmed = confirmations.readLong();
+      }
+      if (isLast) {
+        channel.closeWrite();
+        assertThat(confirmations.read()).isEqualTo(-1);
+      }
+    }
+  }
+
+  private static Channel open(Context job, String name) throws IOException {
+    String kind = name.split("/", 2)[0];
+    await().atMost(Duration.ofMinutes(1)).until(() -> job.channels.containsKey(kind));
+    return FakeChannels.connect(name, Objects.requireNonNull(job.channels.get(kind)));
   }
 
   /** Waits for lines of output. */
@@ -678,9 +710,17 @@ class RunHandlerTest {
     return await()
         .atMost(Duration.ofMinutes(1))
         .ignoreExceptions()
-        .until(
-            () -> Files.readAllLines(Objects.requireNonNull(job.console).stdout()),
-            lines -> lines.size() >= count);
+        .until(() -> outputSoFar(job).lines().toList(), lines -> lines.size() >= count);
+  }
+
+  private static String outputSoFar(Context job) throws IOException {
+    ByteArrayOutputStream text = new ByteArrayOutputStream();
+    try (Channel channel = open(job, "output/0/-1")) {
+      for (OutputRecord record = new OutputRecord(); record.readFrom(channel.input()); ) {
+        record.writeBodyTo(text);
+      }
+    }
+    return text.toString(UTF_8);
   }
 
   /** Found by their argument, since a command in a PID namespace does not know its id here. */
@@ -709,9 +749,12 @@ class RunHandlerTest {
   }
 
   private Map<String, String> outputs(JsonNode result) throws IOException {
-    return result.has("outputs")
-        ? files(BlobId.parse(result.path("outputs").asString()))
-        : Map.of();
+    if (!result.has("outputs")) {
+      return Map.of();
+    }
+    Map<String, String> texts = files(BlobId.parse(result.path("outputs").asString()));
+    texts.remove("order"); // It depends on timing.
+    return texts;
   }
 
   private Map<String, String> files(BlobId tree) throws IOException {
@@ -762,7 +805,7 @@ class RunHandlerTest {
     private final JsonNode payload;
     PeerId requester = LAPTOP;
     PeerId acceptedBy = LAPTOP;
-    volatile @Nullable Console console;
+    final Map<String, ChannelHandler> channels = new ConcurrentHashMap<>();
     volatile @Nullable StopSignal signal;
     volatile boolean isResumed;
     volatile boolean isSuspended;
@@ -821,8 +864,8 @@ class RunHandlerTest {
     }
 
     @Override
-    public void attach(Console streams) {
-      console = streams;
+    public void serve(String kind, ChannelHandler handler) {
+      channels.put(kind, handler);
     }
 
     @Override

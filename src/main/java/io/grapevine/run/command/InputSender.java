@@ -1,0 +1,151 @@
+package io.grapevine.run.command;
+
+import io.grapevine.cli.client.CommandException;
+import io.grapevine.coordination.Channel;
+import io.grapevine.run.console.RunInput;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the input of this process over channels, as {@link RunInput} describes. It keeps each byte
+ * until the worker has confirmed it, so the next channel can continue where the last one broke. It
+ * also keeps a small input as a whole, for a command that starts again on another machine.
+ */
+final class InputSender {
+  private static final int PIECE_MAX = 60 << 10;
+
+  /** Unconfirmed bytes at which this stops reading. It fills 100 MB/s at a round trip of 40 ms. */
+  private static final int WINDOW = 4 << 20;
+
+  /** Input up to this size is kept as a whole. */
+  static final int KEPT_MAX = 16 << 20;
+
+  private final InputStream from;
+  private final int keptMax;
+
+  // Guarded by this.
+  private final NavigableMap<Long, byte[]> pieces = new TreeMap<>();
+  private long read;
+  private long confirmed;
+  private boolean isAtEnd;
+  private @Nullable Thread reader;
+
+  /** The worker asks for bytes that this sender does not have. */
+  static final class InputLostException extends CommandException {
+    private static final long serialVersionUID = 1L;
+
+    InputLostException(String message) {
+      super(message);
+    }
+  }
+
+  InputSender(InputStream from, int keptMax) {
+    this.from = from;
+    this.keptMax = keptMax;
+  }
+
+  /** Returns when the worker has confirmed the end of the input. */
+  void send(Channel channel) throws IOException {
+    InputStream confirmations = channel.input();
+    long start = readOffset(confirmations);
+    begin(start);
+    Thread writer =
+        Thread.ofPlatform().daemon().name("run-input").start(() -> write(channel, start));
+    try {
+      for (long offset = start; offset >= 0; offset = readOffset(confirmations)) {
+        confirm(offset);
+      }
+    } finally {
+      writer.interrupt();
+    }
+  }
+
+  /** Returns -1 at the end. */
+  private static long readOffset(InputStream in) throws IOException {
+    byte[] number = in.readNBytes(Long.BYTES);
+    return number.length < Long.BYTES ? -1 : ByteBuffer.wrap(number).getLong();
+  }
+
+  private synchronized void begin(long start) throws InputLostException {
+    if (start < 0 || start > read) {
+      throw new InputLostException("The command has got input from another client.");
+    } else if (start < (pieces.isEmpty() ? read : pieces.firstKey())) {
+      throw new InputLostException(
+          "The command had to start again, and its input is too large to be sent twice. Put the"
+              + " input into a file.");
+    }
+    if (reader == null) {
+      reader = Thread.ofPlatform().daemon().name("run-input-reader").start(this::read);
+    }
+  }
+
+  private synchronized void confirm(long offset) {
+    confirmed = Math.min(offset, read);
+    Long current = pieces.floorKey(confirmed);
+    if (confirmed > keptMax && current != null) {
+      pieces.headMap(current).clear();
+    }
+    notifyAll();
+  }
+
+  private void write(Channel channel, long start) {
+    try {
+      long offset = start;
+      for (var piece = awaitPiece(offset); piece != null; piece = awaitPiece(offset)) {
+        int skipped = (int) (offset - piece.getKey());
+        channel.output().write(piece.getValue(), skipped, piece.getValue().length - skipped);
+        offset += piece.getValue().length - skipped;
+      }
+      channel.closeWrite();
+    } catch (IOException | InterruptedException ended) {
+      // The reader of the confirmations meets the same error, and reports it.
+    }
+  }
+
+  /** The piece with the byte at this offset; null at the end of the input. */
+  private synchronized Map.@Nullable Entry<Long, byte[]> awaitPiece(long offset)
+      throws IOException, InterruptedException {
+    while (offset >= read && !isAtEnd) {
+      wait();
+    }
+    Map.Entry<Long, byte[]> piece = pieces.floorEntry(offset);
+    if (offset < read && piece == null) {
+      throw new InterruptedIOException("another channel has sent these bytes");
+    }
+    return offset < read ? piece : null;
+  }
+
+  /** A read may block for ever, so it has a thread of its own. */
+  private void read() {
+    byte[] buffer = new byte[PIECE_MAX];
+    try {
+      for (int count = from.read(buffer); count >= 0; count = from.read(buffer)) {
+        add(Arrays.copyOf(buffer, count));
+      }
+    } catch (IOException | InterruptedException closed) {
+      // The terminal is gone, which ends the input.
+    }
+    synchronized (this) {
+      isAtEnd = true;
+      notifyAll();
+    }
+  }
+
+  private synchronized void add(byte[] piece) throws InterruptedException {
+    if (piece.length > 0) {
+      pieces.put(read, piece);
+      read += piece.length;
+      notifyAll();
+    }
+    while (read - confirmed >= WINDOW) {
+      wait();
+    }
+  }
+}
