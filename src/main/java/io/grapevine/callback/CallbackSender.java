@@ -252,12 +252,18 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
   public void close() {
     threads.shutdown();
     wakeUps.release();
+    awaitThreads();
+    threads.shutdownNow();
+    // A thread that finds its connection closed would record that as a failure of the receiver.
+    awaitThreads();
+    webhooks.close();
+  }
+
+  private void awaitThreads() {
     try {
       var _ = threads.awaitTermination(CLOSE_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException hurried) {
       Thread.currentThread().interrupt();
     }
-    threads.shutdownNow();
-    webhooks.close();
   }
 }
