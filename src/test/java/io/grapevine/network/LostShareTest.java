@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.ItemResult;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Progress;
+import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
@@ -21,6 +25,7 @@ import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.worker.Assignment;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +45,9 @@ class LostShareTest {
   /** How often each item was done. */
   private final Map<Integer, Integer> runs = new ConcurrentHashMap<>();
 
+  /** How often each item was stopped as overdue, which a pause of this process can cause. */
+  private final Map<Integer, Integer> stops = new ConcurrentHashMap<>();
+
   private final Map<JobId, Integer> begun = new ConcurrentHashMap<>();
   private final Map<JobId, Long> sentAhead = new ConcurrentHashMap<>();
   private final Map<JobId, Runnable> markers = new ConcurrentHashMap<>();
@@ -48,8 +56,8 @@ class LostShareTest {
   @Test
   void itemsThatALostWorkerHasFinishedDoNotRunAgain() throws Exception {
     try (TestPeer requester = TestPeer.requester(Networks.OWN);
-        TestPeer lost = hangingWorker();
-        TestPeer other = BatchClient.worker(new ScriptedEcho(new EchoHandler(2), this::count), 2)) {
+        TestPeer lost = worker(this::countOrHang, 1);
+        TestPeer other = worker(this::count, 2)) {
       BatchClient client = new BatchClient(requester);
       requester.connect(lost);
       JobId batch = client.submit(ITEMS, Delivery.AT_LEAST_ONCE, String::valueOf);
@@ -62,7 +70,11 @@ class LostShareTest {
       assertThat(client.results(batch)).hasSize(ITEMS);
       assertThat(runs)
           .hasSize(ITEMS)
-          .allSatisfy((item, count) -> assertThat(count).as("runs of item %d", item).isOne());
+          .allSatisfy(
+              (item, count) ->
+                  assertThat(count)
+                      .as("runs of item %d", item)
+                      .isLessThanOrEqualTo(1 + stops.getOrDefault(item, 0)));
     }
   }
 
@@ -94,9 +106,9 @@ class LostShareTest {
     return job.status().isFinal() || AFTER_THE_LINES.equals(job.attempts().getLast().progress());
   }
 
-  private TestPeer hangingWorker() throws IOException {
-    SortedMap<WorkType, Integer> types = new TreeMap<>(Map.of(ScriptedRunner.ECHO, 1));
-    ScriptedEcho handler = new ScriptedEcho(new EchoHandler(1), this::countOrHang);
+  private TestPeer worker(ScriptedEcho.Work work, int slots) throws IOException {
+    SortedMap<WorkType, Integer> types = new TreeMap<>(Map.of(ScriptedRunner.ECHO, slots));
+    ScriptedEcho handler = new ScriptedEcho(new EchoHandler(slots), work);
     JobRunner runner = Runners.of(new HandlerCatalog(List.of(handler)), types);
     JobRunner watched =
         proxy(
@@ -115,6 +127,9 @@ class LostShareTest {
     return proxy(
         RunListener.class,
         (_, method, arguments) -> {
+          if (method.getName().equals("completed")) {
+            countStops((Content) arguments[1]);
+          }
           Object answer = method.invoke(listener, arguments);
           if (method.getName().equals("written")) {
             Assignment attempt = (Assignment) arguments[0];
@@ -126,7 +141,26 @@ class LostShareTest {
         });
   }
 
+  private void countStops(Content result) {
+    ShareFormat.lines(result).stream()
+        .map(ItemResult::parse)
+        .filter(
+            line ->
+                line.failure().filter(it -> it.code() == FailureCode.DEADLINE_EXCEEDED).isPresent())
+        .forEach(line -> stops.merge(line.item(), 1, Integer::sum));
+  }
+
   private static <T> T proxy(Class<T> type, InvocationHandler handler) {
-    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+    InvocationHandler transparent =
+        (proxy, method, arguments) -> {
+          try {
+            return handler.invoke(proxy, method, arguments);
+          } catch (InvocationTargetException thrown) {
+            // For example the interrupt with which the end of a share stops its sender of lines.
+            throw thrown.getTargetException();
+          }
+        };
+    return type.cast(
+        Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, transparent));
   }
 }
