@@ -112,9 +112,12 @@ final class FakeNetwork implements JobNetwork {
     throw new IllegalStateException("no attempt is live");
   }
 
+  /** The peer's timer may fire after the close, and a real network sends nothing then either. */
   @Override
-  public void announce(Announcement announcement) {
-    record(announcement);
+  public synchronized void announce(Announcement announcement) {
+    if (!sent.contains(new Closed())) {
+      record(announcement);
+    }
   }
 
   @Override
@@ -123,7 +126,7 @@ final class FakeNetwork implements JobNetwork {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     record(new Closed());
   }
 }

@@ -42,6 +42,9 @@ final class PeerFixture implements AutoCloseable {
   private static final Duration SLOT_FOR = Duration.ofSeconds(3);
   private static final Duration DIAL_TIMEOUT = Settings.coordination().dialTimeout();
 
+  /** A bid must still hold when the test answers it, also after a pause of this process. */
+  private static final Duration RESERVATION = Duration.ofMinutes(1);
+
   final FakeNetwork network = new FakeNetwork();
   final FakeRunner runner = new FakeRunner();
   final PeerCoordination peer;
@@ -60,7 +63,10 @@ final class PeerFixture implements AutoCloseable {
     PeerComponentsBuilder setup =
         new PeerComponentsBuilder(network, new InMemoryJobJournal(), new NoCatalog())
             .worker(
-                Settings.worker(Map.of(CoordinationSamples.ECHO, 2)).resultsDiskMax(1_000).config(),
+                Settings.worker(Map.of(CoordinationSamples.ECHO, 2))
+                    .reservation(RESERVATION)
+                    .resultsDiskMax(1_000)
+                    .config(),
                 runner)
             .bounds(bounds)
             .probe(() -> new LoadProbe.Sample(0.5, 0, 0.5))
