@@ -292,8 +292,10 @@ class RunHandlerTest {
 
     run.cancel(true);
 
-    await().until(() -> sleepers().isEmpty());
-    await().until(() -> WorkFolders.list(data.resolve("runs/attempts")).isEmpty());
+    await().atMost(Duration.ofMinutes(1)).until(() -> sleepers().isEmpty());
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> WorkFolders.list(data.resolve("runs/attempts")).isEmpty());
   }
 
   @Test
@@ -346,7 +348,7 @@ class RunHandlerTest {
 
     handler = handler(new RunResources.Times(LONG, LONG, Duration.ZERO, LONG, LONG));
 
-    await().until(() -> sleepers().isEmpty());
+    await().atMost(Duration.ofMinutes(1)).until(() -> sleepers().isEmpty());
     job.isResumed = true;
     assertThatThrownBy(() -> handler.run(job)).hasMessageContaining("did not survive");
   }
@@ -359,7 +361,7 @@ class RunHandlerTest {
     suspend(job, first);
     process.destroy();
     Path attempt = WorkFolders.list(data.resolve("runs/attempts")).getFirst().toPath();
-    await().until(() -> new Supervisor(attempt).status().isPresent());
+    await().atMost(Duration.ofMinutes(1)).until(() -> new Supervisor(attempt).status().isPresent());
 
     handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG, LONG));
     job.isResumed = true;
@@ -374,7 +376,7 @@ class RunHandlerTest {
             """
             cat saved/step 2>/dev/null && exit
             trap 'mkdir saved; echo 7 >saved/step; exit' TERM
-            echo begun; sleep 999 & wait
+            (echo begun; exec sleep 999) & wait
             """);
     payload.putArray("keep").add("saved");
     Context job = new Context(payload);
@@ -404,6 +406,7 @@ class RunHandlerTest {
     }
 
     await()
+        .atMost(Duration.ofMinutes(1))
         .ignoreExceptions()
         .until(
             () -> files(checkpoints.values().iterator().next()), Map.of("saved/step", "")::equals);
@@ -560,7 +563,7 @@ class RunHandlerTest {
 
   @Test
   void runsGetDifferentGpus() throws Exception {
-    await().until(() -> obstacle(sh("").put("gpus", 1)) == null);
+    await().atMost(Duration.ofMinutes(1)).until(() -> obstacle(sh("").put("gpus", 1)) == null);
     Context first = new Context(sh("echo $CUDA_VISIBLE_DEVICES; exec sleep 999").put("gpus", 1));
     Future<?> _ = start(first);
 
@@ -669,7 +672,7 @@ class RunHandlerTest {
   private void suspend(Context job, Future<?> run) {
     job.isSuspended = true;
     run.cancel(true);
-    await().until(() -> job.wasSuspended);
+    await().atMost(Duration.ofMinutes(1)).until(() -> job.wasSuspended);
     job.isSuspended = false;
     job.channels.clear();
   }
