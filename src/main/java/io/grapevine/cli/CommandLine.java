@@ -5,6 +5,7 @@ import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.PeerFolders;
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.client.ThisProcess;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Command;
@@ -55,7 +56,8 @@ public final class CommandLine {
       // It asks a question although its invitation comes through a pipe.
       terminal = terminal.withStderrChecked();
     }
-    int status = new CommandLine(terminal).run(words);
+    List<String> exact = ThisProcess.arguments(List.of(words));
+    int status = new CommandLine(terminal).run(exact.toArray(new String[0]));
     if (status != Command.START_PEER) {
       ClassArchive.update(status == Command.DONE && PeerClient.hasCalled());
       System.exit(status);

@@ -77,7 +77,7 @@ public final class FileNames {
   }
 
   /**
-   * The path of an entry on this system.
+   * The path on this system for that of an entry, or for one that the user wrote.
    *
    * @throws IOException if this system cannot have the name
    */
@@ -90,7 +90,7 @@ public final class FileNames {
     }
     String escaped = HexFormat.of().withPrefix("%").formatHex(toBytes(path));
     Path absolute = Path.of(URI.create("file:///" + escaped.replace("%2f", "/")));
-    return absolute.subpath(0, absolute.getNameCount());
+    return path.startsWith("/") ? absolute : absolute.subpath(0, absolute.getNameCount());
   }
 
   /** The text of a relative path. */
@@ -129,7 +129,8 @@ public final class FileNames {
     return folder.isEmpty() ? name : folder + "/" + name;
   }
 
-  private static boolean isAscii(String text) {
+  /** Whether a text is the same in each locale. */
+  public static boolean isAscii(String text) {
     for (int i = 0; i < text.length(); i++) {
       if (text.charAt(i) > 127) {
         return false;

@@ -11,6 +11,9 @@ public record BatchItem(int number, int attempt, Bytes payload) {
   /** Most items of a batch, further ones included. */
   public static final int NUMBER_MAX = 400_000;
 
+  /** Most bytes of the payload of an item that a client submits. */
+  public static final int SIZE_MAX = 1 << 20;
+
   /** Most attempts that are counted. */
   public static final int ATTEMPT_MAX = 100_000;
 

@@ -1,5 +1,6 @@
 package io.grapevine.run;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -198,6 +199,20 @@ class RunCommandIT {
     assertThat(heard.failure()).as("strangers get no detail").isEqualTo(Failure.ofResult(""));
     assertThat(heard.hasResult()).isTrue();
     assertThat(heard.attempts()).isEqualTo(1);
+  }
+
+  @Test
+  void bytesThatAreNotUtf8AndTheUmaskArrive() throws Exception {
+    String caller = "umask 027; export V=$(printf 'v\\374'); exec \"$@\" \"$(printf 'a\\374')\" ''";
+    String script = "printf '%s|' \"$V\" \"$@\" $(umask) >bytes";
+    List<String> shell = List.of("sh", "-c", caller, "sh");
+
+    Ended ended = end(launch(shell, "laptop", "run", "--env", "V", "sh", "-c", script, "sh", "@a"));
+
+    assertThat(folder.resolve("bytes"))
+        .as(ended.errors())
+        .content(ISO_8859_1)
+        .isEqualTo("vü|@a|aü||0027|");
   }
 
   @Test
@@ -619,11 +634,16 @@ class RunCommandIT {
   }
 
   private Process launch(String machine, String... words) throws IOException {
+    return launch(List.of(), machine, words);
+  }
+
+  private Process launch(List<String> caller, String machine, String... words) throws IOException {
     List<String> command = Programs.java("-cp", System.getProperty("java.class.path"));
     command.add(GrapevineApplication.class.getName());
     command.addAll(List.of(words));
     // A build in the background of a shell would pass SIGINT on as ignored.
     command.addAll(0, List.of("/usr/bin/env", "--default-signal=INT"));
+    command.addAll(0, caller);
     ProcessBuilder process = new ProcessBuilder(command).directory(folder.toFile());
     process.environment().clear();
     process.environment().put("HOME", home.toString());

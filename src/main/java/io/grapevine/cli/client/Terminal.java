@@ -9,7 +9,6 @@ import java.io.PrintStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,11 +62,10 @@ public record Terminal(
   /** The script sets LC_ALL for Java, and passes the user's value as a property. */
   private static Map<String, String> userEnvironment() {
     String locale = System.getProperty("grapevine.locale");
-    if (locale == null) {
-      return System.getenv();
+    Map<String, String> environment = ThisProcess.environment();
+    if (locale != null) {
+      environment.compute("LC_ALL", (_, _) -> locale.isEmpty() ? null : locale);
     }
-    Map<String, String> environment = new HashMap<>(System.getenv());
-    environment.compute("LC_ALL", (_, _) -> locale.isEmpty() ? null : locale);
     return Map.copyOf(environment);
   }
 

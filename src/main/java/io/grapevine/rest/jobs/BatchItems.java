@@ -3,6 +3,7 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
 import io.grapevine.job.JsonText;
 import io.grapevine.job.ShareFormat;
@@ -26,9 +27,6 @@ import tools.jackson.databind.JsonNode;
 record BatchItems(@Nullable String type, Content content) {
   /** Most items of one request. */
   private static final int COUNT_MAX = 10_000;
-
-  /** Most bytes of one item. */
-  private static final int ITEM_SIZE_MAX = 1 << 20;
 
   /**
    * Reads a body with one item per line.
@@ -74,8 +72,8 @@ record BatchItems(@Nullable String type, Content content) {
       String objection =
           i == COUNT_MAX
               ? "is one too many: a batch has at most " + COUNT_MAX
-              : item.length > ITEM_SIZE_MAX
-                  ? "has more than " + ITEM_SIZE_MAX + " bytes"
+              : item.length > BatchItem.SIZE_MAX
+                  ? "has more than " + BatchItem.SIZE_MAX + " bytes"
                   : JsonBody.objection(items.get(i));
       if (objection != null) {
         throw ValidationErrors.invalidItems(List.of(new PayloadError("/" + i, objection)));

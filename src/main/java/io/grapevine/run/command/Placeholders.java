@@ -103,6 +103,11 @@ final class Placeholders {
     List<String> command = new ArrayList<>();
     for (int index = 0; index < words.size(); index++) {
       String word = words.get(index);
+      if (word.indexOf('{') < 0) {
+        // The search for a script looks at all earlier words, which is too slow for a long list.
+        command.add(word);
+        continue;
+      }
       Optional<Placeholder> whole = whole(word);
       // A script that is nothing but a placeholder is how a list of commands is run.
       Optional<InlineScript> script =

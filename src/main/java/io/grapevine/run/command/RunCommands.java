@@ -58,11 +58,11 @@ final class RunCommands {
       return Command.DONE;
     }
     RunRequest request = new RunRequest(arguments, items, project);
-    request.requireValidCommands();
+    Map<String, String> variables = request.variables(terminal);
+    request.requireValidCommands(variables);
     if (!arguments.has(RunOption.YES)) {
       request.requireReachablePaths(terminal.home());
     }
-    Map<String, String> variables = request.variables(terminal);
     for (String earlier : arguments.all(RunOption.AFTER)) {
       find(List.of(earlier));
     }

@@ -1,12 +1,15 @@
 package io.grapevine.run.command;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.client.ThisProcess;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Option;
+import io.grapevine.job.BatchItem;
+import io.grapevine.job.Bytes;
 import io.grapevine.run.folder.Project;
+import io.grapevine.run.worker.CommandScript;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,11 +27,6 @@ import java.util.regex.Pattern;
 
 /** Turns the options of {@code run} into payloads, and refuses what cannot work elsewhere. */
 final class RunRequest {
-  /** The limit of a worker, and what it counts for each argument besides its bytes. */
-  private static final int COMMAND_BYTES_MAX = 120_000;
-
-  private static final int BYTES_PER_ARGUMENT = 12;
-
   private final Arguments arguments;
   private final Items items;
   private final Placeholders placeholders;
@@ -69,6 +67,7 @@ final class RunRequest {
     }
     out(0);
     keep(0);
+    ThisProcess.umask().ifPresent(mask -> needs.put("umask", mask));
     needs.put("project", project.id());
     needs.put("path", project.root().toString());
     if (!project.directory().isEmpty()) {
@@ -130,20 +129,25 @@ final class RunRequest {
   }
 
   /** Refuses a command that cannot be started for some item, before any file is sent. */
-  void requireValidCommands() throws UsageException {
+  void requireValidCommands(Map<String, String> variables) throws IOException {
+    long total = 0;
     for (int item = 0; item < items.count(); item++) {
       List<String> command = placeholders.command(arguments.operands(), item);
       if (command.isEmpty()) {
         throw new UsageException("An empty item leaves no command. Remove it from the list.");
       }
-      long bytes = 0;
-      for (String word : command) {
-        bytes += word.replace("'", "''''").getBytes(UTF_8).length + BYTES_PER_ARGUMENT;
+      Optional<String> objection =
+          CommandScript.objection(
+              command, variablesOf(item, variables), arguments.has(RunOption.IMAGE));
+      if (objection.isPresent()) {
+        throw new UsageException(objection.get());
       }
-      if (bytes > COMMAND_BYTES_MAX) {
+      int bytes = items.isSweep() ? Json.write(payload(item, variables)).length : 0;
+      total += bytes;
+      if (bytes > BatchItem.SIZE_MAX || total > Bytes.ARRAY_MAX) {
         throw new UsageException(
-            "The arguments take more than 120 kB. Let a shell expand the pattern there, as in:"
-                + " sh -c 'wc data/*.csv'");
+            "The arguments are too long for a sweep, which repeats them for each item. Let a shell"
+                + " expand the pattern there, as in: sh -c 'wc data/*.csv'");
       }
     }
   }
@@ -179,7 +183,7 @@ final class RunRequest {
       }
       return;
     }
-    Path path = project.here().resolve(word).normalize();
+    Path path = project.resolve(word);
     if (climbs || (path.startsWith(home) && home.getParent() != null)) {
       throw new UsageException(
           ("%s is outside the project, so it does not go along. Add --with %<s, and write %s in the"
@@ -197,7 +201,8 @@ final class RunRequest {
         variables.put(name, variable.getValue());
       }
     }
-    variables.put("TZ", terminal.variable("TZ").orElse(TimeZone.getDefault().getID()));
+    variables.put(
+        "TZ", terminal.environment().getOrDefault("TZ", posixZone(TimeZone.getDefault())));
     for (String option : arguments.all(RunOption.ENV)) {
       String[] parts = option.split("=", 2);
       String value = parts.length > 1 ? parts[1] : terminal.environment().get(option);
@@ -232,10 +237,31 @@ final class RunRequest {
     return paths;
   }
 
+  /** Java calls a zone without a name GMT+01:00, but in TZ that sign means west of Greenwich. */
+  static String posixZone(TimeZone zone) {
+    String id = zone.getID();
+    if (!id.startsWith("GMT")) {
+      return id;
+    }
+    return id.contains("+") ? id.replace('+', '-') : id.replace('-', '+');
+  }
+
   /** The payload of an item, without its files. */
   Map<String, Object> payload(int item, Map<String, String> variables) throws IOException {
     Map<String, Object> payload = new LinkedHashMap<>(needs);
     payload.put("command", placeholders.command(arguments.operands(), item));
+    payload.put("env", variablesOf(item, variables));
+    if (arguments.has(RunOption.OUT)) {
+      payload.put("out", out(item));
+    }
+    if (arguments.has(RunOption.KEEP)) {
+      payload.put("keep", keep(item));
+    }
+    return payload;
+  }
+
+  private Map<String, String> variablesOf(int item, Map<String, String> variables)
+      throws UsageException {
     // A secret from the environment stays as it is, with any braces that it has.
     Map<String, String> filled = new TreeMap<>(variables);
     filled.putAll(placeholders.variables(item));
@@ -245,13 +271,6 @@ final class RunRequest {
         filled.put(parts[0], placeholders.fill(parts[1], item));
       }
     }
-    payload.put("env", filled);
-    if (arguments.has(RunOption.OUT)) {
-      payload.put("out", out(item));
-    }
-    if (arguments.has(RunOption.KEEP)) {
-      payload.put("keep", keep(item));
-    }
-    return payload;
+    return filled;
   }
 }

@@ -100,7 +100,7 @@ final class RunSources {
   static List<With> with(Project project, List<String> texts) throws IOException {
     List<With> with = new ArrayList<>();
     for (String text : texts) {
-      Path path = project.here().resolve(text).normalize();
+      Path path = project.resolve(text);
       Path parent = path.getParent();
       if (parent == null) {
         throw new UsageException("--with %s is the whole disk. Name a folder.".formatted(text));

@@ -4,6 +4,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import io.grapevine.files.FileNames;
 import io.grapevine.job.Digest;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -92,6 +93,12 @@ public record Project(Path root, String directory) {
     return directory.isEmpty() ? root : root.resolve(FileNames.toPath(directory));
   }
 
+  /** The absolute form of a path that the user wrote, which need not be UTF-8. */
+  public Path resolve(String path) throws IOException {
+    boolean isWindows = File.separatorChar == '\\';
+    return here().resolve(isWindows ? Path.of(path) : FileNames.toPath(path)).normalize();
+  }
+
   /**
    * Turns a path that the user wrote into a path from the root. Symlinks are not resolved.
    *
@@ -99,7 +106,7 @@ public record Project(Path root, String directory) {
    * @return the empty string for the root itself, and nothing for a path outside the project
    */
   public Optional<String> fromRoot(String path) throws IOException {
-    Path absolute = here().resolve(path).normalize();
+    Path absolute = resolve(path);
     return absolute.startsWith(root)
         ? Optional.of(FileNames.of(root.relativize(absolute)))
         : Optional.empty();

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -25,10 +26,9 @@ final class Launches {
     variables.put("CUDA_VISIBLE_DEVICES", joined(gpus));
     return new Supervisor.Launch(
         entrance.wrapper(),
-        payload.command(),
+        new CommandScript(payload.command(), variables, payload.umask()),
         entrance.project() + "/" + payload.directory(),
         Programs.variables(),
-        variables,
         payload.stdin(),
         (long) payload.memoryMb() << 20,
         entrance.confinement());
@@ -97,10 +97,9 @@ final class Launches {
     command.addAll(payload.command());
     return new Supervisor.Launch(
         Sandbox.Entrance.NEW_SESSION,
-        command,
+        new CommandScript(command, Map.of(), Optional.empty()),
         "/",
         System.getenv(),
-        Map.of(),
         payload.stdin(),
         0,
         Confinement.NONE);

@@ -1,13 +1,10 @@
 package io.grapevine.run.worker;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +30,7 @@ record RunPayload(
     List<BlobId> with,
     Optional<BlobId> own,
     Map<String, String> env,
+    Optional<String> umask,
     List<String> out,
     List<String> keep,
     int cpus,
@@ -52,9 +50,6 @@ record RunPayload(
   /** All peers see an offer. Any other first word may be a whole line with its arguments. */
   private static final Pattern PROGRAM_NAME = Pattern.compile("[\\w.+-]{1,99}|/[\\w.+/-]{1,200}");
 
-  /** Linux takes 128 KiB for one argument or variable, and at least as much for all. */
-  private static final int TEXT_MAX = 120_000;
-
   /**
    * Reads a payload that satisfies the schema.
    *
@@ -64,13 +59,9 @@ record RunPayload(
     Map<String, String> env = new TreeMap<>();
     json.path("env").forEachEntry((name, value) -> env.put(name, value.asString()));
     List<String> command = texts(json.path("command"));
-    if (size(command) > TEXT_MAX || size(env.entrySet()) > TEXT_MAX) {
-      throw new IllegalArgumentException(
-          "The arguments or the variables have more than 120 kB. Put them into a file.");
-    }
-    if (json.has("image") && env.values().stream().anyMatch(value -> value.contains("\n"))) {
-      throw new IllegalArgumentException(
-          "A container takes no variable with several lines. Put the value into a file.");
+    Optional<String> objection = CommandScript.objection(command, env, json.has("image"));
+    if (objection.isPresent()) {
+      throw new IllegalArgumentException(objection.get());
     }
     String directory = treePath(json.path("directory").asString(""));
     if (List.of(directory.split("/")).contains("..")) {
@@ -87,6 +78,7 @@ record RunPayload(
         texts(json.path("with")).stream().map(BlobId::parse).distinct().toList(),
         text(json, "own").map(BlobId::parse),
         env,
+        text(json, "umask"),
         texts(json.path("out")),
         paths(json.path("keep")),
         json.path("cpus").asInt(1),
@@ -97,12 +89,6 @@ record RunPayload(
         json.path("stdin").asBoolean(false),
         text(json, "image"),
         json.path("retries").asInt(0));
-  }
-
-  private static long size(Collection<?> texts) {
-    return texts.stream()
-        .mapToLong(text -> text.toString().replace("'", "''''").getBytes(UTF_8).length + 12)
-        .sum();
   }
 
   private static Optional<String> text(JsonNode json, String name) {

@@ -64,16 +64,16 @@ final class SandboxProbe {
     Processes processes = Processes.create();
     Sandbox.Entrance entrance = level.sandbox().prepare(layout(processes.name(), directory));
     String script = "true >file" + (level == SandboxLevel.NONE ? "" : " && ! true <\"$0\"");
+    List<String> command = List.of("/bin/sh", "-c", script, secret.toString());
     Supervisor supervisor = new Supervisor(directory);
     try {
       int process =
           supervisor.start(
               new Supervisor.Launch(
                   entrance.wrapper(),
-                  List.of("/bin/sh", "-c", script, secret.toString()),
+                  new CommandScript(command, entrance.variables(), Optional.empty()),
                   entrance.project().toString(),
                   Programs.variables(),
-                  entrance.variables(),
                   false,
                   0,
                   entrance.confinement()),

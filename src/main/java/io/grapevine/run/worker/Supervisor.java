@@ -5,6 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.files.FileNames;
 import io.grapevine.run.console.OutputLog;
 import io.grapevine.run.console.RunInput;
 import io.grapevine.run.console.StandardStream;
@@ -102,8 +103,7 @@ final class Supervisor {
       echo "group $$" >&3
       exec >&6 2>&8 3>&- 4>&- 6>&- 8>&-
       cd "$1" || exit
-      shift
-      eval "unset GRAPEVINE_ENV OLDPWD; $GRAPEVINE_ENV"
+      eval "$2"
       exec "$@"
       """;
 
@@ -135,15 +135,13 @@ final class Supervisor {
    * @param wrapper as in {@link Sandbox.Entrance}
    * @param directory where the command starts, as it sees it
    * @param own all variables of the shell and the wrapper
-   * @param variables further ones of the command
    * @param memoryBytes the limit for a cgroup; 0 for none
    */
   record Launch(
       List<String> wrapper,
-      List<String> command,
+      CommandScript command,
       String directory,
       Map<String, String> own,
-      Map<String, String> variables,
       boolean hasInput,
       long memoryBytes,
       Confinement confinement) {}
@@ -271,10 +269,10 @@ final class Supervisor {
     arguments.addAll(launch.wrapper());
     arguments.addAll(List.of("/bin/sh", "-c", INNER_SCRIPT, "grapevine"));
     arguments.add(launch.directory());
-    arguments.addAll(launch.command());
+    arguments.add(launch.command().loader());
     List<String> variables = new ArrayList<>();
     launch.own().forEach((name, value) -> variables.add(name + "=" + value));
-    variables.add("GRAPEVINE_ENV=" + exports(launch.variables()));
+    launch.command().parts().forEach((name, value) -> variables.add(name + "=" + value));
     long actions = memory.allocate(512, 8).address();
     long attributes = memory.allocate(512, 8).address();
     MemorySegment process = memory.allocate(JAVA_INT);
@@ -316,18 +314,11 @@ final class Supervisor {
     }
   }
 
-  private static String exports(Map<String, String> variables) {
-    StringBuilder script = new StringBuilder();
-    variables.forEach(
-        (name, value) ->
-            script.append("export " + name + "='" + value.replace("'", "'\\''") + "';"));
-    return script.toString();
-  }
-
   private static long strings(List<String> texts, Arena memory) {
     MemorySegment pointers = memory.allocate(JAVA_LONG, texts.size() + 1L);
     for (int i = 0; i < texts.size(); i++) {
-      pointers.setAtIndex(JAVA_LONG, i, memory.allocateFrom(texts.get(i)).address());
+      byte[] bytes = FileNames.toBytes(texts.get(i) + "\0");
+      pointers.setAtIndex(JAVA_LONG, i, memory.allocateFrom(JAVA_BYTE, bytes).address());
     }
     return pointers.address();
   }

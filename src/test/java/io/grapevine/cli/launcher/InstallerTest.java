@@ -39,22 +39,39 @@ class InstallerTest {
 
   @Test
   void scriptGivesJavaUtf8AndAnOpenInputWhateverTheUserHas() throws Exception {
+    assertThat(withJava("cat && echo $LC_ALL \"$@\"", "LC_ALL=C grapevine run <&-"))
+        .startsWith("C.UTF-8 ")
+        .contains(" -Dgrapevine.locale=C ");
+  }
+
+  @Test
+  void scriptFillsClosedOutputsSoThatJavaCannotReuseThem() throws Exception {
+    String java = "true 4>&1 && echo >&2 && ! echo lost && echo filled >&5";
+
+    assertThat(withJava(java, "grapevine run 5>&1 >&- 2>&-")).isEqualTo("filled\n");
+  }
+
+  @Test
+  void scriptKeepsTheVariablesOfTheUser() throws Exception {
+    assertThat(withJava("echo $version $cache", "version=1 cache=2 grapevine run"))
+        .isEqualTo("1 2\n");
+  }
+
+  /** Runs a line of shell, in which the command starts a script in place of Java. */
+  private String withJava(String code, String line) throws IOException {
     Installer.install(
         Files.writeString(folder.resolve("download.jar"), "no jar"),
         new FakeTerminal(folder).in(folder));
-    Path java = Files.writeString(folder.resolve("java"), "cat && echo $LC_ALL \"$@\"");
-    assertThat(java.toFile().setExecutable(true)).isTrue();
+    assertThat(Files.writeString(folder.resolve("java"), code).toFile().setExecutable(true))
+        .isTrue();
     Path script = folder.resolve(".local/bin/grapevine");
-    Files.writeString(script, Files.readString(script).replaceFirst("(?m)^java=.*", "java=./java"));
-
-    Process command =
-        new ProcessBuilder("sh", "-c", "LC_ALL=C .local/bin/grapevine run <&-")
-            .directory(folder.toFile())
-            .start();
-
-    assertThat(command.inputReader().readAllAsString())
-        .startsWith("C.UTF-8 ")
-        .contains(" -Dgrapevine.locale=C ");
+    Files.writeString(
+        script, Files.readString(script).replaceFirst("(?m)^_java=.*", "_java=./java"));
+    return new ProcessBuilder("sh", "-c", "PATH=.local/bin:$PATH; " + line)
+        .directory(folder.toFile())
+        .start()
+        .inputReader()
+        .readAllAsString();
   }
 
   /** Java names the file that it was given, since that is no jar. */

@@ -12,6 +12,8 @@ import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.TimeZone;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,6 +27,27 @@ class RunRequestTest {
     return request("", line);
   }
 
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({
+    "wc, 50000, ''",
+    "wc, 90000, more than 2 MB",
+    "--each 1-2 wc {}, 5000, ''",
+    "--each 1-2 wc {}, 70000, too long for a sweep",
+    "--each 1-99 wc {}, 30000, too long for a sweep"
+  })
+  void commandThatIsTooLongIsRefusedBeforeAnythingIsSent(String start, int files, String refusal)
+      throws IOException {
+    RunRequest request = request(start + " data/sample.csv".repeat(files));
+
+    if (refusal.isEmpty()) {
+      request.requireValidCommands(Map.of());
+    } else {
+      assertThatThrownBy(() -> request.requireValidCommands(Map.of()))
+          .hasMessageContaining(refusal);
+    }
+  }
+
   @Test
   void itemOwnsThePathsThatItNamesButNeverTheDirectoryOfTheCommand() throws IOException {
     RunRequest request = request("--each a,. gzip shared logs/{}.txt");
@@ -34,9 +57,31 @@ class RunRequestTest {
   }
 
   @Test
-  void commandThatIsTooLongIsRefusedBeforeAnythingIsSent() {
-    assertThatThrownBy(() -> request("wc" + " data/sample.csv".repeat(5000)).requireValidCommands())
-        .hasMessageContaining("Let a shell expand");
+  void wordThatCannotArriveAsItIsIsRefused() {
+    Map<String, String> large = Map.of("A", "x".repeat(128 << 10));
+
+    assertThatThrownBy(() -> request("true").requireValidCommands(large))
+        .hasMessageContaining("128 KiB");
+    assertThatThrownBy(() -> request("--image a cat \udcfc").requireValidCommands(Map.of()))
+        .hasMessageContaining("UTF-8");
+  }
+
+  @Test
+  void pathThatIsNotUtf8IsCheckedLikeAnyOther() throws IOException {
+    request("cat /mnt/M\udcfcller").requireReachablePaths(HOME);
+
+    assertThatThrownBy(() -> request("cat /home/sam/project/\udcfc").requireReachablePaths(HOME))
+        .hasMessageContaining("Write ./\udcfc");
+  }
+
+  @Test
+  void zoneGoesAlongInTheFormOfPosix() throws IOException {
+    FakeTerminal user = new FakeTerminal(HOME);
+    user.environment.put("TZ", "");
+
+    assertThat(request("true").variables(user.in(FOLDER))).containsEntry("TZ", "");
+    assertThat(RunRequest.posixZone(TimeZone.getTimeZone("GMT+01:00"))).isEqualTo("GMT-01:00");
+    assertThat(RunRequest.posixZone(TimeZone.getTimeZone("Etc/GMT-1"))).isEqualTo("Etc/GMT-1");
   }
 
   private static RunRequest request(String directory, String line) throws IOException {

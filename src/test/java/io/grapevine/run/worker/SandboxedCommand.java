@@ -13,11 +13,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** A shell script that runs at one level, without a peer. Closing it ends its processes. */
 final class SandboxedCommand implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final Map<SandboxLevel, Optional<String>> FAULTS = new ConcurrentHashMap<>();
 
   final Supervisor supervisor;
@@ -27,15 +29,25 @@ final class SandboxedCommand implements AutoCloseable {
   SandboxedCommand(
       SandboxLevel level, Path run, Optional<String> path, ReadablePaths readable, String script)
       throws IOException {
+    this(level, run, path, readable, payload(script));
+  }
+
+  static ObjectNode payload(String script) {
+    ObjectNode payload = JsonMapper.shared().createObjectNode();
+    payload.putArray("command").add("sh").add("-c").add(script);
+    payload.putObject("env").put("JAVA_HOME", System.getProperty("java.home"));
+    return payload;
+  }
+
+  SandboxedCommand(
+      SandboxLevel level, Path run, Optional<String> path, ReadablePaths readable, JsonNode payload)
+      throws IOException {
     Optional<String> fault =
         FAULTS.computeIfAbsent(level, SandboxLevels.ofThisMachine(false)::fault);
     assumeTrue(
         fault.isEmpty(), () -> "the level " + level + " does not work: " + fault.orElseThrow());
     Processes marked = Processes.create();
     Sandbox.Entrance entrance = level.sandbox().prepare(layout(marked.name(), run, path, readable));
-    var payload = JsonMapper.shared().createObjectNode();
-    payload.putArray("command").add("sh").add("-c").add(script);
-    payload.putObject("env").put("JAVA_HOME", System.getProperty("java.home"));
     supervisor = new Supervisor(Files.createTempDirectory(run, "attempt"));
     int shell =
         supervisor.start(Launches.inSandbox(RunPayload.of(payload), List.of(), entrance), marked);
