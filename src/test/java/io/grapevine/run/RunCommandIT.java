@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.GrapevineApplication;
 import io.grapevine.cli.client.Json;
+import io.grapevine.cli.launcher.Installer;
 import io.grapevine.config.Peer;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobQuery;
@@ -40,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -364,6 +366,56 @@ class RunCommandIT {
     await().atMost(PATIENCE).until(() -> Files.exists(folder.resolve("log")));
   }
 
+  @Test
+  void terminalHasItsSizeAndIsRestoredAfterThreeInterrupts() throws Exception {
+    String script =
+        "trap 'echo int' INT; trap 'echo term' TERM; stty size;" + " while :; do sleep 1; done";
+    Process terminal = launchInTerminal("run", "sh", "-c", script);
+
+    type(terminal, "", "30 100");
+    type(terminal, "\3", "int");
+    type(terminal, "\3", "term");
+    type(terminal, "\3", "restored after 130");
+  }
+
+  @Test
+  void shellEntersARunAndLeavesItRunning() throws Exception {
+    String script = "until test -e seen; do sleep 0.1; done";
+    String number = run("run", "-d", "--env", "WORD=inside", "sh", "-c", script).out().strip();
+    await().atMost(PATIENCE).until(() -> run("jobs").out().contains("runs on"));
+
+    type(launchInTerminal("shell", number), "echo $WORD >word; exit 7\n", "restored after 7");
+    type(launchInTerminal("shell", number), "mv word seen\n", "restored after 125");
+
+    assertThat(run("wait", number).exitCode()).isZero();
+    assertThat(folder.resolve("seen")).hasContent("inside");
+  }
+
+  /** Types keys, and reads the screen up to a line that ends with a text. */
+  private static void type(Process terminal, String keys, String awaited) throws IOException {
+    terminal.getOutputStream().write(keys.getBytes(UTF_8));
+    terminal.getOutputStream().flush();
+    List<String> screen = new ArrayList<>();
+    boolean isShown =
+        terminal.inputReader().lines().anyMatch(line -> screen.add(line) && line.endsWith(awaited));
+    assertThat(isShown).as("%s in %s", awaited, screen).isTrue();
+  }
+
+  /** The streams of the process are the keys and the screen of a terminal with 30 rows. */
+  private Process launchInTerminal(String... words) throws IOException {
+    assumeTrue(Files.isExecutable(Path.of("/usr/bin/script")), "needs script of util-linux");
+    ProcessBuilder process = command(List.of(), "laptop", words);
+    String quoted =
+        process.command().stream().map(Installer::quoted).collect(Collectors.joining(" "));
+    String line =
+        "trap : INT; stty rows 30 cols 100; before=$(stty -g); "
+            + quoted
+            + "; code=$?;"
+            + " test $(stty -g) = $before && echo restored after $code";
+    commands.add(process.command("/usr/bin/script", "-qc", line, "/dev/null").start());
+    return commands.getLast();
+  }
+
   private static void interrupt(Process command) throws Exception {
     new ProcessBuilder("sh", "-c", "kill -INT " + command.pid()).start().waitFor();
   }
@@ -638,6 +690,11 @@ class RunCommandIT {
   }
 
   private Process launch(List<String> caller, String machine, String... words) throws IOException {
+    commands.add(command(caller, machine, words).start());
+    return commands.getLast();
+  }
+
+  private ProcessBuilder command(List<String> caller, String machine, String... words) throws IOException {
     List<String> command = Programs.java("-cp", System.getProperty("java.class.path"));
     command.add(GrapevineApplication.class.getName());
     command.addAll(List.of(words));
@@ -654,8 +711,7 @@ class RunCommandIT {
       String key = Files.readString(data(machine).resolve("access.key"));
       process.environment().put("GRAPEVINE_KEY", key);
     }
-    commands.add(process.start());
-    return commands.getLast();
+    return process;
   }
 
   private static Ended end(Process command) throws Exception {

@@ -96,6 +96,11 @@ public record Terminal(
     return new Terminal(environment, folder, in, newOut, newErrors, isInteractive, json);
   }
 
+  /** The same, with another input. */
+  public Terminal withInput(InputStream newIn) {
+    return new Terminal(environment, folder, newIn, out, errors, isInteractive, json);
+  }
+
   /** Prints a line of Grapevine itself. */
   public void say(String line) {
     errors.println("grapevine: " + printable(line));

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,7 @@ final class InputSender {
 
   private final InputStream from;
   private final int keptMax;
+  private final BooleanSupplier mayRepeat;
 
   // Guarded by this.
   private final NavigableMap<Long, byte[]> pieces = new TreeMap<>();
@@ -47,6 +49,14 @@ final class InputSender {
   }
 
   InputSender(InputStream from, int keptMax) {
+    this(from, keptMax, () -> true);
+  }
+
+  /**
+   * @param mayRepeat false once the input has keys that were typed at a terminal
+   */
+  InputSender(InputStream from, int keptMax, BooleanSupplier mayRepeat) {
+    this.mayRepeat = mayRepeat;
     this.from = from;
     this.keptMax = keptMax;
   }
@@ -76,6 +86,9 @@ final class InputSender {
   private synchronized void begin(long start) throws InputLostException {
     if (start < 0 || start > read) {
       throw new InputLostException("The command has got input from another client.");
+    } else if (start < confirmed && !mayRepeat.getAsBoolean()) {
+      throw new InputLostException(
+          "The command had to start again, and your keys are not typed twice.");
     } else if (start < (pieces.isEmpty() ? read : pieces.firstKey())) {
       throw new InputLostException(
           "The command had to start again, and its input is too large to be sent twice. Put the"

@@ -57,7 +57,11 @@ final class Interrupts implements Closeable {
 
   private void interrupt() {
     StopSignal[] signals = StopSignal.values();
-    StopSignal signal = signals[Math.min(count.getAndIncrement(), signals.length - 1)];
+    send(signals[Math.min(count.getAndIncrement(), signals.length - 1)]);
+  }
+
+  /** Sends a signal to the run. Ends this process if there is nothing to wait for. */
+  void send(StopSignal signal) {
     if (signal == StopSignal.TERMINATE) {
       status.say("sent SIGTERM; press Ctrl+C again for SIGKILL");
     }

@@ -36,6 +36,24 @@ enum RunCommand implements Command {
       RunOption.AFTER,
       RunOption.ONCE,
       RunOption.HOME,
+      RunOption.TTY,
+      RunOption.NO_TTY,
+      RunOption.YES),
+  SHELL(
+      "[RUN]",
+      "Opens a shell in this project's workspace, or inside a run that goes on",
+      RunOption.CPUS,
+      RunOption.MEMORY,
+      RunOption.GPU,
+      RunOption.ON,
+      RunOption.IMAGE,
+      RunOption.WITH,
+      RunOption.OUT,
+      RunOption.FRESH,
+      RunOption.GIT_HISTORY,
+      RunOption.ENV,
+      RunOption.TTY,
+      RunOption.NO_TTY,
       RunOption.YES),
   JOBS("", "Lists your runs", RunOption.ALL),
   LOGS("[RUN]", "Prints the output of a run, by default the latest", RunOption.FOLLOW),
@@ -98,10 +116,11 @@ enum RunCommand implements Command {
   @Override
   public int run(Arguments arguments, Terminal terminal) throws IOException {
     PeerClient peer = terminal.peer(arguments.settings());
-    RunCommands runs = new RunCommands(terminal, peer);
+    RunCommands runs = new RunCommands(RawTerminal.withLineEnds(terminal), peer);
     int status = DONE;
     switch (this) {
       case RUN -> status = runs.run(arguments);
+      case SHELL -> status = runs.shell(arguments);
       case JOBS -> status = runs.jobs(arguments);
       case LOGS -> status = runs.logs(arguments);
       case FETCH -> status = runs.fetch(arguments);
@@ -124,7 +143,7 @@ enum RunCommand implements Command {
       return List.of("HUP", "INT", "TSTP");
     }
     // A closed terminal ends no run, and one in the shell's background is not stopped for input.
-    return startsRun() ? List.of("HUP", "TTIN") : List.of();
+    return startsRun() ? List.of("HUP", "TTIN", "TTOU") : List.of();
   }
 
   @Override
@@ -134,6 +153,6 @@ enum RunCommand implements Command {
   }
 
   private boolean startsRun() {
-    return this == RUN || this == RETRY;
+    return this == RUN || this == RETRY || this == SHELL;
   }
 }

@@ -12,6 +12,7 @@ import io.grapevine.cli.commands.Command;
 import io.grapevine.cli.launcher.Installer;
 import io.grapevine.job.StopSignal;
 import io.grapevine.run.folder.Project;
+import io.grapevine.run.terminal.ShellMessage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.ZoneId;
@@ -60,6 +61,7 @@ final class RunCommands {
     RunRequest request = new RunRequest(arguments, items, project);
     Map<String, String> variables = request.variables(terminal);
     request.requireValidCommands(variables);
+    RunTerminal.requireValid(arguments);
     if (!arguments.has(RunOption.YES)) {
       request.requireReachablePaths(terminal.home());
     }
@@ -101,6 +103,23 @@ final class RunCommands {
             new RunStarter(terminal, peer, status).start(run, variables);
           }
         });
+  }
+
+  /** Without a number, the shell is an ordinary run. */
+  int shell(Arguments arguments) throws IOException {
+    if (arguments.operands().isEmpty()) {
+      List<String> words = new ArrayList<>(arguments.words());
+      words.set(words.indexOf(RunCommand.SHELL.word()), RunCommand.RUN.word());
+      words.remove("--");
+      words.addAll(List.of("--", "sh", "-c", ShellMessage.START_SHELL));
+      return run(Arguments.parse(words));
+    } else if (!arguments.options().isEmpty()) {
+      throw new UsageException("A shell inside a run has what the run has. Leave the options out.");
+    }
+    RunRecord run = find(arguments.operands());
+    peer.requireRunning();
+    lookAt(run);
+    return InnerShell.run(terminal, peer, run);
   }
 
   /** The run that has the name of {@code --once}. One that ended without a start has freed it. */
@@ -193,7 +212,11 @@ final class RunCommands {
           terminal.json().isOn()
               ? terminal.withOutput(terminal.errors(), terminal.errors())
               : terminal;
-      int code = new RunFollower(shown, peer, run, RunFollower.Role.OWNER, status).follow();
+      RunFollower follower = new RunFollower(shown, peer, run, RunFollower.Role.OWNER, status);
+      int code =
+          run.window == null
+              ? follower.follow()
+              : follower.follow(new RunTerminal(shown, peer, run, interrupts));
       json.print(run);
       return code;
     }

@@ -44,6 +44,7 @@ final class RunFollower {
   private final RunWatch watch;
 
   private @Nullable RunOutput output;
+  private @Nullable RunTerminal remote;
   private int attempt;
 
   RunFollower(Terminal terminal, PeerClient peer, RunRecord run, Role role, StatusLine status) {
@@ -53,6 +54,14 @@ final class RunFollower {
     this.role = role;
     this.status = status;
     watch = new RunWatch(terminal, peer, run, status);
+  }
+
+  /** Follows a run whose terminal this one is connected with, and closes that connection. */
+  int follow(RunTerminal ofRun) throws IOException {
+    try (ofRun) {
+      remote = ofRun;
+      return follow();
+    }
   }
 
   /** Returns the run's exit code. */
@@ -129,6 +138,9 @@ final class RunFollower {
       if (attempt == 0 && role == Role.OWNER) {
         status.say(run + " on " + machine + "; " + run.sent);
       } else if (attempt > 0 && output != null) {
+        if (remote != null) {
+          remote.restart();
+        }
         output.endLine();
         JsonNode before = job.path("attempts").path(attempt - 1);
         String why = before.path("detail").asString("");
@@ -141,10 +153,13 @@ final class RunFollower {
       attempt = number;
     }
     if (attempt > 0 && output == null && role != Role.SILENT) {
-      output = new RunOutput(terminal, peer, run.id, status);
+      output = new RunOutput(remote == null ? terminal : remote.streams(), peer, run.id, status);
+      if (remote != null) {
+        remote.start(output::isOver);
+      }
       output.follow();
       if (role == Role.OWNER && !run.arguments().has(RunOption.AFTER)) {
-        output.passInput();
+        output.passInput(() -> remote == null || !remote.hasTyped());
       }
     }
   }
@@ -152,8 +167,7 @@ final class RunFollower {
   /** Ends this command, and not the run. */
   private int giveUp() throws IOException {
     if (output != null) {
-      output.await(LAST_OUTPUT_MILLIS);
-      output.endLine();
+      endOutput(output, LAST_OUTPUT_MILLIS);
     }
     status.say(
         run
@@ -165,8 +179,7 @@ final class RunFollower {
   private int end() throws IOException {
     if (output != null) {
       boolean hasResult = watch.job().hasNonNull("result");
-      output.await(hasResult ? Integer.MAX_VALUE : LAST_OUTPUT_MILLIS);
-      output.endLine();
+      endOutput(output, hasResult ? Integer.MAX_VALUE : LAST_OUTPUT_MILLIS);
     }
     status.say(run.report);
     if (output != null && output.isUnread()) {
@@ -175,6 +188,14 @@ final class RunFollower {
     return output != null && output.isIncomplete() && run.exitCode == 0
         ? RunRecord.FAILED
         : run.exitCode;
+  }
+
+  private void endOutput(RunOutput shown, long millis) throws IOException {
+    shown.await(millis);
+    if (remote != null) {
+      remote.close();
+    }
+    shown.endLine();
   }
 
   static void pause(long millis) throws InterruptedIOException {

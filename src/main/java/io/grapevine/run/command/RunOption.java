@@ -27,6 +27,8 @@ enum RunOption implements Option {
   ONCE("--once", "NAME", "Starts no second run of this name"),
   HOME("--home", "MACHINE", "Hands the run over to a machine that stays on"),
   YES("-y --yes", "", "Sends a large project without asking, and accepts unusual paths and braces"),
+  TTY("-t -tt --tty", "", "Gives the command a terminal, although input or output is none here"),
+  NO_TTY("-T --no-tty", "", "Gives the command no terminal"),
   FOLLOW("-f --follow", "", "Follows the output until the run ends"),
   WAIT_TIMEOUT("--timeout", "TIME", "Returns with exit code 75 after this time; the runs go on"),
   ALL("-a --all", "", "Lists all runs, not only the open and the latest ones"),

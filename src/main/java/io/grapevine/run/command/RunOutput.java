@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /** Copies the output of a run to the terminal, and the terminal's input to the run. */
 final class RunOutput {
@@ -52,9 +53,13 @@ final class RunOutput {
     start("output", () -> console.copyOutput(out, errors, true), printed::countDown);
   }
 
-  /** Passes the input on in the background. A command need not read it. */
-  void passInput() {
-    InputSender input = new InputSender(terminal.in(), InputSender.KEPT_MAX);
+  /**
+   * Passes the input on in the background. A command need not read it.
+   *
+   * @param mayRepeat whether a new attempt may get the input that an earlier one has had
+   */
+  void passInput(BooleanSupplier mayRepeat) {
+    InputSender input = new InputSender(terminal.in(), InputSender.KEPT_MAX, mayRepeat);
     start("input", () -> console.copyInput(input), () -> {});
   }
 
@@ -113,6 +118,10 @@ final class RunOutput {
     } catch (InterruptedException stopped) {
       throw new InterruptedIOException("The command was interrupted.");
     }
+  }
+
+  boolean isOver() {
+    return printed.getCount() == 0;
   }
 
   boolean hasPrinted() {

@@ -12,6 +12,7 @@ import io.grapevine.files.Tree;
 import io.grapevine.job.StopSignal;
 import io.grapevine.run.folder.Folder;
 import io.grapevine.run.folder.Project;
+import io.grapevine.run.terminal.WindowSize;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -108,6 +109,9 @@ final class RunRecord {
   /** Whether the process that submits it has no input for it. Not stored. */
   boolean isDetached = true;
 
+  /** The first size of its terminal, if the process that submits it has the keys. Not stored. */
+  @Nullable WindowSize window;
+
   /** The exit code of what was brought back, or {@link #OPEN}. */
   int exitCode = OPEN;
 
@@ -196,6 +200,27 @@ final class RunRecord {
     return signal().isPresent();
   }
 
+  /**
+   * Notes whether the latest key in the run's terminal was Ctrl+C. A program that reads keys gets
+   * it without a signal to the job, and may end with exit code 0 because of it.
+   */
+  void noteLastKey(boolean isInterrupt) {
+    try {
+      if (isInterrupt) {
+        Files.write(file("interrupted"), new byte[0]);
+      } else {
+        Files.deleteIfExists(file("interrupted"));
+      }
+    } catch (IOException unwritable) {
+      // On such a disk the run cannot be closed either, and so no other one follows it.
+    }
+  }
+
+  /** Whether the run has had a signal, or Ctrl+C as its last key. */
+  boolean isInterrupted() {
+    return isCancelRequested() || Files.exists(file("interrupted"));
+  }
+
   /** The strongest signal that any process has asked for. */
   Optional<StopSignal> signal() {
     return Stream.of(signalHere, storedSignal()).filter(Objects::nonNull).max(Enum::compareTo);
@@ -214,6 +239,7 @@ final class RunRecord {
   /** Forgets the job that has ended, so that these items can be submitted. */
   void reopen(List<Integer> again) throws IOException {
     Files.deleteIfExists(file("cancel"));
+    noteLastKey(false);
     pending = again;
     id = "";
     isRetry = true;

@@ -50,6 +50,9 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     if (!run.items.isSweep() && !run.isDetached && !arguments.has(RunOption.AFTER)) {
       payloads.getFirst().put("stdin", true);
     }
+    if (!run.items.isSweep()) {
+      RunTerminal.request(terminal, run, payloads.getFirst());
+    }
     Map<String, Object> options = new HashMap<>();
     arguments.value(RunOption.TIMEOUT).ifPresent(time -> options.put("timeout", time));
     Map<String, String> headStarts =

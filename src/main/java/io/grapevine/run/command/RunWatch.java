@@ -239,7 +239,7 @@ final class RunWatch {
     isWaiting = !earlier.run.isClosed();
     String why = earlier.problem.isEmpty() ? "" : ": " + earlier.problem;
     state = isWaiting ? "waits for " + earlier.run + why : "";
-    if (earlier.run.exitCode == 0 && !earlier.run.isCancelRequested()) {
+    if (earlier.run.exitCode == 0 && !earlier.run.isInterrupted()) {
       new RunStarter(terminal, peer, status).start(run, run.variables);
     } else if (earlier.run.isClosed()) {
       run.close(

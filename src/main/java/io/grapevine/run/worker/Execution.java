@@ -176,14 +176,14 @@ final class Execution {
       if (job.signal().isPresent()) {
         throw WorkException.retryable("The run was stopped before its command began.");
       }
-      start(payload, space, console);
+      start(job, payload, space, console);
     } else {
       console.resume(supervisor);
     }
     Runnable checkpoint = () -> checkpoint(payload, space, peer, job.requester(), awarded);
     while (true) {
       int status;
-      try {
+      try (var _ = TerminalChannels.serve(job, supervisor, processes(), state.engine())) {
         status = await(job, payload, console, checkpoint);
       } finally {
         console.pause();
@@ -204,7 +204,7 @@ final class Execution {
       }
       supervisor.note(
           "exit code %d; retry %d of %d".formatted(status, state.starts(), payload.retries()));
-      start(payload, space, console);
+      start(job, payload, space, console);
     }
   }
 
@@ -214,7 +214,10 @@ final class Execution {
       return false;
     }
     if (!console.canRepeat()) {
-      supervisor.note("no retry, since the input is too large to keep. Put it into a file.");
+      supervisor.note(
+          payload.terminal().isPresent()
+              ? "no retry, since the keys that were typed cannot be typed again."
+              : "no retry, since the input is too large to keep. Put it into a file.");
     }
     return console.canRepeat();
   }
@@ -231,7 +234,9 @@ final class Execution {
    * @return false if the command does not run
    */
   boolean signal(Signal signal) {
-    return supervisor.signal(signal, processes());
+    return supervisor.hasTerminal()
+        ? new CommandTerminal(supervisor, processes(), state.engine()).signal(signal)
+        : supervisor.signal(signal, processes());
   }
 
   private Processes processes() {
@@ -242,7 +247,8 @@ final class Execution {
     return processes().name();
   }
 
-  private void start(RunPayload payload, Workspace space, RunConsole console) throws IOException {
+  private void start(JobContext job, RunPayload payload, Workspace space, RunConsole console)
+      throws IOException {
     Files.createDirectories(folder);
     int process;
     if (payload.image().isPresent()) {
@@ -251,11 +257,14 @@ final class Execution {
       process =
           supervisor.start(
               Launches.inContainer(payload, space, state.gpus(), engine, container(), variables),
-              processes());
+              processes(),
+              job.share().isEmpty());
     } else {
       process =
           supervisor.start(
-              Launches.inSandbox(payload, state.gpus(), enterSandbox(payload, space)), processes());
+              Launches.inSandbox(payload, state.gpus(), enterSandbox(payload, space)),
+              processes(),
+              job.share().isEmpty());
     }
     isChild = true;
     isEnded = false;
@@ -325,6 +334,7 @@ final class Execution {
         checked = now;
         machine.folders().disk().probe();
         supervisor.trimOutput(console.output());
+        supervisor.repeatEndOfInput();
         requireWelcome(job, checkpoint);
         isOutOfMemory = usesTooMuchMemory(payload);
         if (isOutOfMemory) {

@@ -16,6 +16,10 @@ final class Launches {
   /** Every JVM reads its options from this variable. */
   static final String JAVA_OPTIONS = "JAVA_TOOL_OPTIONS";
 
+  /** The engine would take Ctrl+P, which shells and editors need, as the first key to detach. */
+  static final List<String> CONTAINER_TERMINAL =
+      List.of("--tty", "--detach-keys=ctrl-@,ctrl-^,ctrl-_");
+
   private Launches() {}
 
   /** Outside of a container, through the entrance of a sandbox. */
@@ -30,6 +34,7 @@ final class Launches {
         entrance.project() + "/" + payload.directory(),
         Programs.variables(),
         payload.stdin(),
+        payload.terminal(),
         (long) payload.memoryMb() << 20,
         entrance.confinement());
   }
@@ -82,6 +87,7 @@ final class Launches {
             "--env-file=" + variableFile,
             "--workdir=" + space.work().resolve(payload.directory())));
     command.add("--shm-size=2g");
+    payload.terminal().ifPresent(_ -> command.addAll(CONTAINER_TERMINAL));
     Stream.of(space.work(), space.temporary(), space.home())
         .forEach(folder -> command.add("--volume=%s:%<s".formatted(folder)));
     if (payload.memoryMb() > 0) {
@@ -101,6 +107,7 @@ final class Launches {
         "/",
         System.getenv(),
         payload.stdin(),
+        payload.terminal(),
         0,
         Confinement.NONE);
   }

@@ -100,6 +100,15 @@ record Processes(long mark, int supervisor, Optional<Cgroup> cgroup) {
   void release() {
     cgroup.ifPresent(Cgroup::remove);
     RestrictedSandbox.removeLink(name());
+    // As the first process of a container, the peer inherits the orphans and has to reap them.
+    if (ProcessHandle.current().pid() == 1) {
+      marked().forEach(orphan -> Linux.call("waitpid", orphan, 0, /* WNOHANG */ 1));
+    }
+  }
+
+  /** The processes that have the mark now, with zombies. */
+  IntStream marked() {
+    return allIds().filter(process -> markOf(process) == mark);
   }
 
   /** Whether a process runs and has the mark. */
@@ -194,7 +203,8 @@ record Processes(long mark, int supervisor, Optional<Cgroup> cgroup) {
     return id.find() ? Integer.parseInt(id.group(1)) : 0;
   }
 
-  private static IntStream allIds() {
+  /** The ids of all processes of this machine. */
+  static IntStream allIds() {
     return Arrays.stream(Objects.requireNonNull(PROC.toFile().list()))
         .filter(name -> Character.isDigit(name.charAt(0)))
         .mapToInt(Integer::parseInt);

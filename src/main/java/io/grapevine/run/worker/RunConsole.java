@@ -21,7 +21,9 @@ final class RunConsole implements AutoCloseable {
     this.job = job;
     this.payload = payload;
     output = new OutputLog(folder);
-    input = new RunInput(folder, payload.retries() > 0 ? RunInput.COPY_MAX : 0);
+    // Keys are answers to what one start has shown, and Ctrl+C may be among them.
+    boolean isKept = payload.retries() > 0 && payload.terminal().isEmpty();
+    input = new RunInput(folder, isKept ? RunInput.COPY_MAX : 0);
     job.serve(OutputCursor.KIND, output);
     if (!payload.stdin()) {
       job.serve(
@@ -62,6 +64,8 @@ final class RunConsole implements AutoCloseable {
         throw WorkException.retryable("This machine crashed while it passed input to the command.");
       }
       job.serve(RunInput.CHANNEL, input);
+    } else {
+      supervisor.endInput();
     }
   }
 

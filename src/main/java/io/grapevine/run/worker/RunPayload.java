@@ -4,6 +4,7 @@ import io.grapevine.job.BlobId;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
+import io.grapevine.run.terminal.WindowSize;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,7 @@ record RunPayload(
     Optional<String> os,
     Optional<String> arch,
     boolean stdin,
+    Optional<Terminal> terminal,
     Optional<String> image,
     int retries) {
   /** Attribute of a worker that has the program which an offer names. */
@@ -49,6 +51,19 @@ record RunPayload(
 
   /** All peers see an offer. Any other first word may be a whole line with its arguments. */
   private static final Pattern PROGRAM_NAME = Pattern.compile("[\\w.+-]{1,99}|/[\\w.+/-]{1,200}");
+
+  /**
+   * The pseudo-terminal of a command.
+   *
+   * @param hasErrors whether stderr goes there too, and not to an output of its own
+   */
+  record Terminal(WindowSize size, boolean hasErrors) {
+    static Terminal of(JsonNode json) {
+      return new Terminal(
+          text(json, "size").flatMap(WindowSize::parse).orElse(WindowSize.DEFAULT),
+          json.path("stderr").asBoolean(true));
+    }
+  }
 
   /**
    * Reads a payload that satisfies the schema.
@@ -87,6 +102,7 @@ record RunPayload(
         text(json, "os"),
         text(json, "arch"),
         json.path("stdin").asBoolean(false),
+        json.optional("terminal").map(Terminal::of),
         text(json, "image"),
         json.path("retries").asInt(0));
   }

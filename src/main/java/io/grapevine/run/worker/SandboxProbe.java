@@ -75,9 +75,11 @@ final class SandboxProbe {
                   entrance.project().toString(),
                   Programs.variables(),
                   false,
+                  Optional.empty(),
                   0,
                   entrance.confinement()),
-              processes);
+              processes,
+              false);
       supervisor.release();
       long deadline = System.nanoTime() + LIMIT.toNanos();
       while (processes.contains(process) && System.nanoTime() - deadline < 0) {

@@ -2,6 +2,7 @@ package io.grapevine.run.worker;
 
 /** The signals that a peer sends to commands, with their numbers on Linux. */
 enum Signal {
+  HUP(1),
   INT(2),
   QUIT(3),
   KILL(9),

@@ -9,6 +9,7 @@ import io.grapevine.files.FileNames;
 import io.grapevine.run.console.OutputLog;
 import io.grapevine.run.console.RunInput;
 import io.grapevine.run.console.StandardStream;
+import io.grapevine.run.terminal.WindowSize;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
@@ -42,9 +44,13 @@ import java.util.stream.IntStream;
  * <pre>
  * sh                        waits for the command, and writes its exit status
  * |- cat, cat               copy its output and its errors into files
+ * |- cat                    copies its input, if it has one
  * '- setsid or bwrap        the wrapper of the sandbox, which opens a new session
  *    '- the command         in a process group that has none of the above
  * </pre>
+ *
+ * <p>For a command with a terminal, the copies of output and input hold the master of the
+ * pseudo-terminal. So the terminal, too, outlives the peer's process.
  */
 final class Supervisor {
   /** Bytes of each output that are kept from its beginning. */
@@ -58,54 +64,8 @@ final class Supervisor {
    */
   static final int WRAPPER_STATUS_FD = 4;
 
-  /**
-   * The supervisor. Its first argument is not empty if the command has input, and the others are
-   * the wrapper. It has these file descriptors:
-   *
-   * <ul>
-   *   <li>0 is the FIFO with the input, which 9 keeps open while no peer does.
-   *   <li>1 and 2 are the files of the outputs. The command writes to the pipes 6 and 8 instead,
-   *       whose other ends are 5 and 7, because {@code >/dev/stdout} would truncate a file.
-   *   <li>3 gets the exit status of the command and of both copies, which fail on a full disk.
-   *   <li>4 brings a first line that starts the command, and a second one that ends its input.
-   * </ul>
-   *
-   * <p>The shell's own word for a signal, such as "Terminated", is no output of the command.
-   */
-  private static final String SCRIPT =
-      """
-      trap '' HUP INT QUIT TERM
-      cd / && read -r _ <&4 || exit
-      cat <&5 6>&- 8>&- 9>&- & out=$!
-      cat <&7 >&2 6>&- 8>&- 9>&- & err=$!
-      exec 5<&- 7>&2 >/dev/null 2>&1
-      run() {
-        shift
-        (trap - HUP INT QUIT TERM; exec "$@") 2>&7 4>&3 7>&-
-        echo "exit $?" >&3
-      }
-      if [ "$1" ]; then read -r _ <&4 & fi
-      exec 4<&- 9>&-
-      if [ "$1" ]; then cat | run "$@"; else run "$@"; fi
-      exec 6>&- 8>&-
-      wait $out; echo "copy $?" >&3
-      wait $err; echo "copy $?" >&3
-      """;
-
-  /**
-   * Runs inside the sandbox, and becomes the command. Only here do the requester's directory and
-   * variables take effect, so neither a symlink nor {@code LD_PRELOAD} can mislead the wrapper. And
-   * only here do the pipes become the outputs: the init of bubblewrap keeps its own open while any
-   * process lives, and would make each daemon look like a writer.
-   */
-  private static final String INNER_SCRIPT =
-      """
-      echo "group $$" >&3
-      exec >&6 2>&8 3>&- 4>&- 6>&- 8>&-
-      cd "$1" || exit
-      eval "$2"
-      exec "$@"
-      """;
+  /** The name of a symlink in the folder, which leads to the terminal if the command has one. */
+  static final String TERMINAL = "terminal";
 
   /** With this line the status file has its block, so that the others fit on a full disk. */
   private static final String FIRST_LINE = "start\n";
@@ -119,6 +79,7 @@ final class Supervisor {
 
   private static final int O_RDONLY = 0;
   private static final int O_RDWR = 2;
+  private static final int O_NOCTTY = 0x100;
   private static final int O_APPEND = 0x401; // with O_WRONLY
   private static final int O_NONBLOCK = 0x800;
   private static final int O_CLOEXEC = 0x80000;
@@ -128,6 +89,7 @@ final class Supervisor {
   private static final int DESCRIPTORS = 10;
 
   private final Path folder;
+  private volatile boolean isInputOver;
 
   /**
    * A program to start.
@@ -143,6 +105,7 @@ final class Supervisor {
       String directory,
       Map<String, String> own,
       boolean hasInput,
+      Optional<RunPayload.Terminal> terminal,
       long memoryBytes,
       Confinement confinement) {}
 
@@ -167,9 +130,11 @@ final class Supervisor {
    * Starts the shell, which waits for {@link #release}. Output is added to that of an earlier one.
    *
    * @param launch its confinement is closed afterwards
+   * @param admitsShells whether {@link #runInside} is to work, which costs an idle process
    * @return the id of the process, which has the mark
    */
-  int start(Launch launch, Processes processes) throws IOException {
+  int start(Launch launch, Processes processes, boolean admitsShells) throws IOException {
+    isInputOver = false;
     List<Integer> files = new ArrayList<>();
     try (Arena memory = Arena.ofShared();
         Confinement _ = launch.confinement()) {
@@ -177,7 +142,8 @@ final class Supervisor {
         Files.write(file, new byte[0], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
       }
       Path status = Files.writeString(folder.resolve("status"), FIRST_LINE);
-      Path stdin = launch.hasInput() ? createFifo("stdin", memory) : NO_INPUT;
+      boolean hasInput = launch.hasInput() || launch.terminal().isPresent();
+      Path stdin = hasInput ? createFifo("stdin", memory) : NO_INPUT;
       // Opening a FIFO for reading waits for a writer, so the last descriptor is opened first.
       files.add(open(stdin, O_RDWR));
       files.add(open(stdin, O_RDONLY));
@@ -185,8 +151,15 @@ final class Supervisor {
         files.add(open(file, O_APPEND));
       }
       files.add(open(createFifo("control", memory), O_RDWR));
+      if (launch.terminal().isPresent()) {
+        addTerminal(files, launch.terminal().get().size());
+      } else {
+        addPipe(files, memory);
+      }
+      files.add(open(admitsShells ? createFifo("shells", memory) : NO_INPUT, O_RDWR));
       addPipe(files, memory);
-      addPipe(files, memory);
+      // The shell opens the reading end again when it has a descriptor to spare.
+      Linux.call("close", files.remove(/* index */ files.size() - 2));
       files.add(files.removeFirst());
       int process = onOwnThread(() -> spawn(launch, files, memory));
       mark(process, processes, launch.memoryBytes());
@@ -221,6 +194,15 @@ final class Supervisor {
     }
     if (files.contains(-1)) {
       throw new IOException("the peer has too many open files");
+    }
+  }
+
+  private void addTerminal(List<Integer> files, WindowSize size) throws IOException {
+    try (Pty master = Pty.create(Path.of("/dev/ptmx"), size)) {
+      Files.deleteIfExists(folder.resolve(TERMINAL));
+      Files.createSymbolicLink(folder.resolve(TERMINAL), master.slave());
+      files.add(renumber(master.share()));
+      files.add(open(master.slave(), O_RDWR | O_NOCTTY));
     }
   }
 
@@ -264,12 +246,6 @@ final class Supervisor {
 
   /** Not {@link ProcessBuilder}: it starts a lasting thread, which would be in the sandbox. */
   private static int spawn(Launch launch, List<Integer> files, Arena memory) throws IOException {
-    List<String> arguments = new ArrayList<>(List.of("sh", "-c", SCRIPT, "grapevine"));
-    arguments.add(launch.hasInput() ? "input" : "");
-    arguments.addAll(launch.wrapper());
-    arguments.addAll(List.of("/bin/sh", "-c", INNER_SCRIPT, "grapevine"));
-    arguments.add(launch.directory());
-    arguments.add(launch.command().loader());
     List<String> variables = new ArrayList<>();
     launch.own().forEach((name, value) -> variables.add(name + "=" + value));
     launch.command().parts().forEach((name, value) -> variables.add(name + "=" + value));
@@ -289,7 +265,7 @@ final class Supervisor {
       passNoOtherFiles();
       launch.confinement().enter();
       long shell = memory.allocateFrom("/bin/sh").address();
-      long argv = strings(arguments, memory);
+      long argv = strings(SupervisorScripts.arguments(launch), memory);
       long envp = strings(variables, memory);
       Linux.require("posix_spawn", process.address(), shell, actions, attributes, argv, envp);
       return process.get(JAVA_INT, 0);
@@ -335,12 +311,8 @@ final class Supervisor {
    */
   boolean signal(Signal signal, Processes processes) {
     try {
-      long deadline = System.nanoTime() + START_LIMIT.toNanos();
-      while (!hasEnteredSandbox()) {
-        if (!processes.contains(processes.supervisor()) || System.nanoTime() - deadline > 0) {
-          return false;
-        }
-        LockSupport.parkNanos(1_000_000);
+      if (!awaitStart(processes)) {
+        return false;
       }
       // A command in a PID namespace does not know the id that its group has outside.
       int group = IntStream.concat(statuses("child-pid"), statuses("group")).findFirst().orElse(0);
@@ -348,6 +320,57 @@ final class Supervisor {
     } catch (IOException ended) {
       return false;
     }
+  }
+
+  /** Waits for a command that is about to start. Returns false if it does not. */
+  boolean awaitStart(Processes processes) throws IOException {
+    long deadline = System.nanoTime() + START_LIMIT.toNanos();
+    while (!hasEnteredSandbox()) {
+      if (!processes.contains(processes.supervisor()) || System.nanoTime() - deadline > 0) {
+        return false;
+      }
+      LockSupport.parkNanos(1_000_000);
+    }
+    return true;
+  }
+
+  boolean hasTerminal() {
+    return Files.isSymbolicLink(folder.resolve(TERMINAL));
+  }
+
+  /**
+   * Opens the slave of the command's terminal.
+   *
+   * @throws IOException if the command has none, or has ended
+   */
+  Pty openTerminal(Processes processes) throws IOException {
+    Pty slave = Pty.open(folder.resolve(TERMINAL));
+    // The shell holds the slave until the command has ended. Then its number may be another's.
+    if (status().isPresent() || !processes.contains(processes.supervisor())) {
+      slave.close();
+      throw new IOException("the command has ended");
+    }
+    return slave;
+  }
+
+  /** The device that creates pseudo-terminals which the command can open. */
+  Path terminalMultiplexer() throws IOException {
+    OptionalInt init = statuses("child-pid").findFirst();
+    return Path.of(
+        init.isPresent() ? "/proc/" + init.getAsInt() + "/root/dev/pts/ptmx" : "/dev/ptmx");
+  }
+
+  /**
+   * Lets a shell inside the sandbox run a line, which must not take long. That shell was forked
+   * from the process that became the command, and so has exactly its rights, its directory and its
+   * variables. Only its PATH is that of the peer; the command's is its second argument.
+   *
+   * @param line of less than 4096 bytes, which a FIFO takes whole or not at all
+   * @return false if the line was not accepted
+   */
+  boolean runInside(String line) {
+    byte[] bytes = (line + "\n").getBytes(UTF_8);
+    return offer("shells", bytes, 0, bytes.length) == bytes.length;
   }
 
   /** Whether the wrapper has done its work. If not, an exit status is that of the wrapper. */
@@ -368,7 +391,18 @@ final class Supervisor {
 
   /** Ends the input of the command. Further calls do no harm. */
   void endInput() {
+    isInputOver = true;
     release();
+  }
+
+  /**
+   * Types Ctrl+D into a terminal whose input has ended. Call it every second: a terminal has no
+   * lasting end of file, and loses a Ctrl+D that waits while a program changes the mode.
+   */
+  void repeatEndOfInput() {
+    if (isInputOver && hasTerminal()) {
+      offer("stdin", new byte[] {4}, 0, 1);
+    }
   }
 
   /** Writes to a pipe without waiting, and returns the number of bytes that it took. */
@@ -408,8 +442,11 @@ final class Supervisor {
     }
   }
 
-  /** The time since the command has ended. */
-  Duration sinceEnd() {
+  /** The time since the command has ended; zero if it was killed together with this shell. */
+  Duration sinceEnd() throws IOException {
+    if (status().isEmpty()) {
+      return Duration.ZERO;
+    }
     long millis = System.currentTimeMillis() - folder.resolve("status").toFile().lastModified();
     return Duration.ofMillis(Math.max(0, millis));
   }

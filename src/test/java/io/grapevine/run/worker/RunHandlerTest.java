@@ -339,6 +339,32 @@ class RunHandlerTest {
   }
 
   @Test
+  void terminalSurvivesARestart() throws Exception {
+    ObjectNode payload = sh("stty -echo; echo begun; read word; echo $word >/dev/tty");
+    payload.put("stdin", true).putObject("terminal");
+    Context job = new Context(payload);
+    Future<?> first = start(job);
+    lines(job, 1);
+    suspend(job, first);
+
+    handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG, LONG));
+    job.isResumed = true;
+    Future<JsonNode> second = start(job);
+    lines(job, 1);
+    type(job, "typed\r", false);
+
+    assertThat(outputs(second.get())).isEqualTo(Map.of("stdout", "begun\r\ntyped\r\n"));
+  }
+
+  @Test
+  void terminalWithoutInputGivesItsReaderTheEnd() throws Exception {
+    ObjectNode payload = sh("cat; echo over");
+    payload.putObject("terminal");
+
+    assertThat(stdout(payload)).isEqualTo("over\r\n");
+  }
+
+  @Test
   void commandThatNoJobResumesIsEnded() throws Exception {
     Context job = new Context(sh("exec sleep " + nap));
     Future<?> first = start(job);

@@ -47,10 +47,12 @@ final class SandboxedCommand implements AutoCloseable {
     assumeTrue(
         fault.isEmpty(), () -> "the level " + level + " does not work: " + fault.orElseThrow());
     Processes marked = Processes.create();
-    Sandbox.Entrance entrance = level.sandbox().prepare(layout(marked.name(), run, path, readable));
-    supervisor = new Supervisor(Files.createTempDirectory(run, "attempt"));
+    Sandbox.Layout layout = layout(marked.name(), run, path, readable);
+    Sandbox.Entrance entrance = level.sandbox().prepare(layout);
+    supervisor = new Supervisor(layout.attempt());
     int shell =
-        supervisor.start(Launches.inSandbox(RunPayload.of(payload), List.of(), entrance), marked);
+        supervisor.start(
+            Launches.inSandbox(RunPayload.of(payload), List.of(), entrance), marked, true);
     processes = new Processes(marked.mark(), shell);
     supervisor.release();
   }
@@ -59,7 +61,7 @@ final class SandboxedCommand implements AutoCloseable {
       throws IOException {
     return new Sandbox.Layout(
         name,
-        run,
+        Files.createTempDirectory(Files.createDirectories(run), "attempt"),
         Files.createDirectories(run.resolve("project")),
         path,
         Files.createDirectories(run.resolve("home")),

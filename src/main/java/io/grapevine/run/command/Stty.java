@@ -1,0 +1,128 @@
+package io.grapevine.run.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.run.terminal.WindowSize;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * The terminal at the standard input of this process, which POSIX {@code stty} reads and sets.
+ *
+ * <p>A call of stty takes a few milliseconds. A library such as JLine, or any call of C from Java,
+ * would add a large part of the command's time to start.
+ */
+final class Stty {
+  // The standard streams, as bits.
+  static final int INPUT = 1;
+  static final int OUTPUT = 2;
+  private static final int ERRORS = 4;
+
+  /** Its exit status has the bits of the streams that are terminals. */
+  private static final String TEST =
+      "n=0; for fd in 0 1 2; do test -t $fd && n=$((n + (1 << fd))); done; exit $n";
+
+  private Stty() {}
+
+  /** Asks once, and only when the answer is needed. */
+  private static final class Streams {
+    static final int TERMINALS = find();
+
+    private static int find() {
+      try {
+        // Pipes and files need no further process.
+        if (!isDevice("/dev/fd/0")) {
+          return 0;
+        }
+        Process test = new ProcessBuilder("/bin/sh", "-c", TEST).inheritIO().start();
+        return test.onExit().join().exitValue();
+      } catch (IOException | UnsupportedOperationException | IllegalArgumentException noUnix) {
+        return 0;
+      }
+    }
+
+    private static boolean isDevice(String path) throws IOException {
+      return ((int) Files.getAttribute(Path.of(path), "unix:mode") & 0170000) == 0020000;
+    }
+  }
+
+  /** Whether the input is a terminal, and this stream too. */
+  static boolean isTerminal(Terminal terminal, int stream) {
+    return terminal.in().equals(System.in) && (~Streams.TERMINALS & (INPUT | stream)) == 0;
+  }
+
+  /** Whether the errors go to the terminal. */
+  static boolean hasErrors() {
+    return (Streams.TERMINALS & ERRORS) != 0;
+  }
+
+  /** The size of the terminal; empty if the input is none, or does not tell it. */
+  static Optional<WindowSize> size() {
+    return run("stty", "size")
+        .flatMap(size -> WindowSize.parse(size.replaceFirst("(\\d+) (\\d+)", "$2x$1")));
+  }
+
+  /** Whether this process may use the terminal. A background job of the shell must leave it. */
+  static boolean isInForeground() {
+    String[] groups;
+    try {
+      String stat = Files.readString(Path.of("/proc/self/stat"));
+      String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+      groups = new String[] {fields[2], fields[5]};
+    } catch (IOException notLinux) {
+      String self = Long.toString(ProcessHandle.current().pid());
+      groups = run("ps", "-o", "pgid=", "-o", "tpgid=", "-p", self).orElse("").split(" +", -1);
+    }
+    // There is no job control on a terminal that does not control this process.
+    return groups.length < 2 || groups[0].equals(groups[1]) || groups[1].matches("-1|0");
+  }
+
+  /** Stops the job of this process, as Ctrl+Z does. */
+  static void suspend() {
+    Optional<String> _ = run("/bin/sh", "-c", "trap '' TSTP; kill -TSTP 0");
+  }
+
+  /** The settings in the form for {@link #restore}. */
+  static String settings() throws IOException {
+    return run("stty", "-g").orElseThrow(Stty::gone);
+  }
+
+  /**
+   * Makes the terminal raw. Keys that were typed ahead stay in it. From now on a read returns after
+   * a tenth of a second without a key, which Java reports as the end of the stream.
+   */
+  static void makeRaw() throws IOException {
+    String _ =
+        run("stty", "raw", "-echo", "-iexten", "min", "0", "time", "1").orElseThrow(Stty::gone);
+  }
+
+  /** Does nothing if the terminal is gone. */
+  static void restore(String settings) {
+    Optional<String> _ = run("stty", settings);
+  }
+
+  private static IOException gone() {
+    return new IOException("The terminal is gone.");
+  }
+
+  private static Optional<String> run(String... command) {
+    try {
+      Process process =
+          new ProcessBuilder(command)
+              .redirectInput(Redirect.INHERIT)
+              .redirectError(Redirect.DISCARD)
+              .start();
+      try (InputStream output = process.getInputStream()) {
+        String text = new String(output.readAllBytes(), UTF_8).strip();
+        return process.onExit().join().exitValue() == 0 ? Optional.of(text) : Optional.empty();
+      }
+    } catch (IOException missing) {
+      return Optional.empty();
+    }
+  }
+}

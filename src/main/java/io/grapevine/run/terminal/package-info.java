@@ -1,0 +1,5 @@
+/** What the command and the worker tell each other about the terminal of a run. */
+@NullMarked
+package io.grapevine.run.terminal;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,62 @@
+package io.grapevine.run.worker;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.ChannelException;
+import io.grapevine.run.terminal.ShellMessage;
+import io.grapevine.run.terminal.WindowSize;
+import io.grapevine.work.JobContext;
+import java.io.IOException;
+
+/**
+ * The channels for the terminals of one start of a command.
+ *
+ * <ul>
+ *   <li>{@code resize/80x24} sets the size of the command's terminal, and ends.
+ *   <li>{@code terminal-mode} sends the name of a {@link io.grapevine.run.terminal.TerminalMode}.
+ *   <li>{@code shell/80x24/TERM} carries the {@link ShellMessage}s of a shell inside the run.
+ * </ul>
+ */
+record TerminalChannels(CommandTerminal terminal, InnerShells shells) implements AutoCloseable {
+  /** Serves the channels in place of those of an earlier start. */
+  static TerminalChannels serve(
+      JobContext job, Supervisor supervisor, Processes processes, String engine) {
+    TerminalChannels channels =
+        new TerminalChannels(
+            new CommandTerminal(supervisor, processes, engine),
+            new InnerShells(supervisor, processes, engine));
+    job.serve("resize", channels::resize);
+    job.serve("terminal-mode", channels::tellMode);
+    job.serve("shell", channels::runShell);
+    return channels;
+  }
+
+  private void resize(Channel channel) throws IOException {
+    terminal.resize(size(channel.argument()));
+    channel.closeWrite();
+  }
+
+  private void tellMode(Channel channel) throws IOException {
+    byte[] mode = terminal.mode().name().getBytes(US_ASCII);
+    channel.output().write(mode);
+  }
+
+  private void runShell(Channel channel) throws IOException {
+    String[] arguments = channel.argument().split("/", 2);
+    if (arguments.length < 2 || !ShellMessage.isTerminalType(arguments[1])) {
+      throw new ChannelException("Name a size and a terminal type, as in shell/80x24/xterm.");
+    }
+    shells.serve(size(arguments[0]), arguments[1], channel);
+  }
+
+  private static WindowSize size(String text) throws ChannelException {
+    return WindowSize.parse(text)
+        .orElseThrow(() -> new ChannelException("Name the columns and rows, as in 80x24."));
+  }
+
+  @Override
+  public void close() {
+    shells.close();
+  }
+}
