@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.awaitility.core.ConditionFactory;
 import org.openqa.selenium.By;
 import org.openqa.selenium.JavascriptExecutor;
 import org.openqa.selenium.Keys;
@@ -51,6 +52,25 @@ public final class Browser implements AutoCloseable {
 
   /** The rest of a text is pasted, since each key costs several messages and a frame. */
   private static final int TYPED_MAX = 4;
+
+  /**
+   * Checks that a person could click {@code element}, and clicks it, all in one turn of the page.
+   * The driver's own click takes several turns. If the layout shifts between them, it hits
+   * something else and reports no error. The script returns what prevents the click, if anything.
+   */
+  private static final String CLICK =
+      """
+      if (!element?.checkVisibility({ visibilityProperty: true })) return 'it is not shown';
+      if (element.disabled) return 'it is disabled';
+      element.scrollIntoViewIfNeeded();
+      const [{ x, y, width, height }] = element.getClientRects();
+      if (!element.contains(document.elementFromPoint(x + width / 2, y + height / 2))) {
+        element.scrollIntoView({ block: 'center' });
+        return 'it is covered';
+      }
+      element.focus();
+      element.click();\
+      """;
 
   private final ChromeDriver driver;
   private final List<String> complaints = new ArrayList<>();
@@ -126,12 +146,17 @@ public final class Browser implements AutoCloseable {
 
   /** Waits until this text is seen. */
   public void see(String text) {
-    await(text).atMost(PATIENCE).untilAsserted(() -> assertThat(text()).contains(text));
+    awaitPage(text).untilAsserted(() -> assertThat(text()).contains(text));
   }
 
   /** Waits until this text is not seen. */
   public void seeNo(String text) {
-    await(text).atMost(PATIENCE).untilAsserted(() -> assertThat(text()).doesNotContain(text));
+    awaitPage(text).untilAsserted(() -> assertThat(text()).doesNotContain(text));
+  }
+
+  /** The page may draw or load itself anew at any moment, so that what was found is gone. */
+  private static ConditionFactory awaitPage(String what) {
+    return await(what).atMost(PATIENCE).ignoreExceptionsInstanceOf(WebDriverException.class);
   }
 
   /** All that is seen, in one line. */
@@ -141,19 +166,27 @@ public final class Browser implements AutoCloseable {
 
   /** Clicks the link or button that says this, as soon as there is one. */
   public void click(String text) {
-    act(
-        By.xpath("//*[self::a or self::button or self::summary][normalize-space()='" + text + "']"),
-        WebElement::click);
+    click(
+        "document.evaluate(arguments[0], document).iterateNext()",
+        "//*[self::a or self::button or self::summary][normalize-space()='" + text + "']");
   }
 
   /** Clicks the first element that a selector finds, as soon as there is one. */
   public void clickOn(String selector) {
-    act(By.cssSelector(selector), WebElement::click);
+    click("document.querySelector(arguments[0])", selector);
+  }
+
+  private void click(String search, String what) {
+    awaitPage(what)
+        .untilAsserted(
+            () ->
+                assertThat(driver.executeScript("const element = " + search + ";" + CLICK, what))
+                    .isNull());
   }
 
   /** Chooses the option with this value in the list that a selector finds. */
   public void select(String selector, String value) {
-    clickOn("%s option[value='%s']".formatted(selector, value));
+    act(By.cssSelector("%s option[value='%s']".formatted(selector, value)), WebElement::click);
   }
 
   /** Replaces what is in the field with this label. */
@@ -176,17 +209,12 @@ public final class Browser implements AutoCloseable {
 
   /** The text of the first element that a selector finds, as soon as there is one. */
   public String textOf(String selector) {
-    return await(selector)
-        .atMost(PATIENCE)
-        .ignoreExceptionsInstanceOf(WebDriverException.class)
+    return awaitPage(selector)
         .until(() -> driver.findElement(By.cssSelector(selector)).getText(), text -> true);
   }
 
-  /** The page draws itself anew at any moment, so that what was found may be gone. */
   private void act(By what, Consumer<WebElement> action) {
-    await(what.toString())
-        .atMost(PATIENCE)
-        .ignoreExceptionsInstanceOf(WebDriverException.class)
+    awaitPage(what.toString())
         .until(
             () -> {
               action.accept(driver.findElement(what));
