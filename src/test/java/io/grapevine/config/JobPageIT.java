@@ -167,7 +167,8 @@ class JobPageIT extends PageFixture {
     browser.click("Submit");
 
     browser.see("Succeeded after");
-    assertThat(browser.text()).contains("12345678901234567891", "constructor");
+    browser.see("12345678901234567891");
+    browser.see("constructor");
   }
 
   @Test

@@ -94,6 +94,7 @@ public abstract class PageFixture {
     for (String name : List.of("studio", "garage-pc", "attic-nas")) {
       start(name, 0, "requester,worker");
     }
+    awaitMachines();
   }
 
   @AfterAll
@@ -219,9 +220,8 @@ public abstract class PageFixture {
   }
 
   static void restart(String name) {
-    int port = port(name);
     peer(name).close();
-    start(name, port, "requester,worker");
+    start(name, 0, "requester,worker");
   }
 
   protected static void start(String name, int port, String roles, String... more) {

@@ -135,7 +135,7 @@ class PageIT extends PageFixture {
     browser.open(page("laptop") + "#/jobs?type=summarise");
     JobId job = submit("summarise");
     browser.see("Running summarise");
-    browser.script("document.querySelector('[data-key=\"" + job + "\"] a').click()");
+    browser.clickOn("[data-key='" + job + "'] a");
     browser.see("works on it");
 
     browser.reload();
@@ -341,14 +341,13 @@ class PageIT extends PageFixture {
     browser.open(page("laptop"));
     browser.see("this one");
 
-    int port = port("attic-nas");
     peer("attic-nas").close();
     try {
       // Replicas that other tests have stopped may be named, too.
       await().atMost(PATIENCE).until(PageIT::missingReplicas, it -> it.contains("attic-nas"));
       browser.see("may lack the jobs of");
     } finally {
-      start("attic-nas", port, "requester,worker");
+      start("attic-nas", 0, "requester,worker");
     }
 
     await().atMost(PATIENCE).until(PageIT::missingReplicas, it -> !it.contains("attic-nas"));

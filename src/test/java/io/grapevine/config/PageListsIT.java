@@ -133,6 +133,8 @@ class PageListsIT extends PageFixture {
 
     browser.fill("Search", "ECHO müller");
 
+    // A pause in typing starts a search for the first word alone.
+    await().atMost(PATIENCE).until(() -> browser.address().endsWith("ller"));
     browser.seeNo("by=stranger");
     browser.see("by=me");
     post("laptop", "jobs", job.formatted("later"));
@@ -184,9 +186,7 @@ class PageListsIT extends PageFixture {
       post("laptop", "jobs", "{'type':'stuck','payload':1,'timeout':'PT10M'}");
     }
     browser.open(page("laptop") + "#/jobs?type=stuck");
-    await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> browser.text().split("stuck 1", -1).length > 3);
+    await().atMost(PATIENCE).until(() -> browser.text().split("stuck 1", -1).length > 3);
     browser.click("Select all");
     browser.textOf(".rows input:checked");
     browser.tabTo("Cancel 3 jobs");

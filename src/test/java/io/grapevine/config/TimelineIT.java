@@ -57,6 +57,7 @@ class TimelineIT extends PageFixture {
   @Test
   void draggingZoomsAndEscapeShowsAll() {
     browser.open(page("laptop"));
+    browser.see("this one");
     browser.open(
         page("laptop") + "#/jobs/" + post("jobs", "{type: 'echo', payload: {delay: 'PT0.3S'}}"));
     browser.see("Succeeded after");

@@ -70,9 +70,9 @@ class RunPageIT extends PageFixture {
 
     browser.see("Output " + HOSTILE + " Standard error length 7");
     browser.see("Running for");
-    ProcessHandle.current()
-        .descendants()
-        .filter(it -> it.info().commandLine().orElse("").endsWith("sleep 876.543"))
+    await()
+        .atMost(PATIENCE)
+        .until(RunPageIT::sleepers, found -> !found.isEmpty())
         .forEach(ProcessHandle::destroy);
     browser.see("Exit code 3 after");
     browser.see("Download all as .tar list 16 B");
@@ -84,5 +84,12 @@ class RunPageIT extends PageFixture {
     browser.click("list");
     await().atMost(PATIENCE).until(() -> browser.script("return !!window.saved").equals("true"));
     assertThat(browser.script("return saved.text()")).isEqualTo("a b.txt\ngo\nlist\n");
+  }
+
+  private static List<ProcessHandle> sleepers() {
+    return ProcessHandle.current()
+        .descendants()
+        .filter(it -> it.info().commandLine().orElse("").endsWith("sleep 876.543"))
+        .toList();
   }
 }
