@@ -14,9 +14,9 @@ import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
 import io.grapevine.rest.Contract;
 import io.grapevine.testing.DocumentedCode;
+import io.grapevine.testing.Ports;
 import io.grapevine.testing.WebhookReceiver;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -228,10 +228,7 @@ class JobEndIT {
     assumeTrue(
         python("import standardwebhooks").start().waitFor() == 0,
         "needs: pip install --target target/python standardwebhooks");
-    int port;
-    try (ServerSocket free = new ServerSocket(0)) {
-      port = free.getLocalPort();
-    }
+    int port = Ports.reserve();
     String program = DocumentedCode.firstBlock(Path.of("docs/use/callbacks.md"), "python");
     Path printed = data.resolve("printed");
     ProcessBuilder receiver = python(program.replace("9001", Integer.toString(port)));

@@ -2,12 +2,10 @@ package io.grapevine.storage.sql;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.grapevine.testing.Ports;
 import io.grapevine.testing.Programs;
 import java.io.File;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,7 +36,7 @@ public final class PostgresServer implements AutoCloseable {
 
   private PostgresServer() {
     container = INSTALLED.isPresent() ? null : startContainer();
-    port = container == null ? freePort() : container.getMappedPort(CONTAINER_PORT);
+    port = container == null ? Ports.reserve() : container.getMappedPort(CONTAINER_PORT);
     data = shell("mktemp -d").strip();
   }
 
@@ -176,13 +174,5 @@ public final class PostgresServer implements AutoCloseable {
         .waitingFor(Wait.forSuccessfulCommand("true"))
         .start();
     return container;
-  }
-
-  private static int freePort() {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    }
   }
 }
