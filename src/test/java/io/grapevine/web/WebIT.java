@@ -1,14 +1,17 @@
 package io.grapevine.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.GrapevineApplication;
-import java.io.IOException;
-import java.net.ServerSocket;
+import io.grapevine.testing.Ports;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
@@ -39,16 +42,23 @@ import tools.jackson.databind.json.JsonMapper;
 class WebIT {
   static final String ANN = "ann-0123456789abcdef";
   static final String BOB = "bob-0123456789abcdef";
+  private static final List<String> WORKERS = List.of("worker-1", "worker-2", "worker-3");
 
   @LocalServerPort private int port;
 
   /** The profile allows the port that the settings name, so that cannot be 0. */
   @DynamicPropertySource
-  static void freePort(DynamicPropertyRegistry registry) throws IOException {
-    try (ServerSocket free = new ServerSocket(0)) {
-      int port = free.getLocalPort();
-      registry.add("server.port", () -> port);
-    }
+  static void freePort(DynamicPropertyRegistry registry) {
+    int port = Ports.reserve();
+    registry.add("server.port", () -> port);
+  }
+
+  /** The trial workers connect after the start, and a refused job waits only briefly for more. */
+  @BeforeEach
+  void awaitWorkers() {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> get("workers", ANN).body(), all -> WORKERS.stream().allMatch(all::contains));
   }
 
   @Test
@@ -65,7 +75,11 @@ class WebIT {
     JsonNode job = post("jobs", "{'type':'web-scrape','payload':{'url':'http://10.1.2.3/'}}");
 
     assertThat(job.path("status").asString()).isEqualTo("FAILED");
-    assertThat(job.path("attempts")).as("one at each worker").hasSize(3);
+    // An award that comes after its slot has expired is no attempt of the work.
+    assertThat(job.path("attempts"))
+        .filteredOn(attempt -> !attempt.path("end").asString().equals("NOT_BEGUN"))
+        .map(attempt -> attempt.path("workerName").asString())
+        .containsExactlyInAnyOrderElementsOf(WORKERS);
     assertThat(job.at("/failure/detail").asString()).contains("leads to a private address");
   }
 
