@@ -62,6 +62,8 @@ abstract class ReplicasContract {
     List<Digest> key = List.of(Digest.of(ANN.getBytes(UTF_8)));
     for (String name : REPLICAS) {
       await().atMost(PATIENCE).until(() -> peers.service(name).others().replicas(key).size() == 2);
+      // The first call of a replica loads its classes, and may take longer than a list waits.
+      await().atMost(PATIENCE).until(() -> missing(peers.get(name, "jobs", ANN)).isEmpty());
     }
   }
 
