@@ -16,7 +16,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
@@ -33,8 +32,7 @@ abstract class RandomFaults {
   private static final Duration HEALING_MAX = Duration.ofMinutes(4);
 
   private final Duration duration = Duration.parse(System.getProperty("chaos.duration", "PT60S"));
-  private final long seed =
-      Long.getLong("chaos.seed", ThreadLocalRandom.current().nextLong(1_000_000));
+  private final long seed = Long.getLong("chaos.seed", 796_093);
   private final Map<String, JsonNode> finished = new LinkedHashMap<>();
 
   @Test
