@@ -1973,11 +1973,11 @@ components:
       in: query
       description: >-
         For long-running work that has begun, such as a command. Its worker gets this signal, and the job stays RUNNING
-        until the worker has delivered what it has; then it is CANCELLED and has that result. After INTERRUPT the work
+        until the worker has delivered what it has; then it is CANCELLED and has that result. After INTERRUPT or QUIT the work
         decides whether it ends, and may still succeed. After TERMINATE it has some seconds, and after KILL none. A later
         call may name a stronger signal. The job ends without a result if its worker is silent for 15 seconds, an hour
         after TERMINATE or KILL, and at once with NONE.
-      schema: {type: string, enum: [INTERRUPT, TERMINATE, KILL, NONE], default: TERMINATE}
+      schema: {type: string, enum: [INTERRUPT, QUIT, TERMINATE, KILL, NONE], default: TERMINATE}
     BatchLabel:
       name: label
       in: query
@@ -3149,7 +3149,7 @@ components:
           description: Slots that the bid reserved.
         signal:
           type: string
-          enum: [INTERRUPT, TERMINATE, KILL]
+          enum: [INTERRUPT, QUIT, TERMINATE, KILL]
           description: Of STOP_REQUESTED, what the worker was sent.
         reusedSlot:
           type: boolean

@@ -16,6 +16,7 @@ import io.grapevine.cli.commands.ServiceCommand;
 import io.grapevine.cli.launcher.ClassArchive;
 import io.grapevine.cli.launcher.Installer;
 import io.grapevine.cli.launcher.JavaOptions;
+import io.grapevine.cli.launcher.QuitSignal;
 import io.grapevine.cli.launcher.Signals;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -47,6 +48,8 @@ public final class CommandLine {
         new PeerFolders(terminal).remember();
       }
       JavaOptions.apply();
+    } else {
+      QuitSignal.watch();
     }
     Optional<Command> command = first(List.of(words));
     if (command.isPresent() && !command.get().ignoredSignals().isEmpty()) {

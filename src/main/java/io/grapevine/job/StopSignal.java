@@ -10,6 +10,8 @@ import java.time.Duration;
 public enum StopSignal {
   /** The work decides whether and when it ends, as a process does after SIGINT. */
   INTERRUPT,
+  /** As {@link #INTERRUPT}, but a process gets SIGQUIT, which few programs catch. */
+  QUIT,
   /** The work has to end within seconds, and may save its state first, as after SIGTERM. */
   TERMINATE,
   /** The work ends at once, as after SIGKILL. */

@@ -79,11 +79,12 @@ public final class Parameters {
   public static @Nullable StopSignal stopSignal(@Nullable String text) {
     return switch (text) {
       case "INTERRUPT" -> StopSignal.INTERRUPT;
+      case "QUIT" -> StopSignal.QUIT;
       case null -> StopSignal.TERMINATE;
       case "TERMINATE" -> StopSignal.TERMINATE;
       case "KILL" -> StopSignal.KILL;
       case "NONE" -> null;
-      default -> throw wrong("signal", "must be one of [INTERRUPT, TERMINATE, KILL, NONE]");
+      default -> throw wrong("signal", "must be one of [INTERRUPT, QUIT, TERMINATE, KILL, NONE]");
     };
   }
 

@@ -14,8 +14,8 @@ import java.time.Instant;
  * be lost with it, so its worker gets a signal, and the job waits for what that worker delivers.
  *
  * <p>The wait ends when the worker has been silent for three leases or 15 seconds, whichever is
- * longer, and after {@link StopSignal#DELIVERY_MAX} in any case. Only {@link StopSignal#INTERRUPT}
- * leaves the job its own deadline, since the work may go on.
+ * longer, and after {@link StopSignal#DELIVERY_MAX} in any case. A signal weaker than {@link
+ * StopSignal#TERMINATE} leaves the job its own deadline, since the work may go on.
  *
  * @param first the request that began this phase. It decides the outcome
  * @param signal the strongest one so far

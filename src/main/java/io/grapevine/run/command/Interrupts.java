@@ -4,21 +4,22 @@ import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.launcher.QuitSignal;
 import io.grapevine.cli.launcher.Signals;
 import io.grapevine.job.StopSignal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What signals do to the command that has started a run.
  *
  * <p>Ctrl+C goes to the remote command as SIGINT, a second one as SIGTERM, and a third as SIGKILL.
- * This process keeps showing the output and brings the files back. After the third, and after any
- * other signal that ends this process, it waits a few seconds and leaves the rest to the {@link
- * Collector}.
+ * Ctrl+\ does the same, but begins with SIGQUIT. This process keeps showing the output and brings
+ * the files back. After the third, and after any other signal that ends this process, it waits a
+ * few seconds and leaves the rest to the {@link Collector}.
  *
  * <p>However this process ends, its caller learns the number of a run that may exist. The number is
  * printed before any waiting, since a caller's SIGKILL often follows its SIGTERM closely.
@@ -31,10 +32,11 @@ final class Interrupts implements Closeable {
   private final PeerClient peer;
   private final RunRecord run;
   private final StatusLine status;
-  private final AtomicInteger count = new AtomicInteger();
   private final CountDownLatch over = new CountDownLatch(1);
   private final Thread atExit = new Thread(this::cancelAtExit, "cancel");
   private final Closeable handler;
+  private final Closeable quitHandler;
+  private @Nullable StopSignal latest;
   private boolean isAnnounced;
 
   /** Handles signals until it is closed. */
@@ -44,7 +46,8 @@ final class Interrupts implements Closeable {
     this.run = run;
     this.status = status;
     Runtime.getRuntime().addShutdownHook(atExit);
-    handler = Signals.handle("INT", this::interrupt);
+    handler = Signals.handle("INT", () -> send(escalate(StopSignal.INTERRUPT)));
+    quitHandler = QuitSignal.handle(() -> send(escalate(StopSignal.QUIT)));
   }
 
   /** Prints the first JSON line, with the number, unless that is done or there is no run. */
@@ -55,9 +58,14 @@ final class Interrupts implements Closeable {
     }
   }
 
-  private void interrupt() {
-    StopSignal[] signals = StopSignal.values();
-    send(signals[Math.min(count.getAndIncrement(), signals.length - 1)]);
+  /** Picks the signal for a key: its own, or the next stronger one if the run has had that. */
+  private synchronized StopSignal escalate(StopSignal ofKey) {
+    if (latest == null || !latest.covers(ofKey)) {
+      latest = ofKey;
+    } else {
+      latest = latest.covers(StopSignal.TERMINATE) ? StopSignal.KILL : StopSignal.TERMINATE;
+    }
+    return latest;
   }
 
   /** Sends a signal to the run. Ends this process if there is nothing to wait for. */
@@ -113,7 +121,8 @@ final class Interrupts implements Closeable {
 
   @Override
   public void close() throws IOException {
-    try (handler) {
+    try (handler;
+        quitHandler) {
       announce();
     } finally {
       over.countDown();

@@ -400,7 +400,8 @@ final class RunWatch {
       if (code == RunRecord.TIMED_OUT || result.path("timedOut").asBoolean(false)) {
         run.close(RunRecord.TIMED_OUT, run + " is out of time\n" + report);
       } else if (code == RunRecord.CANCELLED) {
-        boolean hasDecided = own != 0 && run.signal().equals(Optional.of(StopSignal.INTERRUPT));
+        boolean hasDecided =
+            own != 0 && run.signal().filter(it -> !it.covers(StopSignal.TERMINATE)).isPresent();
         run.close(hasDecided ? own : code, run + " is cancelled\n" + report);
       } else {
         run.close(own, report);

@@ -27,8 +27,11 @@ final class StopSequence {
       passed = asked;
       passedNanos = System.nanoTime();
       isTimedOut = job.timeLeft().isZero();
-      if (asked != StopSignal.KILL) {
-        command.accept(asked == StopSignal.INTERRUPT ? Signal.INT : Signal.TERM);
+      switch (asked) {
+        case INTERRUPT -> command.accept(Signal.INT);
+        case QUIT -> command.accept(Signal.QUIT);
+        case TERMINATE -> command.accept(Signal.TERM);
+        case KILL -> {}
       }
     }
     return passed == StopSignal.KILL
