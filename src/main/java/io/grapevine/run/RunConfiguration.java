@@ -109,7 +109,8 @@ class RunConfiguration {
         .map(setting -> environment.getProperty(setting, "").replaceFirst("^file:", ""))
         .filter(name -> new File(name).exists())
         .forEach(name -> secrets.add(Path.of(name)));
-    return new RunHandler(lending, data.resolve("runs"), secrets, worker.onlyWhenIdle());
+    return new RunHandler(
+        lending, data.resolve("runs"), secrets, worker.processors(), worker.onlyWhenIdle());
   }
 
   private static Path userFolder(

@@ -8,7 +8,7 @@ enum RunOption implements Option {
   DETACH("-d --detach", "", "Prints the number of the run and returns; files come back later"),
   EACH("--each", "[NAME=]ITEMS", "Runs once for each of a,b,c or 1-500 or - (lines of the input)"),
   NULL("-0 --null", "", "Reads the items of --each - with NUL between them, as from find -print0"),
-  CPUS("--cpus", "N", "Processors that it needs; default 1"),
+  CPUS("--cpus", "N", "Processors that it books; default: one, and it may use the idle ones"),
   MEMORY("--memory", "SIZE", "Memory that it needs, such as 16G; default: its processors' share"),
   GPU("--gpu", "N", "GPUs that it needs; default 0"),
   ON("--on", "MACHINE", "Runs only there"),

@@ -47,6 +47,9 @@ final class RunRequest {
       throw new UsageException("--timeout needs a time with its unit: 90s, 5m, 2h or 3d");
     }
     putNumber("cpus", RunOption.CPUS, 1);
+    if (items.isSweep()) {
+      needs.put("items", items.count());
+    }
     putNumber("gpus", RunOption.GPU, 0);
     putNumber("retries", RunOption.RETRIES, 0);
     if (arguments.has(RunOption.MEMORY)) {

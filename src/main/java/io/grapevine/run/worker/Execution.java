@@ -55,6 +55,7 @@ final class Execution {
   private final CompletableFuture<Boolean> savedAtStop = new CompletableFuture<>();
   private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
   private final StopSequence stop;
+  private final Affinity affinity;
   private State state;
   private boolean isChild;
   private boolean isEnded;
@@ -94,6 +95,7 @@ final class Execution {
     this.machine = machine;
     this.state = state;
     this.stop = new StopSequence(machine.times().grace());
+    this.affinity = new Affinity(machine.processors());
     this.isEnded = state.starts() == 0;
     this.supervisor = new Supervisor(folder);
   }
@@ -165,6 +167,8 @@ final class Execution {
     BlockStore store = peer.files().store().chargedTo(job.requester().toString());
     Workspace space = new Workspace(payload, machine.folders(), state.folders(), store, fetch);
     JobId awarded = job.share().orElse(job.attempt().job());
+    int sharers = payload.items().orElse(job.share().isPresent() ? Integer.MAX_VALUE : 1);
+    affinity.book(payload.cpus(), sharers);
     if (state.starts() == 0) {
       space.prepare(
           payload.keep().isEmpty()
@@ -256,16 +260,19 @@ final class Execution {
       Path variables = folder.resolve("variables");
       process =
           supervisor.start(
-              Launches.inContainer(payload, space, state.gpus(), engine, container(), variables),
+              Launches.inContainer(
+                  payload, space, affinity, state.gpus(), engine, container(), variables),
               processes(),
               job.share().isEmpty());
     } else {
       process =
           supervisor.start(
-              Launches.inSandbox(payload, state.gpus(), enterSandbox(payload, space)),
+              Launches.inSandbox(
+                  payload, affinity.threads(), state.gpus(), enterSandbox(payload, space)),
               processes(),
               job.share().isEmpty());
     }
+    affinity.start(process);
     isChild = true;
     isEnded = false;
     state = state.started(process);
@@ -335,6 +342,7 @@ final class Execution {
         machine.folders().disk().probe();
         supervisor.trimOutput(console.output());
         supervisor.repeatEndOfInput();
+        affinity.update(processes(), state.engine());
         requireWelcome(job, checkpoint);
         isOutOfMemory = usesTooMuchMemory(payload);
         if (isOutOfMemory) {
@@ -436,7 +444,8 @@ final class Execution {
     if (payload.memoryMb() > 0) {
       return payload.image().isEmpty() && processes().useMoreThan((long) payload.memoryMb() << 20);
     }
-    long share = Processes.memory() / Runtime.getRuntime().availableProcessors() * payload.cpus();
+    long share =
+        Processes.memory() / Runtime.getRuntime().availableProcessors() * payload.cpus().orElse(1);
     return Processes.isMemoryShort() && processes().useMoreThan(share);
   }
 
@@ -546,6 +555,7 @@ final class Execution {
       WorkFolders.delete(folder);
     } finally {
       machine.folders().release(state.folders());
+      affinity.close();
       machine.gpus().release(state.gpus());
       closed.complete(true);
     }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -24,8 +25,8 @@ final class Launches {
 
   /** Outside of a container, through the entrance of a sandbox. */
   static Supervisor.Launch inSandbox(
-      RunPayload payload, List<Integer> gpus, Sandbox.Entrance entrance) {
-    Map<String, String> variables = variables(payload, entrance.variables());
+      RunPayload payload, OptionalInt threads, List<Integer> gpus, Sandbox.Entrance entrance) {
+    Map<String, String> variables = variables(payload, threads, entrance.variables());
     variables.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
     variables.put("CUDA_VISIBLE_DEVICES", joined(gpus));
     return new Supervisor.Launch(
@@ -40,10 +41,11 @@ final class Launches {
   }
 
   /** The requester's variables replace those of the machine, but add to its options for Java. */
-  private static Map<String, String> variables(RunPayload payload, Map<String, String> ofMachine) {
+  private static Map<String, String> variables(
+      RunPayload payload, OptionalInt threads, Map<String, String> ofMachine) {
     Map<String, String> variables = new TreeMap<>(ofMachine);
     variables.put("PYTHONUNBUFFERED", "1");
-    variables.put("OMP_NUM_THREADS", Integer.toString(payload.cpus()));
+    threads.ifPresent(count -> variables.put("OMP_NUM_THREADS", Integer.toString(count)));
     payload
         .env()
         .forEach(
@@ -66,6 +68,7 @@ final class Launches {
   static Supervisor.Launch inContainer(
       RunPayload payload,
       Workspace space,
+      Affinity affinity,
       List<Integer> gpus,
       ContainerEngine engine,
       String name,
@@ -75,7 +78,9 @@ final class Launches {
         Map.of("HOME", space.home().toString(), "TMPDIR", space.temporary().toString());
     Files.write(
         variableFile,
-        variables(payload, directories).entrySet().stream().map(Object::toString).toList());
+        variables(payload, affinity.threads(), directories).entrySet().stream()
+            .map(Object::toString)
+            .toList());
     List<String> command = new ArrayList<>();
     command.add(Programs.find(engine.program()).map(Path::toString).orElse(engine.program()));
     command.addAll(List.of("run", "--name=" + name, "--interactive", "--init"));
@@ -88,6 +93,7 @@ final class Launches {
             "--workdir=" + space.work().resolve(payload.directory())));
     command.add("--shm-size=2g");
     payload.terminal().ifPresent(_ -> command.addAll(CONTAINER_TERMINAL));
+    command.addAll(affinity.containerOptions(engine));
     Stream.of(space.work(), space.temporary(), space.home())
         .forEach(folder -> command.add("--volume=%s:%<s".formatted(folder)));
     if (payload.memoryMb() > 0) {

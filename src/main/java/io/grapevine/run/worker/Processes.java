@@ -2,6 +2,7 @@ package io.grapevine.run.worker;
 
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import java.io.File;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -89,6 +91,23 @@ record Processes(long mark, int supervisor, Optional<Cgroup> cgroup) {
   boolean hasGroup(int group) {
     return contains(group)
         || ids(Duration.ZERO).stream().anyMatch(process -> groupOf(process) == group);
+  }
+
+  /** Moves each thread of the run to these CPUs. */
+  void setAffinity(BitSet cpus) {
+    for (int process : ids(Duration.ofSeconds(1))) {
+      for (File thread : WorkFolders.list(PROC.resolve(process + "/task"))) {
+        setAffinity(Integer.parseInt(thread.getName()), cpus);
+      }
+    }
+  }
+
+  /** Moves one thread, and what it starts from now on. If the kernel refuses, it stays. */
+  static void setAffinity(int thread, BitSet cpus) {
+    try (Arena memory = Arena.ofConfined()) {
+      MemorySegment mask = memory.allocateFrom(JAVA_LONG, cpus.toLongArray());
+      Linux.call("sched_setaffinity", thread, mask.byteSize(), mask.address());
+    }
   }
 
   /** Whether the kernel has ended the run at the limit of its cgroup. */

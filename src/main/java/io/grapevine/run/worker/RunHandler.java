@@ -88,14 +88,17 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
    *
    * @param folder for all files of runs
    * @param hidden files and folders that no command may read, besides that one
+   * @param processors the most that runs may use; 0 for all
    * @param onlyWhenIdle whether no run begins while another program uses a GPU
    */
-  public RunHandler(Lending lending, Path folder, List<Path> hidden, boolean onlyWhenIdle) {
+  public RunHandler(
+      Lending lending, Path folder, List<Path> hidden, int processors, boolean onlyWhenIdle) {
     this(
         folder.toAbsolutePath().resolve("attempts"),
         new RunResources(
             lending,
             new WorkFolders(folder.toAbsolutePath(), new RunDisk(folder.toAbsolutePath())),
+            Processors.ofThisMachine(processors, folder.toAbsolutePath().hashCode()),
             Gpus.ofThisMachine(),
             Stream.concat(hidden.stream(), Stream.of(folder)).toList(),
             RunResources.Times.DEFAULT),

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -19,6 +20,8 @@ import tools.jackson.databind.JsonNode;
  * A command and what it needs. The schema in {@code payload.json} describes the members.
  *
  * @param directory where the command starts, in the form of a tree's paths; empty for the root
+ * @param cpus empty if it books one processor and may use the idle ones
+ * @param items the number of items of its sweep
  * @param memoryMb 0 for the share of its processors
  */
 record RunPayload(
@@ -34,7 +37,8 @@ record RunPayload(
     Optional<String> umask,
     List<String> out,
     List<String> keep,
-    int cpus,
+    OptionalInt cpus,
+    OptionalInt items,
     int memoryMb,
     int gpus,
     Optional<String> os,
@@ -96,7 +100,8 @@ record RunPayload(
         text(json, "umask"),
         texts(json.path("out")),
         paths(json.path("keep")),
-        json.path("cpus").asInt(1),
+        json.path("cpus").asIntOpt(),
+        json.path("items").asIntOpt(),
         json.path("memoryMb").asInt(0),
         json.path("gpus").asInt(0),
         text(json, "os"),
@@ -129,7 +134,7 @@ record RunPayload(
   /** What a worker must have. It has the name of the program, but no argument. */
   Requirements requirements() {
     List<Requirement> hard = new ArrayList<>();
-    new TreeMap<>(Map.of("cpus", cpus, "memory-mb", memoryMb, "gpus", gpus))
+    new TreeMap<>(Map.of("cpus", cpus.orElse(1), "memory-mb", memoryMb, "gpus", gpus))
         .forEach(
             (name, amount) -> {
               if (amount > 0) {

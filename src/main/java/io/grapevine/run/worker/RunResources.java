@@ -10,7 +10,12 @@ import java.util.List;
  * @param hidden the peer's files, which no command may read
  */
 record RunResources(
-    Lending lending, WorkFolders folders, Gpus gpus, List<Path> hidden, Times times) {
+    Lending lending,
+    WorkFolders folders,
+    Processors processors,
+    Gpus gpus,
+    List<Path> hidden,
+    Times times) {
   /**
    * @param grace between SIGTERM and SIGKILL
    * @param checkpoint between two checkpoints

@@ -36,7 +36,7 @@ public class RunSlice {
 
   @Bean
   RunHandler handler(IdentityProperties identity, Lending lending) {
-    return new RunHandler(lending, identity.keyFile().resolveSibling("runs"), List.of(), false);
+    return new RunHandler(lending, identity.keyFile().resolveSibling("runs"), List.of(), 0, false);
   }
 
   @Bean

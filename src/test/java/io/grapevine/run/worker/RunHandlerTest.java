@@ -131,6 +131,18 @@ class RunHandlerTest {
   }
 
   @Test
+  void quitReachesTheCommandWhichDecides() throws Exception {
+    Context job =
+        new Context(sh("trap 'exit 7' QUIT; ulimit -c 0; echo up; while :; do sleep 0.1; done"));
+    Future<JsonNode> running = start(job);
+    lines(job, 1);
+
+    job.signal = StopSignal.QUIT;
+
+    assertThat(running.get().path("exitCode").asInt()).isEqualTo(7);
+  }
+
+  @Test
   void argumentsAndVariablesArriveUnchanged() throws Exception {
     String odd = "it's $HOME * \"é\" `id`\n\\";
     ObjectNode payload = sh("printf '%s|%s|%s' \"$1\" \"$ODD\" \"$CUDA_VISIBLE_DEVICES\"");
@@ -138,6 +150,27 @@ class RunHandlerTest {
     payload.putObject("env").put("ODD", odd).put("CUDA_VISIBLE_DEVICES", "0");
 
     assertThat(stdout(payload)).isEqualTo(odd + "|" + odd + "|");
+  }
+
+  @Test
+  void runWithoutCpusUsesTheIdleProcessorsUntilAnotherRunBooksThem() throws Exception {
+    int all = Runtime.getRuntime().availableProcessors();
+    assumeTrue(all > 1 && stdout(sh("unset OMP_NUM_THREADS; nproc")).equals(all + "\n"));
+    String script =
+        "nproc; for n in 1 %d; do until [ $(nproc) = $n ]; do sleep 0.1; done; echo $n; done"
+            .formatted(all);
+    Context flexible = new Context(sh(script));
+    Future<?> yielding = start(flexible);
+    assertThat(lines(flexible, 1)).containsExactly("" + all);
+
+    Context booked = new Context(sh("nproc; cat").put("cpus", all - 1).put("stdin", true));
+    Future<?> booking = start(booked);
+    assertThat(lines(booked, 1)).containsExactly("" + (all - 1));
+    assertThat(lines(flexible, 2)).endsWith("1");
+    type(booked, "", true);
+
+    booking.get();
+    yielding.get();
   }
 
   @Test
@@ -662,7 +695,8 @@ class RunHandlerTest {
     RunHandler started =
         new RunHandler(
             data.resolve("runs/attempts"),
-            new RunResources(lending, folders, gpus, List.of(data), times),
+            new RunResources(
+                lending, folders, Processors.ofThisMachine(0, 0), gpus, List.of(data), times),
             false);
     OneStore peers = new OneStore();
     started.start(new RunPeer(STRANGER, "gpu-box", peers, peers));

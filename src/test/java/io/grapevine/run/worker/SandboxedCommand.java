@@ -52,7 +52,9 @@ final class SandboxedCommand implements AutoCloseable {
     supervisor = new Supervisor(layout.attempt());
     int shell =
         supervisor.start(
-            Launches.inSandbox(RunPayload.of(payload), List.of(), entrance), marked, true);
+            Launches.inSandbox(RunPayload.of(payload), OptionalInt.empty(), List.of(), entrance),
+            marked,
+            true);
     processes = new Processes(marked.mark(), shell);
     supervisor.release();
   }
