@@ -110,7 +110,8 @@ public final class ChannelStreams implements JobChannels {
   private static FramedChannel channelOn(Stream stream, String name, boolean isWorker) {
     stream.readTimeout(UNLIMITED);
     stream.writeTimeout(UNLIMITED);
-    return new FramedChannel(name, isWorker, stream.input(), stream.output(), stream::reset);
+    return new FramedChannel(
+        name, isWorker, stream.input(), stream.output(), stream::reset, stream::close);
   }
 
   /** Opens a channel to a handler in this process, which runs on a virtual thread. */
@@ -118,10 +119,12 @@ public final class ChannelStreams implements JobChannels {
     Pipe up = Pipe.open();
     Pipe down = Pipe.open();
     Runnable abort = () -> closeAll(up.source(), up.sink(), down.source(), down.sink());
+    Runnable finish = () -> closeAll(up.sink(), down.source());
     InputStream in = inputOf(up);
-    FramedChannel served = new FramedChannel(name, true, in, outputOf(down), abort);
+    FramedChannel served = new FramedChannel(name, true, in, outputOf(down), abort, abort);
     Thread.ofVirtual().name("grapevine-channel").start(() -> serve(handler, served, in));
-    return awaitAcceptance(new FramedChannel(name, false, inputOf(down), outputOf(up), abort));
+    return awaitAcceptance(
+        new FramedChannel(name, false, inputOf(down), outputOf(up), abort, finish));
   }
 
   private static InputStream inputOf(Pipe pipe) {

@@ -36,6 +36,7 @@ final class FramedChannel implements Channel {
   private final InputStream in;
   private final OutputStream out;
   private final Runnable abort;
+  private final Runnable finish;
   private final Input input = new Input();
   private final Output output = new Output();
 
@@ -43,18 +44,27 @@ final class FramedChannel implements Channel {
   private final Lock sending = new ReentrantLock();
 
   private volatile boolean owesAcceptance;
-  private boolean hasSentEnd;
+  private volatile boolean hasSentEnd;
+  private volatile boolean hasReceivedEnd;
 
   /**
    * @param isWorker whether this end has to accept the channel
    * @param abort ends both streams without blocking
+   * @param finish does the same after both directions have ended, and spares the bytes in transit
    */
-  FramedChannel(String name, boolean isWorker, InputStream in, OutputStream out, Runnable abort) {
+  FramedChannel(
+      String name,
+      boolean isWorker,
+      InputStream in,
+      OutputStream out,
+      Runnable abort,
+      Runnable finish) {
     this.name = name;
     this.owesAcceptance = isWorker;
     this.in = in;
     this.out = out;
     this.abort = abort;
+    this.finish = finish;
   }
 
   @Override
@@ -147,7 +157,8 @@ final class FramedChannel implements Channel {
 
   @Override
   public void close() {
-    abort.run();
+    // The end that finishes last has no other way to let its last bytes arrive.
+    (hasSentEnd && hasReceivedEnd ? finish : abort).run();
   }
 
   private final class Input extends InputStream {
@@ -172,6 +183,7 @@ final class FramedChannel implements Channel {
         if (type != (size == 0 ? END : DATA)) {
           throw new MalformedException("a channel has a frame of the wrong type or length");
         }
+        hasReceivedEnd = type == END;
         remaining = type == END ? -1 : size;
       }
       if (remaining < 0) {
