@@ -87,6 +87,12 @@ record Processes(long mark, int supervisor, Optional<Cgroup> cgroup) {
     cgroup.ifPresent(group -> group.add(process, memoryBytes));
   }
 
+  /** The ids of the processes that run now, without this one, which a command could have marked. */
+  List<Integer> all() {
+    long self = ProcessHandle.current().pid();
+    return ids(Duration.ZERO).stream().filter(process -> process != self).toList();
+  }
+
   /** Whether a process group belongs to this run. A command may have forged the number. */
   boolean hasGroup(int group) {
     return contains(group)

@@ -1,0 +1,103 @@
+package io.grapevine.run.ports;
+
+import io.grapevine.coordination.Channel;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.Socket;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Joins a TCP connection to a channel. Each direction ends by itself, so a half-close passes. A
+ * break on one side resets the other, so that a cut download never passes for a whole one.
+ */
+public final class Tunnel {
+  /** The kind of the channel. Its argument is the port; without one it gives a NetworkId. */
+  public static final String KIND = "port";
+
+  private static final int BUFFER_SIZE = 64 << 10;
+
+  private final Socket socket;
+  private final Channel channel;
+  private final AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
+
+  private Tunnel(Socket socket, Channel channel) {
+    this.socket = socket;
+    this.channel = channel;
+  }
+
+  /**
+   * Copies until both directions have ended, and closes the socket.
+   *
+   * @throws IOException if either side has broken
+   */
+  public static void join(Socket socket, Channel channel) throws IOException, InterruptedException {
+    Tunnel tunnel = new Tunnel(socket, channel);
+    boolean isOrderly = false;
+    try {
+      socket.setTcpNoDelay(true);
+      InputStream fromChannel = channel.input();
+      OutputStream toChannel = channel.output();
+      InputStream fromSocket = socket.getInputStream();
+      OutputStream toSocket = socket.getOutputStream();
+      Thread other =
+          Thread.ofVirtual()
+              .name("grapevine-port")
+              .start(() -> tunnel.copy(fromChannel, toSocket, socket::shutdownOutput));
+      tunnel.copy(fromSocket, toChannel, channel::closeWrite);
+      other.join();
+      IOException failed = tunnel.failure.get();
+      if (failed != null) {
+        throw failed;
+      }
+      isOrderly = true;
+    } finally {
+      if (isOrderly) {
+        socket.close();
+      } else {
+        reset(socket);
+      }
+    }
+  }
+
+  private interface End {
+    void send() throws IOException;
+  }
+
+  /**
+   * A failed write ends only this direction. A server may answer and close before it has read the
+   * whole request, and that answer must still arrive.
+   */
+  private void copy(InputStream from, OutputStream to, End end) {
+    byte[] buffer = new byte[BUFFER_SIZE];
+    for (int count = 0; count >= 0; ) {
+      try {
+        count = from.read(buffer);
+      } catch (IOException broken) {
+        failure.compareAndSet(null, broken);
+        reset(socket);
+        channel.close();
+        return;
+      }
+      try {
+        if (count < 0) {
+          end.send();
+        } else {
+          to.write(buffer, 0, count);
+        }
+      } catch (IOException closed) {
+        return;
+      }
+    }
+  }
+
+  /** Closes a socket so that the other end sees an error instead of an end. */
+  public static void reset(Socket socket) {
+    try (socket) {
+      socket.setSoLinger(true, 0);
+    } catch (IOException closed) {
+      // It is closed either way.
+    }
+  }
+}
