@@ -32,6 +32,9 @@ import io.grapevine.run.worker.Lendings;
 import io.grapevine.testing.Damage;
 import io.grapevine.testing.Programs;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,6 +45,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -258,7 +262,7 @@ class RunCommandIT {
     Path blocks = data("laptop").resolve("blocks");
     Files.write(folder.resolve("in"), input);
     String number = run("run", "-d", "sh", "-c", "tr a-z A-Z <in >out").out().strip();
-    assertThat(run("fetch", number).exitCode()).isZero();
+    assertThat(run("wait", number).exitCode()).isZero();
 
     assertThat(Damage.flip(blocks, output)).isOne();
     assertThatFetchBringsBack(number, output);
@@ -276,6 +280,75 @@ class RunCommandIT {
     Files.delete(folder.resolve("out"));
     Ended fetched = run("fetch", run);
     assertThat(folder.resolve("out")).as(fetched.errors()).hasBinaryContent(out);
+  }
+
+  @Test
+  void portsAndFilesOfARunAreHereWhileItGoes() throws Exception {
+    assumeTrue(run("run", "python3", "-c", "0").exitCode() == 0, "runs have no Python here");
+    int[] ports = freePorts(2);
+    String server =
+        """
+        import socket, sys
+        open('part', 'w').write('early')
+        with socket.create_server(('127.0.0.1', int(sys.argv[1]))) as server:
+            open('log', 'w').write('listening')
+            client = server.accept()[0]
+            client.sendall(client.makefile('rb').read().upper())
+            client.close()
+            server.accept()[0].recv(1)
+        open('log', 'a').write(', done')
+        """;
+    String mapping = ports[0] + ":" + ports[1];
+    Process command =
+        launch(
+            "laptop",
+            "run",
+            "--port",
+            mapping,
+            "--live",
+            "log",
+            "python3",
+            "-c",
+            server,
+            "" + ports[1]);
+    Path log = folder.resolve("log");
+    await().atMost(PATIENCE).untilAsserted(() -> assertThat(log).hasContent("listening"));
+
+    try (Socket client = connect(ports[0])) {
+      client.getOutputStream().write("ping".getBytes(UTF_8));
+      client.shutdownOutput();
+      assertThat(client.getInputStream().readAllBytes()).asString(UTF_8).isEqualTo("PING");
+    }
+    assertThat(run("run", "--port", mapping, "true").errors()).contains("Take another port here");
+    assertThat(run("fetch").errors()).contains("goes on; new here: part");
+    connect(ports[0]).close();
+
+    Ended ended = end(command);
+    assertThat(ended.errors())
+        .contains("localhost:%d leads to its port".formatted(ports[0]), "new here: log")
+        .doesNotContain("meanwhile");
+    assertThat(log).hasContent("listening, done");
+  }
+
+  private static Socket connect(int port) {
+    return await()
+        .atMost(PATIENCE)
+        .ignoreExceptions()
+        .until(() -> new Socket(InetAddress.getLoopbackAddress(), port), Socket::isConnected);
+  }
+
+  /** They are below those that the system hands out, so no connection takes one meanwhile. */
+  private static int[] freePorts(int count) {
+    int first = 10_000 + (int) (ProcessHandle.current().pid() % 1000) * 10;
+    return IntStream.range(first, 30_000).filter(RunCommandIT::isFree).limit(count).toArray();
+  }
+
+  private static boolean isFree(int port) {
+    try (var _ = new ServerSocket(port)) {
+      return true;
+    } catch (IOException taken) {
+      return false;
+    }
   }
 
   @Test

@@ -13,8 +13,11 @@ import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,13 +135,16 @@ final class Collector {
     int silentRounds = 0;
     for (List<RunRecord> open = runs.open(peer); !open.isEmpty(); open = runs.open(peer)) {
       silentRounds++;
+      dropClosed(watches, open);
       for (RunRecord run : open) {
         RunWatch watch =
             watches.computeIfAbsent(run.number, _ -> new RunWatch(terminal, peer, run, status));
         try {
+          RunAttachment attachment = watch.attach();
           watch.look();
           silentRounds = 0;
           if (watch.failures() >= FAILURES_MAX) {
+            attachment.stop();
             watches.remove(run.number);
             run.setAside();
           }
@@ -147,10 +153,21 @@ final class Collector {
         }
       }
       if (silentRounds > SILENT_ROUNDS_MAX) {
-        return false;
+        break;
       }
       RunFollower.pause(PAUSE_MILLIS);
     }
-    return true;
+    dropClosed(watches, List.of());
+    return silentRounds <= SILENT_ROUNDS_MAX;
+  }
+
+  /** Another process may have closed a run, whose ports this one still has. */
+  private static void dropClosed(Map<Integer, RunWatch> watches, List<RunRecord> open)
+      throws IOException {
+    Set<Integer> closed = new HashSet<>(watches.keySet());
+    open.forEach(run -> closed.remove(run.number));
+    for (Integer number : closed) {
+      Objects.requireNonNull(watches.remove(number)).attach().close();
+    }
   }
 }

@@ -17,14 +17,12 @@ import io.grapevine.run.folder.FolderMerge;
 import io.grapevine.run.folder.FolderMerge.Outcome;
 import io.grapevine.run.folder.RunChanges;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import tools.jackson.databind.JsonNode;
 
@@ -35,6 +33,15 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
   static int exitCode(JsonNode result) {
     int code = result.path("exitCode").asInt(RunRecord.FAILED);
     return code < 0 || code > 255 ? RunRecord.FAILED : code;
+  }
+
+  /** The number of a job's latest attempt; 0 before the first. */
+  static int attempt(JsonNode job) {
+    return job.path("attempts")
+        .valueStream()
+        .mapToInt(it -> it.path("number").asInt(0))
+        .max()
+        .orElse(0);
   }
 
   /** The paths of the caches that the workspace had after the command, the largest first. */
@@ -91,8 +98,7 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     if (result.path("outOfMemory").asBoolean(false)) {
       lines.add("the command ran out of memory on " + machine + ". Ask for more with --memory");
     }
-    Optional<BlobId> outputs = outputs(result);
-    Outcome outcome = outputs.isEmpty() ? Outcome.NONE : merge(outputs.get(), sent, status);
+    Outcome outcome = merge(sent, status);
     if (isGitChanged()) {
       lines.add(
           "the command changed HEAD or refs of git, which never come back; so your files are as"
@@ -139,28 +145,44 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     }
   }
 
-  private Outcome merge(BlobId outputs, Tree sent, StatusLine status) throws IOException {
+  private Outcome merge(Tree sent, StatusLine status) throws IOException {
     FileClient client = new FileClient(peer);
     String worker = result.path("peerId").asString("");
-    client.fetch(
-        outputs, sources(run, job, worker), new ProgressBar(run + " fetches", status::show));
-    Tree all = client.tree(outputs);
-    if (all.entry("files") == null && all.entry("deleted") == null) {
-      return Outcome.NONE;
+    Tree all = Tree.EMPTY;
+    for (BlobId outputs : outputs(result).stream().toList()) {
+      client.fetch(
+          outputs, sources(run, job, worker), new ProgressBar(run + " fetches", status::show));
+      all = client.tree(outputs);
     }
-    ClassArchive.noteAllLoaded();
-    Blocks blocks = client.blocks(all, new ProgressBar(run + " gets", status::show));
-    RunChanges changes = changes(result, all, blocks);
+    MergeLock lock = new MergeLock(run);
+    try (var _ = lock.acquire()) {
+      lock.endEarly(run.id);
+      if (all.entry("files") == null && all.entry("deleted") == null && !lock.hasBegun(run.id)) {
+        return Outcome.NONE;
+      }
+      ClassArchive.noteAllLoaded();
+      Blocks blocks = client.blocks(all, new ProgressBar(run + " gets", status::show));
+      return merge(sent, changes(result, all, blocks));
+    }
+  }
+
+  private Outcome merge(Tree sent, RunChanges changes) throws IOException {
     RunFiles files = new RunFiles(terminal, peer, run);
     FolderMerge merge = files.folder().merge(run.name(), run.undoLog());
     if (!isGitChanged()) {
-      long sentNanos = Files.getLastModifiedTime(run.file("sent")).to(TimeUnit.NANOSECONDS);
-      Outcome outcome = merge.merge(sent, sentNanos, changes, files.rules(sent));
+      Outcome outcome =
+          merge.merge(sent, run.sentNanos(), attempt(job), changes, files.rules(sent));
       files.noteReturned(outcome.changes());
       if (run.arguments().has(RunOption.OUT)) {
         new FetchedCaches(run).mark(caches(result), outcome.changes(), files.rules(sent));
       }
       return outcome;
+    }
+    // What came early is taken back, so that the project is as it was.
+    RunChanges none = new RunChanges("none", Tree.EMPTY, changes.blocks(), 0, 0);
+    Outcome _ = merge.merge(sent, run.sentNanos(), attempt(job), none, files.rules(sent));
+    if (changes.outputs().entry("files") == null) {
+      return Outcome.NONE;
     }
     String folder = FileNames.join(run.project.directory(), run.name());
     Outcome outcome = merge.setAside(changes, files.rules(sent), path -> folder + "/" + path);
@@ -184,7 +206,7 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
       return List.of();
     }
     List<String> written = run.arguments().all(RunOption.OUT);
-    return IntStream.range(0, sent.size())
+    return IntStream.range(0, written.size())
         .filter(i -> reported.contains(sent.get(i)))
         .mapToObj(written::get)
         .distinct()

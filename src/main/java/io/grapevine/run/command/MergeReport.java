@@ -175,6 +175,8 @@ record MergeReport(Outcome outcome, Project project) {
       case NOT_EMPTY -> "not removed, since it has other files here: ";
       case SECRET -> "a secret is never overwritten: ";
       case RESERVED -> "a run cannot change Grapevine's rules and keys: ";
+      case UNSTEADY -> "not brought, since the command is rewriting it: ";
+      case LEFT_OVER -> "still as a lost attempt has left it: ";
     };
   }
 

@@ -30,6 +30,8 @@ enum RunCommand implements Command {
       RunOption.GIT_HISTORY,
       RunOption.DRY_RUN,
       RunOption.KEEP,
+      RunOption.PORT,
+      RunOption.LIVE,
       RunOption.ENV,
       RunOption.RETRIES,
       RunOption.TIMEOUT,
@@ -57,7 +59,7 @@ enum RunCommand implements Command {
       RunOption.YES),
   JOBS("", "Lists your runs", RunOption.ALL),
   LOGS("[RUN]", "Prints the output of a run, by default the latest", RunOption.FOLLOW),
-  FETCH("[RUN]", "Waits for the end of a run, and brings its files back"),
+  FETCH("[RUN]", "Brings back what a run has written so far; if nothing, waits for its end"),
   WAIT(
       "[RUN ...]",
       "Waits until runs are over and their files are here, and exits with their code",

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.IntStream;
 import tools.jackson.databind.JsonNode;
 
@@ -82,6 +83,7 @@ final class RunCommands {
       new Collector(terminal, peer).ensure();
       return code;
     }
+    RunAttachment.requireFreePorts(terminal, peer, arguments);
     peer.requireRunning();
     new TrustCommand(terminal, peer).askBefore(arguments);
     RunRecord run = runs.create(terminal.folder());
@@ -158,6 +160,7 @@ final class RunCommands {
     }
     Map<String, String> variables =
         new RunRequest(run.arguments(), run.items, run.project).variables(terminal);
+    RunAttachment.requireFreePorts(terminal, peer, run.arguments());
     peer.requireRunning();
     new TrustCommand(terminal, peer).askBefore(run.arguments());
     return start(
@@ -197,6 +200,8 @@ final class RunCommands {
       submit(run, start);
       interrupts.announce();
       if (isDetached && awaitAnswer(run)) {
+        String attached = RunAttachment.describe(run);
+        status.say(attached.isEmpty() ? "" : run + attached);
         status.clear();
         terminal.out().println(run.number);
         if (terminal.out().checkError()) {
@@ -295,6 +300,11 @@ final class RunCommands {
 
   int fetch(Arguments arguments) throws IOException {
     RunRecord run = find(arguments.operands());
+    OptionalInt early = new FetchNow(terminal, peer, run, status).bring();
+    if (early.isPresent()) {
+      json.print(run);
+      return early.getAsInt();
+    }
     boolean hasFiles = false;
     if (run.isClosed() && !run.id.isEmpty()) {
       JsonNode job = peer.call("GET", run.path());

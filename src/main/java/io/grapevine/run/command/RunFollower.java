@@ -66,6 +66,12 @@ final class RunFollower {
 
   /** Returns the run's exit code. */
   int follow() throws IOException {
+    try (var _ = role == Role.SILENT ? null : watch.attach()) {
+      return followToEnd();
+    }
+  }
+
+  private int followToEnd() throws IOException {
     long began = System.nanoTime();
     while (true) {
       look();
@@ -136,7 +142,10 @@ final class RunFollower {
       }
       String machine = one.path("workerName").asString(one.path("worker").asString(""));
       if (attempt == 0 && role == Role.OWNER) {
-        status.say(run + " on " + machine + "; " + run.sent);
+        status.say(run + " on " + machine + "; " + run.sent + RunAttachment.describe(run));
+      } else if (attempt == 0 && role == Role.READER && watch.isRunning()) {
+        String attached = RunAttachment.describe(run);
+        status.say(attached.isEmpty() ? "" : run + attached);
       } else if (attempt > 0 && output != null) {
         if (remote != null) {
           remote.restart();

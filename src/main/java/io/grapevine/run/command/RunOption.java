@@ -19,6 +19,8 @@ enum RunOption implements Option {
   FRESH("--fresh", "", "Starts in an empty workspace, without the caches of earlier runs"),
   GIT_HISTORY("--git-history", "", "Also sends the branches and the files of earlier commits"),
   KEEP("--keep", "PATH", "Saves this folder every five minutes, for a new start elsewhere"),
+  PORT("--port", "[HERE:]PORT", "Forwards this port from localhost to the run, while it runs"),
+  LIVE("--live", "PATH", "Brings this file or folder back as it is written"),
   DRY_RUN("--dry-run", "", "Lists the files that would go, and why the others would not"),
   ENV("--env", "NAME[=VALUE]", "Passes a variable; without a value, the one that it has here"),
   RETRIES("--retries", "N", "Starts a command that fails again, up to N times"),

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -149,6 +150,11 @@ final class RunRecord {
   Tree sentTree() throws IOException {
     Tree known = sentTree;
     return known != null ? known : Tree.parse(Files.readAllBytes(file("sent")));
+  }
+
+  /** When the tree was sent, in nanoseconds since 1970. */
+  long sentNanos() throws IOException {
+    return Files.getLastModifiedTime(file("sent")).to(TimeUnit.NANOSECONDS);
   }
 
   /** Stores the tree that is sent. This process keeps it too, and so need not parse it again. */

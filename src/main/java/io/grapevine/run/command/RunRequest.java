@@ -6,8 +6,10 @@ import io.grapevine.cli.client.ThisProcess;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Option;
+import io.grapevine.files.Tree;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
+import io.grapevine.run.folder.FileRules;
 import io.grapevine.run.folder.Project;
 import io.grapevine.run.worker.CommandScript;
 import java.io.IOException;
@@ -70,6 +72,7 @@ final class RunRequest {
     }
     out(0);
     keep(0);
+    putPorts();
     ThisProcess.umask().ifPresent(mask -> needs.put("umask", mask));
     needs.put("project", project.id());
     needs.put("path", project.root().toString());
@@ -79,6 +82,32 @@ final class RunRequest {
     if (arguments.has(RunOption.FRESH)) {
       needs.put("fresh", true);
     }
+  }
+
+  private void putPorts() throws IOException {
+    for (RunOption option : List.of(RunOption.PORT, RunOption.LIVE)) {
+      if (arguments.has(option) && (items.isSweep() || arguments.has(RunOption.HOME))) {
+        throw new UsageException(
+            option.word()
+                + " needs a single run that stays with this machine. Drop --each and --home.");
+      }
+    }
+    if (arguments.has(RunOption.PORT)) {
+      needs.put(
+          "ports", PortMapping.of(arguments).stream().map(PortMapping::remote).distinct().toList());
+    }
+  }
+
+  /** The paths of {@code --live}, relative to the project's root. */
+  List<String> live() throws IOException {
+    List<String> paths = new ArrayList<>();
+    for (String text : arguments.all(RunOption.LIVE)) {
+      if (text.contains("*")) {
+        throw new UsageException("--live takes no pattern. Name the folder of these files.");
+      }
+      paths.add(project.fromRoot(text).orElseThrow(() -> notInside(RunOption.LIVE, text)));
+    }
+    return paths;
   }
 
   private void putNumber(String member, Option option, int least) throws UsageException {
@@ -113,14 +142,23 @@ final class RunRequest {
     return paths;
   }
 
-  /** The patterns of {@code --out} for an item, relative to the project's root. */
-  List<String> out(int item) throws UsageException {
+  /**
+   * The patterns of {@code --out} for an item, relative to the project's root. One for each cache
+   * that {@code --live} names follows them, since that would otherwise never come.
+   */
+  List<String> out(int item) throws IOException {
     List<String> patterns = new ArrayList<>();
     for (String text : arguments.all(RunOption.OUT)) {
       patterns.add(
           project
               .patternFromRoot(placeholders.fill(text, item, (value, _) -> Project.escape(value)))
               .orElseThrow(() -> notInside(RunOption.OUT, text)));
+    }
+    for (String path : live()) {
+      FileRules rules = FileRules.atRequester(project.root(), Tree.EMPTY, List.of(), List.of());
+      if (!path.isEmpty() && (rules.isCache(path, true) || rules.isCache(path, false))) {
+        patterns.add("/" + Project.escape(path));
+      }
     }
     return patterns;
   }
@@ -254,7 +292,7 @@ final class RunRequest {
     Map<String, Object> payload = new LinkedHashMap<>(needs);
     payload.put("command", placeholders.command(arguments.operands(), item));
     payload.put("env", variablesOf(item, variables));
-    if (arguments.has(RunOption.OUT)) {
+    if (!out(item).isEmpty()) {
       payload.put("out", out(item));
     }
     if (arguments.has(RunOption.KEEP)) {

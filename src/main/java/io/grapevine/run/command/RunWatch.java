@@ -50,6 +50,7 @@ final class RunWatch {
   private long hopefulAt = System.nanoTime();
   private @Nullable SweepResults sweep;
   private @Nullable RunWatch earlier;
+  private @Nullable RunAttachment attachment;
   private String problem = "";
   private int failures;
   private long retryAt = System.nanoTime();
@@ -66,6 +67,14 @@ final class RunWatch {
     this.peer = peer;
     this.run = run;
     this.status = status;
+  }
+
+  /** Lets the next looks forward the run's ports and bring its live files, until that is closed. */
+  RunAttachment attach() {
+    if (attachment == null) {
+      attachment = new RunAttachment(terminal, peer, run, status);
+    }
+    return attachment;
   }
 
   /** The job or batch at the last look; missing before there is one. */
@@ -160,6 +169,9 @@ final class RunWatch {
     }
     if (run.id.isEmpty() || !ask(hasLock)) {
       return;
+    }
+    if (attachment != null) {
+      attachment.update(job);
     }
     // This needs no lock, so a process that is busy with files cannot delay it.
     StopSignal signal = run.signal().orElse(null);

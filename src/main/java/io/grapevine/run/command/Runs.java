@@ -76,7 +76,10 @@ final class Runs {
     for (int number : numbers) {
       Path log = run(number).undoLog();
       long modified = log.toFile().lastModified();
-      if (modified != 0 && Instant.ofEpochMilli(modified).plus(UNDO_TIME).isBefore(now)) {
+      // The log of an open run tells its last merge what has come early.
+      if (modified != 0
+          && Files.notExists(run(number).file("open"))
+          && Instant.ofEpochMilli(modified).plus(UNDO_TIME).isBefore(now)) {
         try {
           new Folder(log, null).delete();
           if (number <= numbers.getLast() - KEPT) {

@@ -25,8 +25,12 @@ record UndoCommand(Terminal terminal, PeerClient peer) {
     try (var _ = run.lock()) {
       if (run.items.isSweep() && !run.isClosed()) {
         throw new CommandException(
-            ("%s still brings files back. Wait for it with grapevine fetch %d, or end it with"
+            ("%s still brings files back. Wait for it with grapevine wait %d, or end it with"
                     + " grapevine cancel %<d")
+                .formatted(run, run.number));
+      } else if (!run.isClosed() && new MergeLock(run).isOngoing(run.id)) {
+        throw new CommandException(
+            "%s is not over, so its files would come again. End it first: grapevine cancel %d"
                 .formatted(run, run.number));
       } else if (Files.notExists(run.undoLog())) {
         throw new CommandException(

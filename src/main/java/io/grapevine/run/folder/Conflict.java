@@ -24,6 +24,10 @@ public record Conflict(String path, Reason reason, @Nullable String copy) {
     /** The path is a secret that exists here. */
     SECRET,
     /** The file would control Grapevine itself, as {@code .grapevineignore} does. */
-    RESERVED
+    RESERVED,
+    /** The running command has rewritten the file before it was here. */
+    UNSTEADY,
+    /** The path came early from an attempt that was lost, and the last attempt did not write it. */
+    LEFT_OVER
   }
 }

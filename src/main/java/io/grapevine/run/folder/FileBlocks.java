@@ -47,6 +47,18 @@ final class FileBlocks {
   static @Nullable Hashed hash(
       OpenFolder folder, String name, long sizeMax, Blocks.Sink sink, TransferProgress progress)
       throws IOException {
+    return hash(folder, name, sizeMax, sink, sink, progress);
+  }
+
+  /** The same, with one sink for the chunks and another for the indexes. */
+  static @Nullable Hashed hash(
+      OpenFolder folder,
+      String name,
+      long sizeMax,
+      Blocks.Sink chunks,
+      Blocks.Sink indexes,
+      TransferProgress progress)
+      throws IOException {
     for (int reads = 0; reads < READS_MAX; ) {
       FileStamp stamp = folder.stamp(name);
       if (stamp == null || !stamp.isFile()) {
@@ -58,10 +70,16 @@ final class FileBlocks {
         if (size > sizeMax) {
           return null;
         }
-        BlobId content = read(channel, size, sink, reads == 0 ? progress : TransferProgress.NONE);
+        BlobId content =
+            read(
+                channel,
+                size,
+                new Blobs.Output(chunks, indexes),
+                reads == 0 ? progress : TransferProgress.NONE);
         if (content.size() == size
             && (stamp.equals(folder.stamp(name))
-                || content.equals(read(channel, size, Digest::of, TransferProgress.NONE)))) {
+                || content.equals(
+                    read(channel, size, new Blobs.Output(Digest::of), TransferProgress.NONE)))) {
           return new Hashed(stamp, content);
         }
         reads += size > Blobs.UNCUT_MAX ? 2 : 1;
@@ -72,9 +90,8 @@ final class FileBlocks {
 
   /** The blob is shorter if the file has shrunk. */
   private static BlobId read(
-      FileChannel channel, long size, Blocks.Sink sink, TransferProgress progress)
+      FileChannel channel, long size, Blobs.Output blob, TransferProgress progress)
       throws IOException {
-    Blobs.Output blob = new Blobs.Output(sink);
     ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(size, READ_SIZE));
     for (long at = 0; at < size; at += buffer.position()) {
       buffer.clear().limit((int) Math.min(size - at, READ_SIZE));

@@ -16,6 +16,7 @@ import io.grapevine.run.folder.FolderIndex.Hashed;
 import io.grapevine.run.folder.LocalFiles.Traits;
 import io.grapevine.run.folder.MergeWriter.Durability;
 import io.grapevine.run.folder.MergeWriter.Source;
+import io.grapevine.run.folder.SnapshotClient.Progress;
 import io.grapevine.run.folder.UndoLog.Pass;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,6 +34,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +44,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The worker is not trusted, so its changes first pass the {@link FileRules}. They get {@link
  * ResultTimes times} of this machine's clock. A {@link MergePlan} compares them with what is here,
  * and a {@link MergeWriter} carries it out after it has written the {@link UndoLog}.
+ *
+ * <p>Files can also come while the command runs. {@link EarlyFiles} then makes what has come the
+ * base of the next merge.
  *
  * <p>Each method is safe to repeat, also after a crash, and its changes are durable when it
  * returns. The caller must keep other processes from working on the same run.
@@ -113,24 +118,115 @@ public final class FolderMerge {
    *
    * @param sentNanos when the tree was sent. A cache that {@code --out} fetches has no base, so it
    *     counts as unchanged if it is older
+   * @param attempt the number of the attempt that has made the changes
    * @throws IOException if blocks cannot be read or the disk fails as a whole
    */
-  public Outcome merge(Tree sent, long sentNanos, RunChanges run, FileRules rules)
+  public Outcome merge(Tree sent, long sentNanos, int attempt, RunChanges run, FileRules rules)
       throws IOException {
     List<Change> claimed = run.since(sent);
-    if (claimed.isEmpty()) {
+    List<Pass> earlier = recover();
+    if (claimed.isEmpty() && !EarlyFiles.exist(earlier, sentNanos)) {
       return Outcome.NONE;
     }
-    List<Pass> earlier = recover();
     Traits traits = traits();
     LocalFiles here = look(traits);
+    EarlyFiles early = new EarlyFiles(earlier, sent, sentNanos, attempt, here);
+    Screened screened = admit(claimed, rules, here, sentNanos, early);
+    ResultTimes times = new ResultTimes(sent, run, screened.changes(), traits.nowNanos());
+    Pass first = earlier.stream().filter(it -> it.result().equals(run.id())).findAny().orElse(null);
+    long ceiling =
+        first == null ? times.ceiling(root, rules, here, early.untouched()) : first.ceiling();
+    List<Change> timed = times.translate(ceiling);
+    List<Change> changes = early.rebase(timed, _ -> true, true);
+    Screened rebased = new Screened(changes, screened.barred(), screened.refused());
+    Source source = source(run.blocks(), early, early.untouched()::contains);
+    Outcome outcome = apply(sent, rebased, here, traits, source, run.id(), ceiling);
+    return early.sinceSent(outcome, timed, changes);
+  }
+
+  /**
+   * Merges what a command has changed so far. It differs from {@link #merge}, which must follow, in
+   * two ways: a file that has only grown is appended to, and a conflict gets no copy yet.
+   *
+   * @param from has taken the snapshot
+   * @return the changes are those since the last merge
+   */
+  public Outcome mergeEarly(
+      Tree sent,
+      long sentNanos,
+      int attempt,
+      Progress snapshot,
+      SnapshotClient from,
+      FileRules rules)
+      throws IOException {
+    RunChanges run = snapshot.changes();
+    Traits traits = traits();
+    LocalFiles here = look(traits);
+    EarlyFiles early = new EarlyFiles(recover(), sent, sentNanos, attempt, here);
+    Screened screened = admit(run.since(sent), rules, here, sentNanos, early);
+    ResultTimes times = new ResultTimes(sent, run, screened.changes(), traits.nowNanos());
+    // The search for edits costs a stat for each file of the project, too much for each second.
+    long ceiling =
+        snapshot.paths().contains("")
+            ? times.ceiling(root, rules, here, early.untouched())
+            : traits.nowNanos();
+    List<Change> changes = early.rebase(times.translate(ceiling), snapshot::covers, false);
+    List<Entry> wanted = new ArrayList<>();
+    for (Change step : new MergePlan(sent, changes, screened.barred(), here, null).steps()) {
+      Entry it = step.after();
+      if (it != null && it.size() > 0 && !MergePlan.isMetadataOnly(step) && !early.isOriginal(it)) {
+        wanted.add(it);
+      }
+    }
+    from.load(wanted).forEach(path -> screened.barred().put(path, Reason.UNSTEADY));
+    UndoLog log = new UndoLog(Objects.requireNonNull(undo));
+    return execute(
+        here,
+        traits,
+        now -> new MergePlan(sent, changes, screened.barred(), now, null),
+        writer -> {
+          List<Change> steps = writer.stepsToLog();
+          Pass pass = early.passWith(steps, changes, writer.drafts());
+          Source source = source(run.blocks(), early, _ -> true);
+          writer.run(source, log, steps.isEmpty() ? List.of() : log.amend(pass));
+        },
+        screened.refused());
+  }
+
+  private static Screened admit(
+      List<Change> claimed, FileRules rules, LocalFiles here, long sentNanos, EarlyFiles early)
+      throws IOException {
     Screened screened = screen(claimed, rules, false);
     List<Change> changes = withBases(screened, rules, here, sentNanos);
-    ResultTimes times = new ResultTimes(sent, run, changes, traits.nowNanos());
-    Pass first = earlier.stream().filter(it -> it.result().equals(run.id())).findAny().orElse(null);
-    long ceiling = first == null ? times.ceiling(root, rules, here) : first.ceiling();
-    Screened timed = new Screened(times.translate(ceiling), screened.barred(), screened.refused());
-    return apply(sent, timed, here, traits, run, ceiling);
+    // A secret that the run itself has created here is none of the user's.
+    early.untouched().forEach(path -> screened.barred().remove(path, Reason.SECRET));
+    return new Screened(changes, screened.barred(), screened.refused());
+  }
+
+  /**
+   * @param grows whether a reader may have the file at a path open, so that it should grow in place
+   */
+  private Source source(Blocks blocks, EarlyFiles early, Predicate<String> grows) {
+    return new Source() {
+      @Override
+      public void create(OpenFolder folder, String name, Entry entry) throws IOException {
+        if (undo != null && early.isOriginal(entry)) {
+          copy(new UndoLog(undo).placeOf(entry), false, folder, name, entry);
+        } else {
+          download(blocks, folder, name, entry);
+        }
+      }
+
+      @Override
+      public @Nullable Blocks blocksToAppend(Entry entry) {
+        return grows.test(entry.path()) && !early.isOriginal(entry) ? fatal(blocks) : null;
+      }
+
+      @Override
+      public boolean isWorthKeeping(Entry old) {
+        return !early.wrote(old);
+      }
+    };
   }
 
   /**
@@ -159,7 +255,9 @@ public final class FolderMerge {
     }
     recover();
     Traits traits = traits();
-    return apply(Tree.EMPTY, moved, look(traits), traits, run, 0);
+    Source source = (folder, name, entry) -> download(run.blocks(), folder, name, entry);
+    LocalFiles here = look(traits);
+    return apply(Tree.EMPTY, moved, here, traits, source, run.id(), 0);
   }
 
   /**
@@ -318,15 +416,20 @@ public final class FolderMerge {
   }
 
   private Outcome apply(
-      Tree sent, Screened screened, LocalFiles first, Traits traits, RunChanges run, long ceiling)
+      Tree sent,
+      Screened screened,
+      LocalFiles first,
+      Traits traits,
+      Source source,
+      String result,
+      long ceiling)
       throws IOException {
     UndoLog log = undo == null ? null : new UndoLog(undo);
-    Source source = (folder, name, entry) -> download(run.blocks(), folder, name, entry);
     return execute(
         first,
         traits,
         here -> new MergePlan(sent, screened.changes(), screened.barred(), here, suffix),
-        writer -> run(writer, source, log, run.id(), ceiling),
+        writer -> run(writer, source, log, result, ceiling),
         screened.refused());
   }
 
@@ -375,20 +478,24 @@ public final class FolderMerge {
       Files.createSymbolicLink(folder.path().resolve(name), target);
       return;
     }
-    Blocks fatal =
-        digest -> {
-          try {
-            return blocks.read(digest);
-          } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-          }
-        };
+    Blocks fatal = fatal(blocks);
     if (content.size() > UNCHECKED_SIZE_MAX) {
       Folder.requireRoom(folder.path(), sizeWithoutHoles(content, fatal));
     }
     try (FileChannel channel = folder.createPrivate(name)) {
       FileBlocks.write(channel, null, content, fatal);
     }
+  }
+
+  /** A block that cannot be read ends the merge, since that is no fault of one file. */
+  private static Blocks fatal(Blocks blocks) {
+    return digest -> {
+      try {
+        return blocks.read(digest);
+      } catch (IOException failed) {
+        throw new UncheckedIOException(failed);
+      }
+    };
   }
 
   private static long sizeWithoutHoles(BlobId content, Blocks blocks) throws IOException {

@@ -48,6 +48,12 @@ final class FolderScan {
 
   private record Unread(String path, FileStamp stamp) {}
 
+  /** Gives the content of a file, as {@link FileBlocks#hash} does. Several threads call it. */
+  @FunctionalInterface
+  interface Hasher {
+    @Nullable Hashed hash(OpenFolder parent, String path, long sizeMax) throws IOException;
+  }
+
   private final Path root;
   private final WorkingIndex index;
   private final Inputs inputs;
@@ -95,8 +101,16 @@ final class FolderScan {
    * @param paths all at or below which the folder may differ from the tree; none is below another
    */
   Changes run(List<String> paths, Blocks.Sink into) throws IOException {
+    return run(
+        paths,
+        (parent, path, sizeMax) ->
+            FileBlocks.hash(parent, FileNames.name(path), sizeMax, unchecked(into)));
+  }
+
+  /** The same, for a caller that decides which files to read and where their blocks go. */
+  Changes run(List<String> paths, Hasher hasher) throws IOException {
     Parallel.forEach(List.of(paths), this::scanAll);
-    FileBlocks.forEachFile(withinLimit(), file -> file.stamp().size(), file -> read(file, into));
+    FileBlocks.forEachFile(withinLimit(), file -> file.stamp().size(), file -> read(file, hasher));
     if (!unmatched.isEmpty()) {
       // A pattern that names an unchanged file is no mistake.
       for (Entry entry : sent.entries()) {
@@ -392,12 +406,12 @@ final class FolderScan {
     return within;
   }
 
-  private void read(Unread file, Blocks.Sink into) throws IOException {
+  private void read(Unread file, Hasher hasher) throws IOException {
     String path = file.path();
     Hashed hashed;
     try (OpenFolder folder = OpenFolder.of(root, FileNames.parent(path))) {
       long sizeMax = isIdle ? file.stamp().size() : BlobId.SIZE_MAX;
-      hashed = FileBlocks.hash(folder, FileNames.name(path), sizeMax, unchecked(into));
+      hashed = hasher.hash(folder, path, sizeMax);
     } catch (UncheckedIOException notStored) {
       throw notStored.getCause();
     } catch (IOException unreadable) {
@@ -415,7 +429,10 @@ final class FolderScan {
     boolean keepsTime = known != null && known.stamp().modified() == stamp.modified();
     long time = known != null && keepsTime ? known.entry().modifiedNanos() : stamp.modified();
     Entry entry = new Entry(path, Tree.Type.FILE, stamp.mode(), time, hashed.content(), null);
-    index.found(entry, stamp);
+    if (isIdle) {
+      // A running command may write again within the same step of the clock.
+      index.found(entry, stamp);
+    }
     if (!entry.equals(sent.entry(path))) {
       changed.put(path, entry);
     }

@@ -3,6 +3,7 @@ package io.grapevine.run.folder;
 import static io.grapevine.run.folder.MergePlan.isFolder;
 import static io.grapevine.run.folder.MergePlan.isMetadataOnly;
 
+import io.grapevine.files.Blocks;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree.Change;
 import io.grapevine.files.Tree.Entry;
@@ -11,6 +12,7 @@ import io.grapevine.job.Digest;
 import io.grapevine.run.folder.FolderIndex.Hashed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * phase only unlinks and renames. So after a crash or a loss of power each path has its old content
  * or its new content, the old content can be restored, and a new plan finds what is left to do.
  *
+ * <p>The exception is a file that grows in place (see {@link Appends}). Its draft has only the new
+ * bytes, and a crash can leave a part of them, which the next plan takes for an edit of the user.
+ *
  * <p>A step that fails holds back only the steps that depend on it. So does a step whose path the
  * user has changed since the plan was made.
  */
@@ -50,6 +55,16 @@ final class MergeWriter {
      * @throws UncheckedIOException if the fault is not that of this file, which ends the merge
      */
     void create(OpenFolder folder, String name, Entry entry) throws IOException;
+
+    /** The blocks of a file that should grow in place if it can; null if it is to be replaced. */
+    default @Nullable Blocks blocksToAppend(Entry entry) {
+      return null;
+    }
+
+    /** Whether an undo needs the version that is replaced. */
+    default boolean isWorthKeeping(Entry old) {
+      return true;
+    }
   }
 
   /** The points at which a merge can be cut off. */
@@ -76,6 +91,9 @@ final class MergeWriter {
 
   /** The path of each draft that has not got its name yet, by the path of its step. */
   private final Map<String, String> drafts = new HashMap<>();
+
+  /** The paths whose drafts have only the bytes to append. */
+  private final Set<String> growing = ConcurrentHashMap.newKeySet();
 
   private final Set<Path> unsynced = ConcurrentHashMap.newKeySet();
   private final Map<String, Hashed> written = new ConcurrentHashMap<>();
@@ -176,10 +194,17 @@ final class MergeWriter {
     Entry after = step.after();
     String draft = drafts.get(step.path());
     try {
-      if (log != null && before != null && !isFolder(before) && !isMetadataOnly(step)) {
+      if (draft != null && after != null && writeTail(after, draft, source)) {
+        growing.add(step.path());
+      }
+      if (log != null
+          && before != null
+          && !isFolder(before)
+          && !isMetadataOnly(step)
+          && source.isWorthKeeping(before)) {
         keep(before, log);
       }
-      if (draft != null && after != null) {
+      if (draft != null && after != null && !growing.contains(step.path())) {
         inParentOf(draft, (folder, name) -> writeDraft(folder, name, after, source));
       }
     } catch (IOException failed) {
@@ -197,10 +222,37 @@ final class MergeWriter {
         old.path(),
         (folder, name) -> {
           FileStamp stamp = folder.stamp(name);
-          if (stamp != null && UndoLog.duplicate(place(folder, name), kept, stamp.links() == 1)) {
+          boolean mayLink = stamp != null && stamp.links() == 1 && !growing.contains(old.path());
+          if (stamp != null && UndoLog.duplicate(place(folder, name), kept, mayLink)) {
             unsynced.add(kept);
           }
         });
+  }
+
+  /** Writes a draft with the bytes that the file here lacks. Returns false if it cannot grow. */
+  private boolean writeTail(Entry entry, String draft, Source source) throws IOException {
+    Blocks blocks = source.blocksToAppend(entry);
+    BlobId content = entry.content();
+    FileStamp stamp = blocks == null ? null : here.stamp(entry.path());
+    if (blocks == null
+        || content == null
+        || stamp == null
+        || !stamp.isFile()
+        || !stamp.isUsable()
+        || stamp.links() != 1) {
+      return false;
+    }
+    try (OpenFolder folder = OpenFolder.of(root, FileNames.parent(entry.path()));
+        FileChannel file = folder.read(FileNames.name(entry.path()))) {
+      if (!Appends.isPrefix(file, content, blocks)) {
+        return false;
+      }
+    }
+    discard(root, List.of(draft));
+    try (OpenFolder folder = OpenFolder.of(root, FileNames.parent(draft));
+        FileChannel tail = folder.createPrivate(FileNames.name(draft))) {
+      return Appends.writeTail(tail, content, stamp.size(), blocks);
+    }
   }
 
   private void writeDraft(OpenFolder folder, String name, Entry entry, Source source)
@@ -238,7 +290,9 @@ final class MergeWriter {
     }
     for (Change step : steps) {
       Entry after = step.after();
-      if (after != null && drafts.containsKey(step.path())) {
+      if (after != null && growing.contains(step.path())) {
+        attempt(step, (folder, name) -> append(after, folder, name));
+      } else if (after != null && drafts.containsKey(step.path())) {
         attempt(step, (folder, name) -> publish(step, folder, name));
       } else if (after != null && !isFolder(after)) {
         attempt(step, (folder, name) -> setAttributes(after, folder, name));
@@ -303,6 +357,25 @@ final class MergeWriter {
         && LocalFiles.isSame(hashed.stamp(), stamp)
         && stamp.modified() != stamp.changed()) {
       published.put(path, new Hashed(stamp, hashed.content()));
+    }
+  }
+
+  private void append(Entry entry, OpenFolder folder, String name) throws IOException {
+    require(here.stamp(entry.path()), entry.path(), folder, name);
+    inParentOf(
+        Objects.requireNonNull(drafts.get(entry.path())),
+        (from, draft) -> {
+          try (FileChannel file = folder.update(name);
+              FileChannel tail = from.read(draft)) {
+            Appends.append(file, tail);
+          }
+        });
+    folder.setModified(name, entry.modifiedNanos());
+    setMode(folder, name, entry.mode());
+    unsynced.add(place(folder, name));
+    FileStamp stamp = folder.stamp(name);
+    if (stamp != null && stamp.size() == entry.size() && stamp.modified() != stamp.changed()) {
+      published.put(entry.path(), new Hashed(stamp, Objects.requireNonNull(entry.content())));
     }
   }
 

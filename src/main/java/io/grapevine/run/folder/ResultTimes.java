@@ -62,13 +62,17 @@ final class ResultTimes {
   /**
    * Finds the newest time that a result may have. This costs one {@code stat} for each file that
    * was sent, if the run has written any.
+   *
+   * @param early the paths that the run has written here already
    */
-  long ceiling(Path root, FileRules rules, MergePlan.Here here) throws IOException {
+  long ceiling(Path root, FileRules rules, MergePlan.Here here, Set<String> early)
+      throws IOException {
     long ceiling = Math.max(now, floor + written.length);
     if (written.length == 0) {
       return ceiling;
     }
     Map<String, Long> edits = edits(root, sent, floor, rules);
+    edits.keySet().removeAll(early);
     for (Change change : changes) {
       if (edits.containsKey(change.path())
           && !MergePlan.isMetadataOnly(change)

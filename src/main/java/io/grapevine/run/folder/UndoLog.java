@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.SPARSE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Change;
@@ -60,6 +61,7 @@ final class UndoLog {
   /** For each path, the change that leads back to the state before the first of those records. */
   private final Map<String, Change> back = new TreeMap<>();
 
+  private final Map<String, Change> lastSteps = new TreeMap<>();
   private List<String> lastDrafts = List.of();
 
   UndoLog(Path directory) {
@@ -68,6 +70,26 @@ final class UndoLog {
 
   /** Writes a record, and returns the paths that make it and the kept files durable. */
   List<Path> append(Pass pass) throws IOException {
+    Files.createDirectories(directory);
+    Path file = Files.write(record(count()), encode(pass), CREATE_NEW, WRITE);
+    return List.of(file, directory, directory.resolveSibling(""));
+  }
+
+  /**
+   * As {@link #append}, but it replaces the last record if that is for the same result. The new
+   * pass must stand for the old one too. An object that has read the old one does not notice.
+   */
+  List<Path> amend(Pass pass) throws IOException {
+    int count = count();
+    Pass last = count == 0 ? null : read(count - 1);
+    if (last == null || !last.result().equals(pass.result())) {
+      return append(pass);
+    }
+    Disk.replace(record(count - 1), encode(pass));
+    return List.of(directory);
+  }
+
+  private static byte[] encode(Pass pass) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(bytes);
     out.writeUTF(pass.result());
@@ -81,9 +103,7 @@ final class UndoLog {
       out.writeUTF(draft);
     }
     out.write(Digest.of(bytes.toByteArray()).toBytes());
-    Files.createDirectories(directory);
-    Path file = Files.write(record(count()), bytes.toByteArray(), CREATE_NEW, WRITE);
-    return List.of(file, directory, directory.resolveSibling(""));
+    return bytes.toByteArray();
   }
 
   static void write(DataOutputStream out, Change change) throws IOException {
@@ -116,16 +136,24 @@ final class UndoLog {
     }
     List<Pass> passes = new ArrayList<>();
     for (; Files.exists(record(known)); known++) {
-      byte[] bytes = Files.readAllBytes(record(known));
-      int end = Math.max(0, bytes.length - Digest.SIZE_BYTES);
-      byte[] digest = Digest.of(Arrays.copyOf(bytes, end)).toBytes();
-      if (Arrays.equals(digest, Arrays.copyOfRange(bytes, end, bytes.length))) {
-        passes.add(read(new DataInputStream(new ByteArrayInputStream(bytes))));
-        passes.getLast().steps().forEach(this::invert);
-        lastDrafts = passes.getLast().drafts();
+      Pass pass = read(known);
+      if (pass != null) {
+        passes.add(pass);
+        pass.steps().forEach(this::invert);
+        lastDrafts = pass.drafts();
       }
     }
     return passes;
+  }
+
+  /** Null if the record is torn. */
+  private @Nullable Pass read(int number) throws IOException {
+    byte[] bytes = Files.readAllBytes(record(number));
+    int end = Math.max(0, bytes.length - Digest.SIZE_BYTES);
+    byte[] digest = Digest.of(Arrays.copyOf(bytes, end)).toBytes();
+    return Arrays.equals(digest, Arrays.copyOfRange(bytes, end, bytes.length))
+        ? read(new DataInputStream(new ByteArrayInputStream(bytes)))
+        : null;
   }
 
   private static Pass read(DataInputStream in) throws IOException {
@@ -166,10 +194,13 @@ final class UndoLog {
 
   private void invert(Change step) {
     Change earlier = back.get(step.path());
+    // A step that begins where the last one began shows that the last one did not happen.
+    Change last = lastSteps.put(step.path(), step);
     Entry original =
         earlier != null
                 && (isSame(earlier.before(), step.before())
-                    || isSame(earlier.before(), step.after()))
+                    || isSame(earlier.before(), step.after())
+                    || (last != null && isSame(last.before(), step.before())))
             ? earlier.after()
             : step.before();
     if (step.after() == null && original == null) {
@@ -197,7 +228,7 @@ final class UndoLog {
     return lastDrafts;
   }
 
-  private static boolean isSame(@Nullable Entry one, @Nullable Entry other) {
+  static boolean isSame(@Nullable Entry one, @Nullable Entry other) {
     return one == null ? other == null : MergePlan.haveSameContent(one, other);
   }
 

@@ -139,7 +139,7 @@ public final class WorkingCopy {
     return TimeUnit.SECONDS.toNanos(now.getEpochSecond()) + now.getNano();
   }
 
-  private WorkingIndex index() {
+  private synchronized WorkingIndex index() {
     WorkingIndex loaded = index == null ? WorkingIndex.load(indexFile) : index;
     index = loaded;
     return loaded;
@@ -275,6 +275,21 @@ public final class WorkingCopy {
     return new FolderScan(root, new WorkingIndex(indexFile), nothing, false)
         .run(topmost(Set.copyOf(paths)), into)
         .files();
+  }
+
+  /**
+   * Returns a server of what a running command has changed so far. It needs no lock.
+   *
+   * @param started when the command started
+   */
+  public SnapshotServer snapshots(Inputs inputs, Instant started) {
+    long nanos = TimeUnit.MILLISECONDS.toNanos(started.toEpochMilli());
+    return new SnapshotServer(this, root, inputs, nanos);
+  }
+
+  /** As {@link #collect} for some paths while a command runs. It changes nothing. */
+  Changes peek(Inputs inputs, List<String> paths, FolderScan.Hasher hasher) throws IOException {
+    return new FolderScan(root, index(), inputs, false).run(topmost(Set.copyOf(paths)), hasher);
   }
 
   /** Makes the next sync look at each file, which also finds what others have changed. */

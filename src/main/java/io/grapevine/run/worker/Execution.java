@@ -9,7 +9,9 @@ import io.grapevine.job.BlobId;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.console.OutputOrder;
+import io.grapevine.run.folder.SnapshotClient;
 import io.grapevine.run.folder.WorkingCopy;
+import io.grapevine.run.ports.Tunnel;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
@@ -56,7 +58,7 @@ final class Execution {
   private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
   private final StopSequence stop;
   private final Affinity affinity;
-  private State state;
+  private volatile State state;
   private boolean isChild;
   private boolean isEnded;
   private boolean isOutOfMemory;
@@ -169,6 +171,9 @@ final class Execution {
     JobId awarded = job.share().orElse(job.attempt().job());
     int sharers = payload.items().orElse(job.share().isPresent() ? Integer.MAX_VALUE : 1);
     affinity.book(payload.cpus(), sharers);
+    RunPorts ports =
+        new RunPorts(awarded.toString(), payload.ports(), state.engine(), this::processes);
+    job.serve(Tunnel.KIND, ports);
     if (state.starts() == 0) {
       space.prepare(
           payload.keep().isEmpty()
@@ -180,10 +185,16 @@ final class Execution {
       if (job.signal().isPresent()) {
         throw WorkException.retryable("The run was stopped before its command began.");
       }
+      List<Integer> taken = ports.taken();
       start(job, payload, space, console);
+      for (int port : taken) {
+        supervisor.note("another program on this machine listens on port " + port + " already.");
+      }
     } else {
       console.resume(supervisor);
     }
+    Instant started = Instant.now().minusNanos(System.nanoTime() - state.startNanos());
+    job.serve(SnapshotClient.CHANNEL, it -> space.serveFiles(it, job.attempt().number(), started));
     Runnable checkpoint = () -> checkpoint(payload, space, peer, job.requester(), awarded);
     while (true) {
       int status;

@@ -94,6 +94,7 @@ final class Launches {
     command.add("--shm-size=2g");
     payload.terminal().ifPresent(_ -> command.addAll(CONTAINER_TERMINAL));
     command.addAll(affinity.containerOptions(engine));
+    command.addAll(RunPorts.publishing(payload.ports()));
     Stream.of(space.work(), space.temporary(), space.home())
         .forEach(folder -> command.add("--volume=%s:%<s".formatted(folder)));
     if (payload.memoryMb() > 0) {

@@ -3,6 +3,7 @@ package io.grapevine.run.worker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import io.grapevine.coordination.Channel;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Blocks;
@@ -14,11 +15,13 @@ import io.grapevine.run.folder.WorkingCopy;
 import io.grapevine.run.folder.WorkingCopy.Inputs;
 import io.grapevine.work.WorkException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -226,6 +229,12 @@ final class Workspace {
    */
   WorkingCopy.Changes changes(boolean isItem) throws IOException {
     return folders.copy(name).collect(sent, !isItem, store);
+  }
+
+  /** Tells a client what the running command has changed so far. Any thread may call it. */
+  void serveFiles(Channel channel, int attempt, Instant started) throws IOException {
+    channel.output().write(ByteBuffer.allocate(Integer.BYTES).putInt(attempt).array());
+    folders.copy(name).snapshots(sent, started).serve(channel.input(), channel.output());
   }
 
   /** The largest of the caches that stay for the next run, with their sizes. */

@@ -164,6 +164,26 @@ class RunRequestTest {
         .hasMessageContaining(remedy);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "--port 0 true, from 1 to 65535",
+    "--port 65536 true, from 1 to 65535",
+    "--port 80:box:80 true, from 1 to 65535",
+    "--port 80 --port 80:81 true, twice",
+    "--port 80 --each 1-2 echo {}, a single run",
+    "--live logs --home nas true, a single run",
+    "--live *.log true, no pattern",
+    "--live ../logs true, not inside the project"
+  })
+  void portOrLivePathThatCannotWorkIsRefused(String line, String refusal) {
+    assertThatThrownBy(() -> request(line)).hasMessageContaining(refusal);
+  }
+
+  @Test
+  void livePathComesAsWithOutOnlyIfItIsACache() throws IOException {
+    assertThat(request("--live logs --live .venv/logs true").out(0)).containsExactly("/.venv/logs");
+  }
+
   @Test
   void pathsOfTheSystemAndOfSharedDisksPass() throws IOException {
     request("/usr/bin/sort /mnt/data -o /dev/null s/a/b/").requireReachablePaths(HOME);

@@ -419,7 +419,7 @@ class FolderMergeTest {
   }
 
   private Outcome merge() throws IOException {
-    return merger().merge(sent, sentNanos, changes(), rules());
+    return merger().merge(sent, sentNanos, 1, changes(), rules());
   }
 
   private RunChanges changes() {

@@ -14,6 +14,8 @@ import io.grapevine.run.folder.Folder;
 import io.grapevine.run.folder.FolderMerge.Outcome;
 import io.grapevine.run.folder.RunChanges;
 import io.grapevine.run.folder.SharedFiles;
+import io.grapevine.run.folder.SnapshotClient;
+import io.grapevine.run.folder.SnapshotLink;
 import io.grapevine.run.folder.WorkingCopy;
 import io.grapevine.testing.Randomised;
 import java.io.IOException;
@@ -23,6 +25,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -69,6 +72,14 @@ class RoundTripPropertyTest {
     new Session(Randomised.ofSeed(seed)).run(true);
   }
 
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("seeds")
+  void filesThatComeEarlyChangeNeitherTheEndNorTheUndo(long seed) throws IOException {
+    Session session = new Session(Randomised.ofSeed(seed));
+    session.fetchesEarly = true;
+    session.run(false);
+  }
+
   /**
    * A path on the disk, as read without Grapevine's code.
    *
@@ -94,6 +105,7 @@ class RoundTripPropertyTest {
     private final Map<Digest, byte[]> stored = new ConcurrentHashMap<>();
     private final StringBuilder story = new StringBuilder();
     private final WorkingCopy workspace;
+    private boolean fetchesEarly;
 
     Session(RandomGenerator random) throws IOException {
       this.random = random;
@@ -106,7 +118,7 @@ class RoundTripPropertyTest {
     void run(boolean editsMeanwhile) throws IOException {
       try {
         command("here", 25).runIn(here);
-        for (int number = 1; number <= RUNS; number++) {
+        for (int number = 1; number <= (fetchesEarly ? 2 : RUNS); number++) {
           roundTrip("run-" + number, editsMeanwhile);
           command("here", random.nextInt(4)).runIn(here);
           if (random.nextInt(5) == 0) {
@@ -134,9 +146,14 @@ class RoundTripPropertyTest {
       Path twin = copy(here, base.resolve(name));
       Tree sent =
           project().snapshot(project().list(_ -> false), this::store, TransferProgress.NONE).tree();
-      RandomCommand command = command(name, 1 + random.nextInt(12));
-      RunChanges changes = runThere(sent, command);
-      command.runIn(twin);
+      List<RandomCommand> parts = new ArrayList<>();
+      while (parts.size() < (fetchesEarly ? 3 : 1)) {
+        parts.add(command(name, 1 + random.nextInt(12)));
+      }
+      RunChanges changes = runThere(name, sent, parts);
+      for (RandomCommand part : parts) {
+        part.runIn(twin);
+      }
       if (editsMeanwhile) {
         command("meanwhile", 1 + random.nextInt(6)).runIn(here);
       }
@@ -144,7 +161,7 @@ class RoundTripPropertyTest {
 
       Path undo = base.resolve(name + ".undo");
       FileRules rules = FileRules.atRequester(here, sent, List.of(), List.of());
-      Outcome outcome = project().merge(name, undo).merge(sent, 0, changes, rules);
+      Outcome outcome = project().merge(name, undo).merge(sent, 0, 1, changes, rules);
 
       assertThat(outcome.failures()).isEmpty();
       if (editsMeanwhile) {
@@ -156,21 +173,40 @@ class RoundTripPropertyTest {
       if (Files.exists(undo) && random.nextInt(3) == 0) {
         story.append("\nundo");
         project().merge(name, undo).undo();
-        assertThat(read(here)).isEqualTo(beforeMerge);
+        assertThat(read(here)).isEqualTo(fetchesEarly ? atSending : beforeMerge);
       }
     }
 
-    private RunChanges runThere(Tree sent, RandomCommand command) throws IOException {
+    private RunChanges runThere(String name, Tree sent, List<RandomCommand> parts)
+        throws IOException {
       Blocks blocks = this::load;
       WorkingCopy.Inputs inputs = WorkingCopy.Inputs.of(sent, blocks);
       workspace.sync(inputs, true, _ -> {});
       long started = Instant.EPOCH.until(Instant.now(), ChronoUnit.NANOS);
-      command.runIn(there);
+      parts.getFirst().runIn(there);
+      for (RandomCommand part : parts.subList(1, parts.size())) {
+        fetch(name, inputs, Instant.EPOCH.plusNanos(started));
+        part.runIn(there);
+      }
       workspace.markIdle();
       WorkingCopy.Changes changes = workspace.collect(inputs, true, this::store);
       assertThat(changes.leftOut()).isEmpty();
       long ended = Instant.EPOCH.until(Instant.now(), ChronoUnit.NANOS);
       return new RunChanges("result", changes.asOutputs(), blocks, started, ended);
+    }
+
+    private void fetch(String name, WorkingCopy.Inputs inputs, Instant started) throws IOException {
+      try (SnapshotLink link = new SnapshotLink(workspace.snapshots(inputs, started), here, base)) {
+        FileRules rules = FileRules.atRequester(here, inputs.tree(), List.of(), List.of());
+        SnapshotClient client = link.client();
+        Outcome outcome =
+            project()
+                .merge(name, base.resolve(name + ".undo"))
+                .mergeEarly(inputs.tree(), 0, 1, client.take(List.of("")), client, rules);
+        assertThat(outcome.failures()).isEmpty();
+        assertThat(outcome.conflicts()).isEmpty();
+        assertThat(withoutTimes(read(here))).isEqualTo(withoutTimes(read(there)));
+      }
     }
 
     /** A new object each time, as in a new process, so that the index comes from its file. */
@@ -191,6 +227,11 @@ class RoundTripPropertyTest {
       }
       return block;
     }
+  }
+
+  private static Map<String, State> withoutTimes(Map<String, State> states) {
+    states.replaceAll((_, it) -> new State(it.content(), it.mode(), 0));
+    return states;
   }
 
   private static void assertNothingIsLost(

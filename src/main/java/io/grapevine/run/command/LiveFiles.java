@@ -1,0 +1,119 @@
+package io.grapevine.run.command;
+
+import io.grapevine.cli.client.CommandException;
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.PeerException;
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.files.TransferProgress;
+import io.grapevine.run.folder.Conflict;
+import io.grapevine.run.folder.FolderMerge.Outcome;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps the paths of {@code --live} up to date while one job runs, on a thread of its own. */
+final class LiveFiles implements Closeable {
+  private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+
+  /** A pause is so many times as long as its round, which leaves the disks to the command. */
+  private static final int PAUSE_FACTOR = 2;
+
+  private final Terminal terminal;
+  private final PeerClient peer;
+  private final RunRecord run;
+  private final String job;
+  private final List<String> paths;
+  private final Consumer<String> warn;
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private volatile @Nullable EarlyFetch current;
+
+  /**
+   * @param paths relative to the project's root
+   * @param warn gets each line about a file that does not come, in every round
+   */
+  LiveFiles(
+      Terminal terminal,
+      PeerClient peer,
+      RunRecord run,
+      List<String> paths,
+      Consumer<String> warn) {
+    this.terminal = terminal;
+    this.peer = peer;
+    this.run = run;
+    this.job = run.id;
+    this.paths = paths;
+    this.warn = warn;
+  }
+
+  void start() {
+    Thread.ofPlatform().daemon().name("grapevine-live").start(this::run);
+  }
+
+  private void run() {
+    try {
+      for (long pause = 0; !closed.await(pause, TimeUnit.NANOSECONDS); ) {
+        try (EarlyFetch fetch = EarlyFetch.open(terminal, peer, run, job, TransferProgress.NONE)) {
+          current = fetch;
+          follow(fetch);
+        } catch (IOException failed) {
+          boolean isNotRunning =
+              failed instanceof PeerException lost && (lost.isTemporary() || lost.status() == 409);
+          pause = isNotRunning ? PAUSE_NANOS_MIN : 10 * PAUSE_NANOS_MIN;
+          if (!isNotRunning && closed.getCount() > 0) {
+            warn.accept("--live waits: " + CommandException.explain(failed));
+          }
+        }
+      }
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void follow(EarlyFetch fetch) throws IOException, InterruptedException {
+    for (long pause = 0; !closed.await(pause, TimeUnit.NANOSECONDS); ) {
+      long began = System.nanoTime();
+      fetch.bring(paths).ifPresent(brought -> report(brought.outcome()));
+      long took = System.nanoTime() - began;
+      pause = Math.clamp(PAUSE_FACTOR * took, PAUSE_NANOS_MIN, PAUSE_NANOS_MAX);
+    }
+  }
+
+  /** A file that is being rewritten comes in a later round, so that is not worth a line. */
+  private void report(Outcome all) {
+    List<Conflict> lasting =
+        all.conflicts().stream()
+            .filter(it -> it.reason() != Conflict.Reason.UNSTEADY)
+            .filter(it -> it.reason() != Conflict.Reason.RELATED)
+            .toList();
+    MergeReport report =
+        new MergeReport(
+            new Outcome(all.changes(), all.renames(), lasting, all.failures(), all.refused()),
+            run.project);
+    report.warnings().forEach(warn);
+    if (!all.failures().isEmpty()) {
+      warn.accept(report.failures());
+    }
+  }
+
+  /** Leaves an earlier attempt, whose machine may be silent for a long time. */
+  void moveTo(int attempt) {
+    EarlyFetch fetch = current;
+    if (fetch != null && fetch.attempt() < attempt) {
+      fetch.disconnect();
+    }
+  }
+
+  @Override
+  public void close() {
+    closed.countDown();
+    EarlyFetch fetch = current;
+    if (fetch != null) {
+      fetch.disconnect();
+    }
+  }
+}

@@ -1,0 +1,200 @@
+package io.grapevine.run.command;
+
+import io.grapevine.cli.client.CommandException;
+import io.grapevine.cli.client.PeerException;
+import io.grapevine.coordination.Channel;
+import io.grapevine.run.ports.NetworkId;
+import io.grapevine.run.ports.Tunnel;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Forwards the ports of one job. Each connection opens a channel of its own, which goes to the
+ * attempt that runs at that moment, so the ports follow the run to another machine.
+ *
+ * <p>Of the processes that watch a run, the one with the lock forwards. If the terminal is closed,
+ * the background process takes over.
+ */
+final class PortForwarder implements Closeable {
+  /** An attempt has 128 channels, and its console needs some. */
+  private static final int CONNECTIONS_MAX = 100;
+
+  private static final long PAUSE_MILLIS = 250;
+  private static final long DRAIN_SECONDS = 2;
+
+  /** Opens a channel of the job by its name. */
+  @FunctionalInterface
+  interface Channels {
+    Channel open(String name) throws IOException;
+  }
+
+  private final String job;
+  private final List<PortMapping> mappings;
+  private final Channels channels;
+  private final Path lockFile;
+  private final Consumer<String> warn;
+  private final Semaphore connections = new Semaphore(CONNECTIONS_MAX);
+
+  // All guarded by this.
+  private final Map<PortMapping, LoopbackPort> bound = new HashMap<>();
+  private @Nullable Closeable lock;
+  private @Nullable Channel control;
+  private boolean isClosed;
+
+  /**
+   * @param warn gets why a port or a connection does not work, from any thread
+   */
+  PortForwarder(
+      String job,
+      List<PortMapping> mappings,
+      Channels channels,
+      Path lockFile,
+      Consumer<String> warn) {
+    this.job = job;
+    this.mappings = mappings;
+    this.channels = channels;
+    this.lockFile = lockFile;
+    this.warn = warn;
+  }
+
+  /** Forwards in the background until it is closed. */
+  void start() {
+    Thread.ofPlatform().daemon().name("grapevine-ports").start(this::run);
+  }
+
+  private void run() {
+    try {
+      while (!isClosed()) {
+        try {
+          if (tryLock()) {
+            // Those with the same port on both sides wait until it is known where the run is.
+            bind(mappings.stream().filter(it -> it.local() != it.remote()).toList());
+            followAttempt();
+          }
+        } catch (IOException notRunning) {
+          // The follower of the run says why it waits.
+        }
+        Thread.sleep(PAUSE_MILLIS);
+      }
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private synchronized boolean isClosed() {
+    return isClosed;
+  }
+
+  private synchronized boolean tryLock() throws IOException {
+    if (lock == null && !isClosed) {
+      lock = RunRecord.tryLock(lockFile);
+    }
+    return lock != null;
+  }
+
+  /** Returns when the attempt has ended, or a port should be tried again. */
+  private void followAttempt() throws IOException {
+    try (Channel channel = channels.open(Tunnel.KIND)) {
+      synchronized (this) {
+        control = channel;
+      }
+      byte[] there = channel.input().readNBytes(Math.max(0, channel.input().read()));
+      boolean isHere = there.length > 0 && Arrays.equals(there, NetworkId.of(job));
+      if (isHere) {
+        release(mappings.stream().filter(it -> it.local() == it.remote()).toList());
+      }
+      if (bind(mappings.stream().filter(it -> !isHere || it.local() != it.remote()).toList())) {
+        int _ = channel.input().read();
+      }
+    }
+  }
+
+  /** Returns whether all are bound now. */
+  private synchronized boolean bind(List<PortMapping> wanted) {
+    for (PortMapping mapping : wanted) {
+      try {
+        if (!isClosed && !bound.containsKey(mapping)) {
+          LoopbackPort port = LoopbackPort.bind(mapping);
+          bound.put(mapping, port);
+          port.accept(socket -> accept(socket, mapping));
+        }
+      } catch (CommandException taken) {
+        warn.accept(
+            "another program has taken localhost:%d; it leads to the run when it is free again"
+                .formatted(mapping.local()));
+      }
+    }
+    return !isClosed && bound.keySet().containsAll(wanted);
+  }
+
+  private synchronized void release(List<PortMapping> unwanted) {
+    for (PortMapping mapping : unwanted) {
+      LoopbackPort port = bound.remove(mapping);
+      if (port != null) {
+        port.close();
+      }
+    }
+  }
+
+  /** At the limit it waits, and so leaves further connections in the backlog of the port. */
+  private void accept(Socket socket, PortMapping mapping) {
+    if (!connections.tryAcquire()) {
+      warn.accept("a run has " + CONNECTIONS_MAX + " connections at most; further ones wait");
+      connections.acquireUninterruptibly();
+    }
+    Thread.ofVirtual().name("grapevine-port").start(() -> forward(socket, mapping));
+  }
+
+  private void forward(Socket socket, PortMapping mapping) {
+    boolean isOpen = false;
+    try (Channel channel = channels.open(Tunnel.KIND + "/" + mapping.remote())) {
+      isOpen = true;
+      Tunnel.join(socket, channel);
+    } catch (IOException | InterruptedException failed) {
+      if (!isOpen && !isClosed()) {
+        boolean isAway = failed instanceof PeerException lost && lost.isTemporary();
+        String why =
+            isAway ? "The run has not started, or cannot be reached now." : failed.getMessage();
+        warn.accept("localhost:" + mapping.local() + ": " + why);
+      }
+      Tunnel.reset(socket);
+    } finally {
+      connections.release();
+    }
+  }
+
+  /** Frees the ports. Open connections go on, since the last answer of a run may be on its way. */
+  @Override
+  public synchronized void close() throws IOException {
+    isClosed = true;
+    release(mappings);
+    if (control != null) {
+      control.close();
+    }
+    if (lock != null) {
+      lock.close();
+      lock = null;
+    }
+  }
+
+  /** Gives the open connections a moment to end, before this process does. */
+  void drain() {
+    try {
+      if (connections.tryAcquire(CONNECTIONS_MAX, DRAIN_SECONDS, TimeUnit.SECONDS)) {
+        connections.release(CONNECTIONS_MAX);
+      }
+    } catch (InterruptedException hurried) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
