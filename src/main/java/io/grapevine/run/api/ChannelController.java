@@ -42,10 +42,12 @@ final class ChannelController {
   private static final Duration START_WAIT = Duration.ofSeconds(10);
 
   private final CoordinationService service;
+  private final JobWatches watches;
   private final JobChannels channels;
   private final Semaphore sockets = new Semaphore(OPEN_MAX);
 
-  ChannelController(CoordinationService service, JobChannels channels) {
+  ChannelController(CoordinationService service, JobWatches watches, JobChannels channels) {
+    this.watches = watches;
     this.service = service;
     this.channels = channels;
   }
@@ -61,7 +63,7 @@ final class ChannelController {
     if (!Channel.NAME.matcher(name).matches()) {
       throw Parameters.wrong("name", "must be a kind and an optional argument, as in port/6006");
     }
-    JobWatch watch = new JobWatch(service, Parameters.jobId(id));
+    JobWatch watch = watches.open(Parameters.jobId(id));
     ChannelSocket socket = null;
     try {
       requireAllowed(watch.get(), caller, request);
@@ -89,7 +91,10 @@ final class ChannelController {
         };
     try {
       Channel channel = watch.open(channels, attempt, name);
-      return new ChannelSocket(channel, broken -> explain(attempt, broken), onEnd);
+      return new ChannelSocket(
+          channel,
+          broken -> watch.isAborted() ? JobWatch.stopping() : explain(attempt, broken),
+          onEnd);
     } catch (IOException refused) {
       sockets.release();
       throw explain(attempt, refused);

@@ -5,7 +5,6 @@ import static org.springframework.http.MediaType.APPLICATION_OCTET_STREAM_VALUE;
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.Channel;
 import io.grapevine.coordination.ChannelException;
-import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobChannels;
 import io.grapevine.job.Job;
 import io.grapevine.rest.ClientConnection;
@@ -50,14 +49,14 @@ final class ConsoleController {
   /** An offset in the name of a channel has at most 18 digits. */
   private static final long OFFSET_LIMIT = 1L << 59;
 
-  private final CoordinationService service;
+  private final JobWatches watches;
   private final JobChannels channels;
   private final Trees trees;
   private final Semaphore streams;
 
   ConsoleController(
-      CoordinationService service, JobChannels channels, Trees trees, RestProperties properties) {
-    this.service = service;
+      JobWatches watches, JobChannels channels, Trees trees, RestProperties properties) {
+    this.watches = watches;
     this.channels = channels;
     this.trees = trees;
     this.streams = new Semaphore(properties.eventStreamsMax());
@@ -101,7 +100,7 @@ final class ConsoleController {
       HttpServletResponse response)
       throws IOException, InterruptedException {
     enter();
-    try (JobWatch job = new JobWatch(service, Parameters.jobId(id))) {
+    try (JobWatch job = watches.open(Parameters.jobId(id))) {
       new OutputResponse(job, channels, trees, request, response)
           .send(attempt, from, follow && request.getMethod().equals("GET"));
     } finally {
@@ -124,7 +123,7 @@ final class ConsoleController {
     Input input = new Input(body == null ? new byte[0] : body, end);
     input.offset = offset == null ? Input.APPEND : checked("offset", offset);
     enter();
-    try (JobWatch job = new JobWatch(service, Parameters.jobId(id))) {
+    try (JobWatch job = watches.open(Parameters.jobId(id))) {
       // The readers of a job may follow it, but may not tell its command what to do.
       if (!caller.mayDirect(job.get().spec())) {
         throw ProblemException.of(

@@ -17,6 +17,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
@@ -34,13 +35,16 @@ final class JobWatch implements AutoCloseable {
 
   private final CoordinationService service;
   private final JobId id;
+  private final Consumer<JobWatch> onClose;
   private final Semaphore changes = new Semaphore(0);
   private final CoordinationService.Watch watch;
   private final AtomicBoolean isCheckDue = new AtomicBoolean();
   private volatile @Nullable Guarded guarded;
+  private volatile boolean isAborted;
   private long pauseMillis = PAUSE_MIN_MILLIS;
 
-  JobWatch(CoordinationService service, JobId id) {
+  JobWatch(CoordinationService service, JobId id, Consumer<JobWatch> onClose) {
+    this.onClose = onClose;
     this.service = service;
     this.id = id;
     this.watch = service.watch(id, _ -> onChange());
@@ -58,7 +62,9 @@ final class JobWatch implements AutoCloseable {
   Channel open(JobChannels channels, Job.Attempt attempt, String name) throws IOException {
     Channel channel = channels.open(attempt.worker(), attempt.id(), name);
     guarded = new Guarded(attempt.id(), channel);
-    if (hasChanged()) {
+    if (isAborted) {
+      channel.close();
+    } else if (hasChanged()) {
       checkSoon();
     }
     return channel;
@@ -81,7 +87,30 @@ final class JobWatch implements AutoCloseable {
     }
   }
 
+  /** Ends the call from another thread: its channel breaks, and {@link #get} throws. */
+  void abort() {
+    isAborted = true;
+    changes.release();
+    Guarded open = guarded;
+    if (open != null) {
+      open.channel().close();
+    }
+  }
+
+  /** Whether this peer has ended the call because it stops. */
+  boolean isAborted() {
+    return isAborted;
+  }
+
+  static ProblemException stopping() {
+    return ProblemException.temporary(
+        ProblemType.REQUESTER_UNREACHABLE, "This peer is stopping. Retry when it is back.");
+  }
+
   Job get() {
+    if (isAborted) {
+      throw stopping();
+    }
     changes.drainPermits();
     return service
         .journal()
@@ -135,5 +164,6 @@ final class JobWatch implements AutoCloseable {
   public void close() {
     guarded = null;
     watch.close();
+    onClose.accept(this);
   }
 }

@@ -15,6 +15,7 @@ import org.springframework.context.annotation.Import;
   ChannelController.class,
   ConsoleController.class,
   FileRulesController.class,
+  JobWatches.class,
   LendingController.class,
   WorkspaceController.class,
   RunAccess.class,

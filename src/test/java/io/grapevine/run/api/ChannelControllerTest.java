@@ -91,6 +91,20 @@ class ChannelControllerTest extends RestTest {
   }
 
   @Test
+  void stopOfThePeerEndsItsChannelsAndSaysWhy(@Autowired JobWatches watches) throws IOException {
+    try (Channel channel = open(running(ECHO), "echo")) {
+      watches.stop();
+
+      assertThatExceptionOfType(PeerException.class)
+          .isThrownBy(() -> channel.input().read())
+          .withMessageContaining("is stopping")
+          .matches(PeerException::isTemporary);
+    } finally {
+      watches.start();
+    }
+  }
+
+  @Test
   void clientThatLeavesBreaksTheChannelAtTheHandler() throws Exception {
     CompletableFuture<IOException> seen = new CompletableFuture<>();
     Job job =

@@ -26,11 +26,14 @@ import org.springframework.test.context.TestPropertySource;
       "grapevine.access.open=false",
       "grapevine.access.keys.client.key=" + RunAccessTest.CLIENT_KEY,
       "grapevine.access.keys.client.right=submit",
+      "grapevine.access.keys.reader.key=" + RunAccessTest.READER,
+      "grapevine.access.keys.reader.right=run",
       "grapevine.access.keys.runner.key=" + RunAccessTest.RUNNER,
       "grapevine.access.keys.runner.right=run"
     })
 class RunAccessTest extends RestTest {
   static final String CLIENT_KEY = "client-0123456789";
+  static final String READER = "reader-0123456789";
   static final String RUNNER = "runner-0123456789";
 
   @ParameterizedTest
@@ -71,6 +74,21 @@ class RunAccessTest extends RestTest {
 
     assertThat(submit("{\"type\":\"run\",\"payload\":{}}", key).statusCode()).isEqualTo(202);
     assertThat(get("/api/v1/lending", key).statusCode()).isEqualTo(403);
+  }
+
+  @Test
+  void channelNeedsTheRightRunAndIsNotForTheReadersOfAJob() throws Exception {
+    String job = "{\"type\":\"run\",\"payload\":{},\"readers\":[\"reader\"]}";
+    String path = header(submit(job, "Authorization", "Bearer " + RUNNER), "Location");
+    String channel = path + "/channel?name=input";
+
+    assertThat(get(channel).statusCode()).isEqualTo(401);
+    assertThat(get(channel, "Authorization", "Bearer " + CLIENT_KEY).body())
+        .contains("the right run");
+    assertThat(get(channel, "Authorization", "Bearer " + READER).body())
+        .contains("Only the client that submitted");
+    assertThat(get(path + "/output", "Authorization", "Bearer " + READER).statusCode())
+        .isEqualTo(200);
   }
 
   @ParameterizedTest

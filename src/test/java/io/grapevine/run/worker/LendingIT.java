@@ -161,6 +161,28 @@ class LendingIT {
   }
 
   @Test
+  void readerAtAnotherPeerGetsTheOutputButNoChannel() throws Exception {
+    var request =
+        Map.of(
+            "type",
+            "run",
+            "payload",
+            sh("echo said"),
+            "readers",
+            List.of("admin@" + peer(box).peerId()));
+    String job =
+        call(laptop, "POST", "/api/v1/jobs", request)
+            .headers()
+            .firstValue("Location")
+            .orElseThrow();
+    result(job);
+
+    assertThat(call(box, "GET", job + "/output", null).body()).endsWith("said\n");
+    assertThat(call(box, "GET", job + "/channel?name=input", null).body())
+        .contains("channel-refused", "Connect to laptop");
+  }
+
+  @Test
   void peerWithoutConsentIsRefused() throws Exception {
     lendTo(box);
 
