@@ -118,7 +118,8 @@ public final class ChannelStreams implements JobChannels {
   public static Channel openLocal(String name, Handler handler) throws IOException {
     Pipe up = Pipe.open();
     Pipe down = Pipe.open();
-    Runnable abort = () -> closeAll(up.source(), up.sink(), down.source(), down.sink());
+    // The way back closes first, so the handler cannot answer the abort with an error.
+    Runnable abort = () -> closeAll(down.sink(), down.source(), up.sink(), up.source());
     Runnable finish = () -> closeAll(up.sink(), down.source());
     InputStream in = inputOf(up);
     FramedChannel served = new FramedChannel(name, true, in, outputOf(down), abort, abort);

@@ -494,6 +494,18 @@ class RunCommandIT {
   }
 
   @Test
+  void outputAndErrorsThatShareAPipeKeepTheirExactOrder() throws Exception {
+    String script = "for n in $(seq 500); do echo $n; echo $n >&2; done";
+    commands.add(
+        command(List.of(), "laptop", "run", "sh", "-c", script).redirectErrorStream(true).start());
+
+    assertThat(end(commands.getLast()).out().lines().filter(line -> line.matches("[0-9]+")))
+        .map(Integer::valueOf)
+        .hasSize(1000)
+        .isSorted();
+  }
+
+  @Test
   void cancelBringsTheFilesAndTheOutputBack() throws Exception {
     Process command = launch("laptop", "run", "sh", "-c", "echo 1 >log; echo begun; sleep 600");
     assertThat(command.inputReader().readLine()).isEqualTo("begun");
@@ -767,7 +779,8 @@ class RunCommandIT {
     return commands.getLast();
   }
 
-  private ProcessBuilder command(List<String> caller, String machine, String... words) throws IOException {
+  private ProcessBuilder command(List<String> caller, String machine, String... words)
+      throws IOException {
     List<String> command = Programs.java("-cp", System.getProperty("java.class.path"));
     command.add(GrapevineApplication.class.getName());
     command.addAll(List.of(words));

@@ -97,6 +97,11 @@ public final class ProblemException extends RuntimeException {
     return type;
   }
 
+  /** The text for the client. */
+  public String detail() {
+    return String.valueOf(problem.detail());
+  }
+
   Problem problem() {
     return problem;
   }

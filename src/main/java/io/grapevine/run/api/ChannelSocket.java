@@ -105,7 +105,7 @@ final class ChannelSocket extends Endpoint {
   private void fail(Session client, IOException broken) throws IOException {
     if (!isEnded.get()) {
       ProblemException problem = explain.apply(broken);
-      var error = Map.of("status", problem.type().status(), "detail", problem.getMessage());
+      var error = Map.of("status", problem.type().status(), "detail", problem.detail());
       channel.close();
       send(() -> client.getBasicRemote().sendText(JsonMapper.shared().writeValueAsString(error)));
       send(client::close);

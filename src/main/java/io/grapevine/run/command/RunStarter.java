@@ -49,6 +49,9 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     }
     if (!run.items.isSweep() && !run.isDetached && !arguments.has(RunOption.AFTER)) {
       payloads.getFirst().put("stdin", true);
+      if (SharedOutput.isUsedBy(terminal)) {
+        payloads.getFirst().put("mergeErrors", true);
+      }
     }
     if (!run.items.isSweep()) {
       RunTerminal.request(terminal, run, payloads.getFirst());

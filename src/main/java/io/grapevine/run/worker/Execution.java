@@ -232,7 +232,7 @@ final class Execution {
       supervisor.note(
           payload.terminal().isPresent()
               ? "no retry, since the keys that were typed cannot be typed again."
-              : "no retry, since the input is too large to keep. Put it into a file.");
+              : "no retry, since the input cannot be repeated. Put it into a file.");
     }
     return console.canRepeat();
   }

@@ -36,6 +36,7 @@ final class Launches {
         Programs.variables(),
         payload.stdin(),
         payload.terminal(),
+        payload.mergesErrors(),
         (long) payload.memoryMb() << 20,
         entrance.confinement());
   }
@@ -115,6 +116,7 @@ final class Launches {
         System.getenv(),
         payload.stdin(),
         payload.terminal(),
+        payload.mergesErrors(),
         0,
         Confinement.NONE);
   }

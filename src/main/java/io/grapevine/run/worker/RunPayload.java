@@ -46,6 +46,7 @@ record RunPayload(
     Optional<String> arch,
     boolean stdin,
     Optional<Terminal> terminal,
+    boolean mergeErrors,
     Optional<String> image,
     int retries) {
   /** Attribute of a worker that has the program which an offer names. */
@@ -110,6 +111,7 @@ record RunPayload(
         text(json, "arch"),
         json.path("stdin").asBoolean(false),
         json.optional("terminal").map(Terminal::of),
+        json.path("mergeErrors").asBoolean(false),
         text(json, "image"),
         json.path("retries").asInt(0));
   }
@@ -131,6 +133,11 @@ record RunPayload(
     return Stream.of(path.split("/", -1))
         .filter(name -> !name.matches("\\.?"))
         .collect(Collectors.joining("/"));
+  }
+
+  /** Whether the errors of the command become part of its standard output. */
+  boolean mergesErrors() {
+    return terminal.map(Terminal::hasErrors).orElse(mergeErrors);
   }
 
   /** What a worker must have. It has the name of the program, but no argument. */

@@ -76,6 +76,7 @@ final class SandboxProbe {
                   Programs.variables(),
                   false,
                   Optional.empty(),
+                  false,
                   0,
                   entrance.confinement()),
               processes,

@@ -97,6 +97,7 @@ final class Supervisor {
    * @param wrapper as in {@link Sandbox.Entrance}
    * @param directory where the command starts, as it sees it
    * @param own all variables of the shell and the wrapper
+   * @param mergesErrors whether stderr is the same pipe or terminal as stdout
    * @param memoryBytes the limit for a cgroup; 0 for none
    */
   record Launch(
@@ -106,6 +107,7 @@ final class Supervisor {
       Map<String, String> own,
       boolean hasInput,
       Optional<RunPayload.Terminal> terminal,
+      boolean mergesErrors,
       long memoryBytes,
       Confinement confinement) {}
 

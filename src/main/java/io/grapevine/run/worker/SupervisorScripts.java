@@ -101,7 +101,7 @@ final class SupervisorScripts {
       arguments.addAll(List.of("/bin/sh", "-c", TERMINAL_SCRIPT, "grapevine"));
     }
     arguments.addAll(List.of("/bin/sh", "-c", INNER_SCRIPT, "grapevine", launch.directory()));
-    arguments.add(launch.terminal().filter(RunPayload.Terminal::hasErrors).isPresent() ? "6" : "8");
+    arguments.add(launch.mergesErrors() ? "6" : "8");
     arguments.add(launch.command().loader());
     return arguments;
   }

@@ -85,7 +85,7 @@ class ChannelControllerTest extends RestTest {
 
       assertThatExceptionOfType(PeerException.class)
           .isThrownBy(() -> channel.input().read())
-          .withMessageContaining("The connection to the worker")
+          .withMessageStartingWith("The connection to the worker")
           .matches(PeerException::isTemporary);
     }
   }
