@@ -1666,6 +1666,45 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/runs/{number}/retry:
+    x-feature: run
+    post:
+      operationId: retryRun
+      tags: [batches]
+      summary: Run the failed items of a sweep again
+      description: >-
+        The peer runs `grapevine retry` as its own user, so the items get the files as they are now, and their files come
+        back into the project. The new batch has the same label `sweep`. The answer comes when that batch is submitted, or
+        after 20 seconds if files are still being sent.
+      security: [{key: [admin]}]
+      parameters:
+        - name: number
+          in: path
+          required: true
+          description: The number of the run, as in the label `run`.
+          schema: {type: integer, format: int32}
+          example: 10
+        - name: batch
+          in: query
+          required: true
+          description: Id of the latest batch of the run.
+          schema: {type: string, format: uuid}
+          example: 01890a5d-ac96-774b-bcce-b302099a8057
+      responses:
+        "202":
+          description: The retry has begun.
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409":
+          description: "`not-retried`: the user of this peer has no such run, or the command has failed."
+          content:
+            application/problem+json:
+              schema: {$ref: "#/components/schemas/Problem"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/lenders:
     x-feature: run
     get:

@@ -17,7 +17,8 @@ const RESULTS_MAX = 200;
 const REASONS_MAX = 20;
 const EXAMPLES_MAX = 20;
 
-export async function show({ element, id, signal, may }) {
+export async function show(view) {
+  const { element, id, signal, may } = view;
   const path = 'batches/' + encodeURIComponent(id);
   const parts = { head: h('div'), timeline: h('section'), failures: h('section'), results: h('section') };
   let batch;
@@ -54,6 +55,9 @@ export async function show({ element, id, signal, may }) {
   }
 
   render(parts.head, await readBatch());
+  if (await aboutType(batch.type).showBatch?.(view, batch)) {
+    return;
+  }
   element.append(...Object.values(parts));
   showShares(parts.timeline, id, () => isOpen(batch), signal);
   follow(parts.head, () => (isOpen(batch) ? performance.now() : 0), readBatch);

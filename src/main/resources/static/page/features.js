@@ -17,6 +17,7 @@
 //     livePayload(payload)      adapts the payload of a live job; the form then suggests to run it live
 //     isDerived(requirement)    whether the peer adds this requirement from the payload
 //     fallbackName(job)         the name of a job whose payload is not known
+//     showBatch(view, batch)    may replace the view of a batch; resolves to whether it has
 //     columns(result)           the columns of a result in the table of a batch
 //   batchKinds   by the kind of a batch, an object that may have:
 //     title, item               what the batch and one of its items are called

@@ -3,6 +3,7 @@ package io.grapevine.run;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -24,6 +25,7 @@ import io.grapevine.membership.NetworkMembers;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
+import io.grapevine.run.command.BackgroundRetry;
 import io.grapevine.run.consent.Consent;
 import io.grapevine.run.folder.Folder;
 import io.grapevine.run.git.Shell;
@@ -595,6 +597,22 @@ class RunCommandIT {
     assertThat(results.resolve("logs").toFile().list()).containsOnly("a.in.out", "b.in.out");
     assertThat(Files.readString(results.resolve("table.csv")))
         .matches("item,status,.*\na.in,done,0,.*,box,a.in,a.in\nb.in,done,0,.*,box,b.in,b.in\n");
+  }
+
+  @Test
+  void retryForThePageUsesTheRecordAndTheFilesAsTheyAreNow() throws Exception {
+    String out = run("run", "--json", "--each", "a", "sh", "-c", "cp fixed {}").out();
+    JsonNode failed = Json.read(out.lines().toList().getLast().getBytes(UTF_8));
+    int number = failed.path("number").asInt();
+    Files.writeString(folder.resolve("fixed"), "now");
+    Map<String, String> user = Map.of("HOME", home.toString(), "PATH", System.getenv("PATH"));
+    BackgroundRetry page = new BackgroundRetry(user, data("laptop").resolve("access.key"));
+
+    assertThatIOException().isThrownBy(() -> page.retry(number, "another batch"));
+    page.retry(number, failed.path("job").asString());
+
+    Ended ended = run("wait", "" + number);
+    assertThat(ended.exitCode()).as(ended.errors()).isZero();
   }
 
   @ParameterizedTest

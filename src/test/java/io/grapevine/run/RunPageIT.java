@@ -14,11 +14,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
 /** The form for a command and the page of a run, in a real browser. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RunPageIT extends PageFixture {
   /** Root lends only containers, so the garage-pc pretends to have a normal user. */
   @BeforeAll
@@ -34,7 +38,9 @@ class RunPageIT extends PageFixture {
                 "testLending", Lending.class, () -> lending, it -> it.setPrimary(true)));
   }
 
+  /** It is first, since it begins with a machine that is not lent. */
   @Test
+  @Order(1)
   void commandRunsWithItsFilesAndShowsNoSecret(@TempDir Path folder) throws Exception {
     Lending lending = peer("garage-pc").getBean(Lending.class);
     assumeTrue(Lendings.hasSandbox(), "this system has no sandbox");
@@ -84,6 +90,35 @@ class RunPageIT extends PageFixture {
     browser.click("list");
     await().atMost(PATIENCE).until(() -> browser.script("return !!window.saved").equals("true"));
     assertThat(browser.script("return saved.text()")).isEqualTo("a b.txt\ngo\nlist\n");
+  }
+
+  @Test
+  void sweepIsATableThatSortsAndPlots() throws Exception {
+    assumeTrue(Lendings.hasSandbox(), "this system has no sandbox");
+    PeerId self = peer("garage-pc").getBean(Peer.class).peerId();
+    peer("garage-pc").getBean(Lending.class).set(new Lending.Terms(List.of(self), List.of()));
+    browser.open("about:blank");
+    browser.open(loginLink(administratorKey()));
+    browser.see("Run a command");
+
+    browser.script(
+        """
+        const items = ['echo loss 10', 'echo loss 9', `echo "%s" >&2; exit 3`].map((script, at) =>
+          ({ command: ['sh', '-c', script], item: { number: at + 1, values: { rate: `0.${at + 1}` } } }));
+        return import(new URL('page/api.js', document.baseURI))
+          .then(api => api.call('POST', 'batches?label=run=7&label=sweep=7-1', { body: JSON.stringify({ type: 'run', items }) }))
+          .then(batch => { location.hash = '#/batches/' + batch.id; });
+        """
+            .formatted(HOSTILE));
+
+    browser.see("Retry 1 item");
+    browser.see("Lowest: 9 at rate=0.2. Highest: 10 at rate=0.1.");
+    browser.see("0.3 failed (3) garage-pc");
+    browser.see(HOSTILE);
+    browser.click("Last line");
+    await().atMost(PATIENCE).until(() -> browser.textOf("tbody td").equals("2"));
+    browser.click("Retry 1 item");
+    browser.see("Where the run was started, use: grapevine retry 7");
   }
 
   private static List<ProcessHandle> sleepers() {

@@ -87,6 +87,10 @@ public enum ProblemType {
       "Machine cannot be lent",
       "Commands of other machines could not run safely here, or a setting fixes the terms. The"
           + " detail says what to do."),
+  NOT_RETRIED(
+      409,
+      "Run was not retried",
+      "This peer could not start the retry. The detail says what to do."),
   NOT_HANDED_OVER(
       409,
       "Jobs were not handed over",

@@ -11,6 +11,9 @@ final class RunAccess implements AccessRule {
     if (path.equals("/api/v1/lending") || path.equals(WorkspaceController.PATH)) {
       return Optional.of(Right.ADMIN); // The terms name paths of the owner.
     }
+    if (path.startsWith(RetryController.RUNS)) {
+      return Optional.of(Right.ADMIN); // It sends files of the owner, and writes to them.
+    }
     boolean isInput = method.equals("POST") && path.matches("/api/v1/jobs/[^/]+/stdin");
     boolean isChannel = path.matches("/api/v1/jobs/[^/]+/channel");
     return isInput || isChannel || path.equals(FileRulesController.PATH)

@@ -17,6 +17,7 @@ import org.springframework.context.annotation.Import;
   FileRulesController.class,
   JobWatches.class,
   LendingController.class,
+  RetryController.class,
   WorkspaceController.class,
   RunAccess.class,
   RunPolicy.class

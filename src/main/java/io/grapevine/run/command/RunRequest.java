@@ -6,6 +6,7 @@ import io.grapevine.cli.client.ThisProcess;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Option;
+import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
@@ -292,6 +293,11 @@ final class RunRequest {
     Map<String, Object> payload = new LinkedHashMap<>(needs);
     payload.put("command", placeholders.command(arguments.operands(), item));
     payload.put("env", variablesOf(item, variables));
+    if (items.isSweep()) {
+      Map<String, String> values = items.item(item);
+      values.replaceAll((_, value) -> FileNames.printable(value));
+      payload.put("item", Map.of("number", item + 1, "values", values));
+    }
     if (!out(item).isEmpty()) {
       payload.put("out", out(item));
     }

@@ -103,6 +103,8 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     if (run.items.isSweep()) {
       body.put("items", payloads);
       path.append("/api/v1/batches?label=run%3D").append(run.number);
+      // All retries have this label too, and by it the page joins their batches into one table.
+      path.append("&label=sweep%3D" + run.number + "-" + run.startedAt.getEpochSecond());
       workers.forEach(worker -> path.append("&worker=").append(worker));
       options.forEach(
           (name, value) -> {

@@ -518,6 +518,9 @@ final class Execution {
     result.put("machine", peer.name()).put("peerId", peer.id().toString());
     result.put("bytesFetched", state.bytesFetched()).put("outOfMemory", isOutOfMemory);
     result.put("cold", space.isCold()).put("gitChanged", changes.isGitChanged());
+    if (isItem) {
+      result.put("lastLine", LastLine.of(status, supervisor.stdout(), supervisor.stderr()));
+    }
     result.set("caches", JsonMapper.shared().valueToTree(space.measure(changes.caches(), nanos)));
     changes.unmatched().forEach(result.putArray("unmatched")::add);
     Tree outputs = Tree.of(entries).plus(changes.asOutputs());

@@ -91,6 +91,13 @@ class RunAccessTest extends RestTest {
         .isEqualTo(200);
   }
 
+  @Test
+  void rightRunDoesNotRetryWithTheFilesOfTheOwner() throws Exception {
+    String path = "/api/v1/runs/1/retry?batch=01890a5d-ac96-774b-bcce-b302099a8057";
+
+    assertThat(post(path, "", "Authorization", "Bearer " + RUNNER).statusCode()).isEqualTo(403);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"/python.zip", "/page/features.json", "/page/run/index.js"})
   void filesThatAreTheSameAtEveryPeerNeedNoKey(String path) throws Exception {

@@ -5,6 +5,7 @@ import { link } from '../router.js';
 import { lineOf } from './command-line.js';
 import { lendingAdvice, RUN, showRunForm } from './form.js';
 import { runInput, runResult } from './result.js';
+import { showSweep } from './sweep.js';
 
 export default {
   actions: may => may('run') && h('a', { class: 'button quiet', href: link('new', { type: RUN }) }, 'Run a command'),
@@ -12,6 +13,7 @@ export default {
     [RUN]: {
       right: 'run',
       showForm: showRunForm,
+      showBatch: showSweep,
       panel: runResult,
       input: runInput,
       advice: job => job.status === 'SOLICITING' && lendingAdvice(),
