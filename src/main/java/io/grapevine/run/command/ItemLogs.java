@@ -1,7 +1,5 @@
 package io.grapevine.run.command;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 
 import io.grapevine.files.Blobs;
@@ -31,7 +29,6 @@ record ItemLogs(Path folder) {
   static final List<String> STREAMS = List.of("stdout", "stderr");
 
   private static final int LINE_BYTES_MAX = 64 << 10;
-  private static final int TAIL_BYTES = 4096;
 
   Path file(String item, String stream) {
     return folder.resolve(item + "." + stream.substring("std".length()));
@@ -41,14 +38,13 @@ record ItemLogs(Path folder) {
    * Replaces a log, without a sync. Standard output may be data, so it stays as it is.
    *
    * @param content null if the stream was empty
-   * @return its last line that is not blank
    */
-  String write(String item, String stream, @Nullable BlobId content, Blocks blocks)
+  void write(String item, String stream, @Nullable BlobId content, Blocks blocks)
       throws IOException {
     ResultFolder.removeLink(folder);
     if (content == null) {
       Files.deleteIfExists(file(item, stream));
-      return "";
+      return;
     }
     Path draft = Files.createDirectories(folder).resolve(".draft");
     Files.deleteIfExists(draft);
@@ -61,17 +57,9 @@ record ItemLogs(Path folder) {
           in.transferTo(out);
         }
       }
-      return lastLine(Files.move(draft, file(item, stream), StandardCopyOption.ATOMIC_MOVE));
+      Files.move(draft, file(item, stream), StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(draft);
-    }
-  }
-
-  private static String lastLine(Path file) throws IOException {
-    try (InputStream in = Files.newInputStream(file, NOFOLLOW_LINKS)) {
-      in.skipNBytes(Math.max(0, Files.size(file) - TAIL_BYTES));
-      List<String> lines = new String(in.readAllBytes(), UTF_8).strip().lines().toList();
-      return lines.isEmpty() ? "" : lines.getLast();
     }
   }
 

@@ -196,7 +196,7 @@ final class SweepResults implements SweepMerge.Contents {
       return Row.withoutResult(item, batch, "failed", "No machine has its files any more.");
     }
     Tree outputs = id.isEmpty() ? Tree.EMPTY : client.tree(id.get());
-    List<String> lastLines = writeLogs(item, outputs);
+    writeLogs(item, outputs);
     List<String> out = request.out(item);
     if (!round.rules.containsKey(out)) {
       round.rules.put(out, files.rules(sent, out));
@@ -218,7 +218,7 @@ final class SweepResults implements SweepMerge.Contents {
     return new Row(
         item,
         batch,
-        cells(result, lastLines.getFirst(), lastLines.getLast()),
+        cells(result),
         JobResult.unmatched(run, request.out(item), result),
         JobResult.caches(result).stream()
             .filter(path -> !path.endsWith("__pycache__") && path.length() <= CELL_LENGTH_MAX)
@@ -230,10 +230,10 @@ final class SweepResults implements SweepMerge.Contents {
         changedGit);
   }
 
-  private static List<String> cells(JsonNode result, String output, String error) {
+  private static List<String> cells(JsonNode result) {
     int code = JobResult.exitCode(result);
     String failure = result.path("outOfMemory").asBoolean(false) ? "out of memory" : "failed";
-    String line = code == 0 || error.isEmpty() ? output : error;
+    String line = result.path("lastLine").stringValueOpt().orElse("");
     int length = Math.min(CELL_LENGTH_MAX, line.codePointCount(0, line.length()));
     return List.of(
         code == 0 ? SweepTable.DONE : failure,
@@ -243,14 +243,11 @@ final class SweepResults implements SweepMerge.Contents {
         line.substring(0, line.offsetByCodePoints(0, length)));
   }
 
-  /** Returns the last line of each stream. */
-  private List<String> writeLogs(int item, Tree outputs) throws IOException {
+  private void writeLogs(int item, Tree outputs) throws IOException {
     Blocks blocks = client.blocks(outputs.filter(ItemLogs.STREAMS::contains));
-    List<String> lastLines = new ArrayList<>();
     for (String stream : ItemLogs.STREAMS) {
-      lastLines.add(logs.write(folders.get(item), stream, contentOf(outputs, stream), blocks));
+      logs.write(folders.get(item), stream, contentOf(outputs, stream), blocks);
     }
-    return lastLines;
   }
 
   private static @Nullable BlobId contentOf(Tree outputs, String stream) {
