@@ -17,6 +17,7 @@ import io.grapevine.run.folder.SweepJournal.Arrived;
 import io.grapevine.run.folder.SweepJournal.Event;
 import io.grapevine.run.folder.SweepJournal.Retracted;
 import io.grapevine.run.folder.SweepJournal.Settled;
+import io.grapevine.run.folder.SweepSource.LostException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -25,7 +26,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -112,12 +112,7 @@ public final class SweepMerge {
       Outcome outcome, List<String> contested, List<String> spared, List<Change> apart) {}
 
   /** A change that an item has made. */
-  private record Write(Arrived owner, Change change) {}
-
-  /** The content of a file is neither here nor on any machine. */
-  private static final class LostException extends IOException {
-    private static final long serialVersionUID = 1;
-  }
+  record Write(Arrived owner, Change change) {}
 
   private final Path root;
   private final Layout layout;
@@ -397,50 +392,8 @@ public final class SweepMerge {
     return paths;
   }
 
-  /**
-   * Reads the files that the steps need, all in one stream. If no machine has a result any more, as
-   * at a retry weeks later, the version that has landed in the project serves.
-   */
   private Source source(List<Write> writes, List<Change> steps) throws IOException {
-    Set<BlobId> wanted = new LinkedHashSet<>();
-    for (Change step : steps) {
-      if (step.after() != null && !MergePlan.isMetadataOnly(step)) {
-        Optional.ofNullable(step.after().content()).ifPresent(wanted::add);
-      }
-    }
-    Map<Integer, Boolean> isFetched = new HashMap<>();
-    Set<BlobId> readable = new HashSet<>();
-    Map<BlobId, String> landed = new HashMap<>();
-    for (Write write : writes) {
-      Entry after = write.change().after();
-      int item = write.owner().item();
-      if (after != null && after.content() != null && wanted.contains(after.content())) {
-        if (!isFetched.containsKey(item)) {
-          isFetched.put(item, contents.fetch(item, write.owner().result()));
-        }
-        landed.put(after.content(), after.path());
-        if (isFetched.getOrDefault(item, false)) {
-          readable.add(after.content());
-        }
-      }
-    }
-    Blocks blocks = contents.blocks(wanted.stream().filter(readable::contains).toList());
-    LocalFiles here = readable.containsAll(wanted) ? null : project.look(project.traits());
-    landed.entrySet().removeIf(it -> readable.contains(it.getKey()) || !has(here, it));
-    return (folder, name, entry) -> {
-      if (entry.content() == null || readable.contains(entry.content())) {
-        FolderMerge.download(blocks, folder, name, entry);
-      } else if (landed.containsKey(entry.content())) {
-        Path file = root.resolve(FileNames.toPath(landed.get(entry.content())));
-        FolderMerge.copy(file, false, folder, name, entry);
-      } else {
-        throw new LostException();
-      }
-    };
-  }
-
-  private static boolean has(@Nullable LocalFiles here, Map.Entry<BlobId, String> file) {
-    return here != null && here.at(file.getValue()).holds(Entry.file("any", file.getKey(), 0));
+    return new SweepSource(root, project, contents, writes, steps);
   }
 
   /**
