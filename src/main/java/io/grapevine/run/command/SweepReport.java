@@ -36,7 +36,7 @@ record SweepReport(RunRecord run, Collection<Row> rows, Summary files) {
     if (!failed.isEmpty()) {
       Row first = failed.getFirst();
       String why = first.lastLine().isEmpty() ? "" : ": " + first.lastLine();
-      lines.add(run.items.folders().get(first.item()) + " failed" + why);
+      lines.add("item " + run.items.folders().get(first.item()) + " failed" + why);
       lines.add(lackedCaches(first, done));
     }
     lines.addAll(unmatched(done));
@@ -51,8 +51,7 @@ record SweepReport(RunRecord run, Collection<Row> rows, Summary files) {
     List<String> lines = new ArrayList<>(List.of(merge.summary().replaceFirst("^; ", "")));
     if (!files.contested().isEmpty()) {
       lines.add(
-          ("written by several items, so each version is in %s/ITEM/, and the original is"
-                  + " restored or still absent: %s")
+          "written by several items, so the versions are in %s/ITEM/ and any original is restored: %s"
               .formatted(run.name(), shown(files.contested())));
     }
     if (!files.spared().isEmpty()) {

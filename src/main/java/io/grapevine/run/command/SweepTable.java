@@ -41,8 +41,9 @@ final class SweepTable {
   /** What a spreadsheet takes for the start of a formula. Many locales split cells at ";". */
   private static final Pattern FORMULA = Pattern.compile("(^|;)(?=[\\s\\p{Z}\"]*[-=+@－＝＋＠])");
 
-  private static final Pattern NUMBER =
-      Pattern.compile("[-+](\\d+\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?");
+  /** A signed number, or an option such as "--level=3". Neither can call a function. */
+  private static final Pattern HARMLESS =
+      Pattern.compile("[-+](\\d+\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?|--?[A-Za-z][\\w.-]*(=[\\w.-]*)?");
 
   /**
    * The end of one item.
@@ -228,7 +229,7 @@ final class SweepTable {
   static String cell(String value) {
     // CSV has no escapes, and some readers end a row at Unicode's line separators.
     String text = Terminal.printable(value.replaceAll("[\\t\\x85\\p{Zl}\\p{Zp}]", " "));
-    text = NUMBER.matcher(text).matches() ? text : FORMULA.matcher(text).replaceAll("$1'");
+    text = HARMLESS.matcher(text).matches() ? text : FORMULA.matcher(text).replaceAll("$1'");
     return text.contains(",") || text.contains("\"") || text.contains("\n")
         ? '"' + text.replace("\"", "\"\"") + '"'
         : text;

@@ -127,11 +127,13 @@ class SweepResultsTest {
   }
 
   @Test
-  void tableGuardsEveryFormulaAndLeavesNumbersAlone() {
+  void tableGuardsEveryFormulaAndLeavesNumbersAndOptionsAlone() {
     assertThat(Stream.of("=A1", "-2+A1", "+A1", "@A1", "\t=A1", "a;=A1").map(SweepTable::cell))
         .containsExactly("'=A1", "'-2+A1", "'+A1", "'@A1", "' =A1", "a;'=A1");
-    assertThat(Stream.of("-0.5", "-1e-3", "a=b").map(SweepTable::cell))
-        .containsExactly("-0.5", "-1e-3", "a=b");
+    assertThat(Stream.of("-0.5", "-1e-3", "a=b", "-O2", "--x=1").map(SweepTable::cell))
+        .containsExactly("-0.5", "-1e-3", "a=b", "-O2", "--x=1");
+    assertThat(Stream.of("-cmd|x!A0", "--x=SUM(1)").map(SweepTable::cell))
+        .allMatch(cell -> cell.startsWith("'"));
   }
 
   @Test
