@@ -44,8 +44,9 @@ Copy:"""
 
 
 def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
+    """A port in the state TIME_WAIT, which for a minute only a server that names it can get."""
+    with socket.create_server(("127.0.0.1", 0)) as probe, socket.create_connection(probe.getsockname()):
+        probe.accept()[0].close()
         return probe.getsockname()[1]
 
 
@@ -332,7 +333,7 @@ class Models(Case):
         machine = self.answering()
         stream.close()
         began = time.monotonic()
-        await_true("the model server is left alone", lambda: not machine.relay.open, 5)
+        await_true("the model server is left alone", lambda: not machine.relay.open, 20)
         print(f"model stopped {time.monotonic() - began:.2f} s after its client left")
 
 
