@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 
 /** Several requesters on one database: what one leaves unfinished, another one ends. */
 abstract class TakeOverContract {
-  private static final Duration LEASE = Duration.ofMillis(600);
+  private static final Duration LEASE = Duration.ofMillis(1_500);
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private final List<AutoCloseable> opened = new ArrayList<>();
