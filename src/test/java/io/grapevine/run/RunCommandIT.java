@@ -16,6 +16,7 @@ import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.ledger.OutcomeQuery;
@@ -34,6 +35,7 @@ import io.grapevine.run.worker.Lendings;
 import io.grapevine.testing.Damage;
 import io.grapevine.testing.Programs;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -45,9 +47,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -203,7 +207,8 @@ class RunCommandIT {
             "; new here: new.txt (5 B)\n");
     assertThat(ended.exitCode()).isEqualTo(3);
     assertThat(folder.resolve("new.txt")).hasContent("made");
-    Outcome heard = awaitLatestOutcomeAtTheBox(JobStatus.FAILED);
+    Outcome heard = awaitLatestOutcomeAtTheBox();
+    assertThat(heard.status()).isEqualTo(JobStatus.FAILED);
     assertThat(heard.failure()).as("strangers get no detail").isEqualTo(Failure.ofResult(""));
     assertThat(heard.hasResult()).isTrue();
     assertThat(heard.attempts()).isEqualTo(1);
@@ -669,12 +674,15 @@ class RunCommandIT {
   @Test
   void errorOnThisMachineEndsNoSweepAndRepeatsNoItem() throws Exception {
     String count = "$HOME/" + UUID.randomUUID();
-    String gate = run("run", "-d", "sleep", "2").out().strip();
+    String latch = UUID.randomUUID().toString();
+    String hold = "touch $HOME/$0; while test -e $HOME/$0; do sleep 0.1; done";
+    String gate = run("run", "-d", "sh", "-c", hold, latch).out().strip();
     String name = "run-" + (Integer.parseInt(gate) + 1);
     String script = "echo {} >>" + count + "; test {} = a || exec sleep 600";
     String number = run("run", "-d", "--after", gate, "--each", "a,b", "sh", "-c", script).out();
     // A file is in the place of the folder for the results.
     Path obstacle = Files.writeString(folder.resolve(name), "");
+    Files.delete(awaitFile(latch));
     await().atMost(PATIENCE).until(() -> run("jobs").out().contains("for its files"));
 
     assertThat(run("retry").errors()).contains("is not over");
@@ -771,13 +779,36 @@ class RunCommandIT {
     assertThat(config).hasContent("mine");
   }
 
-  private Outcome awaitLatestOutcomeAtTheBox(JobStatus status) {
-    OutcomeQuery query = new OutcomeQuery(Long.MAX_VALUE, 1, status, null, null, null, null);
+  /** Waits for a file with this name on any machine. */
+  private static Path awaitFile(String name) {
     return await()
         .atMost(PATIENCE)
-        .until(() -> coordination("box").ledger().page(query).outcomes(), all -> !all.isEmpty())
-        .getFirst()
-        .outcome();
+        .ignoreExceptionsInstanceOf(UncheckedIOException.class) // Other files come and go.
+        .until(
+            () -> {
+              try (Stream<Path> all = Files.walk(home)) {
+                return all.filter(it -> it.endsWith(name)).findAny();
+              }
+            },
+            Optional::isPresent)
+        .orElseThrow();
+  }
+
+  /** What the box has heard of the latest job of the laptop. */
+  private Outcome awaitLatestOutcomeAtTheBox() {
+    JobQuery latest = JobQuery.of(new JobQuery.Scope.Jobs(), null, 1);
+    JobId job = coordination("laptop").journal().list(latest).jobs().getFirst().id();
+    OutcomeQuery recent = new OutcomeQuery(Long.MAX_VALUE, 100, null, null, null, null, null);
+    return await()
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                coordination("box").ledger().page(recent).outcomes().stream()
+                    .map(it -> it.outcome())
+                    .filter(it -> it.job().equals(job))
+                    .findAny(),
+            Optional::isPresent)
+        .orElseThrow();
   }
 
   private CoordinationService coordination(String machine) {
