@@ -115,13 +115,22 @@ final class RunCommands {
       words.remove("--");
       words.addAll(List.of("--", "sh", "-c", ShellMessage.START_SHELL));
       return run(Arguments.parse(words));
-    } else if (!arguments.options().isEmpty()) {
+    } else if (RunCommand.SHELL.options().stream().anyMatch(arguments::has)) {
       throw new UsageException("A shell inside a run has what the run has. Leave the options out.");
     }
     RunRecord run = find(arguments.operands());
     peer.requireRunning();
     lookAt(run);
-    return InnerShell.run(terminal, peer, run);
+    int code = InnerShell.run(terminalForOutput(), peer, run);
+    terminal.json().line("shell").with("number", run.number).with("exitCode", code).print();
+    return code;
+  }
+
+  /** With {@code --json}, stdout is reserved, so a command's output goes to stderr unchanged. */
+  private Terminal terminalForOutput() {
+    return terminal.json().isOn()
+        ? terminal.withOutput(terminal.errors(), terminal.errors())
+        : terminal;
   }
 
   /** The run that has the name of {@code --once}. One that ended without a start has freed it. */
@@ -212,11 +221,7 @@ final class RunCommands {
       if (run.items.isSweep() && !run.id.isEmpty()) {
         status.say(run + ": " + Words.count(run.pending.size(), "item") + "; " + run.sent);
       }
-      // With --json, stdout is reserved, so the command's own output goes to stderr unchanged.
-      Terminal shown =
-          terminal.json().isOn()
-              ? terminal.withOutput(terminal.errors(), terminal.errors())
-              : terminal;
+      Terminal shown = terminalForOutput();
       RunFollower follower = new RunFollower(shown, peer, run, RunFollower.Role.OWNER, status);
       int code =
           run.window == null
