@@ -229,6 +229,16 @@ class RunCommandIT {
   }
 
   @Test
+  void outputThatCannotBeWrittenEndsTheRunAsAFailure() throws Exception {
+    List<String> full = List.of("sh", "-c", "exec \"$@\" >/dev/full", "sh");
+
+    Ended ended = end(launch(full, "laptop", "run", "sh", "-c", "echo result; exec sleep 600"));
+
+    assertThat(ended.errors()).contains("the output cannot be written");
+    assertThat(ended.exitCode()).isEqualTo(125);
+  }
+
+  @Test
   void runThatStashesLeavesTheEditsHereAlone() throws Exception {
     Shell here = Shell.withGitConfig(home.resolve("git-user"));
     here.run(folder, "git init -q; echo first >a; git add a; git commit -qm one; echo edited >a");

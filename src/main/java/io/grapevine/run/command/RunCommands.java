@@ -277,7 +277,9 @@ final class RunCommands {
               "the output of the items is in "
                   + run.folder.resolve(run.name()).resolve(ItemLogs.FOLDER));
         } else if (!run.id.isEmpty() && !peer.call("GET", run.path()).path("attempts").isEmpty()) {
-          new RunOutput(output.terminal(), peer, run.id, status).print();
+          RunOutput log = new RunOutput(output.terminal(), peer, run.id, status);
+          log.print();
+          code = log.isIncomplete() ? RunRecord.FAILED : code;
         }
         state = run.isClosed() ? "" : peek(run);
         status.say(run.isClosed() ? run.report : run + " " + state);

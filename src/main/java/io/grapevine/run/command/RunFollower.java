@@ -77,7 +77,7 @@ final class RunFollower {
       look();
       if (output != null && output.isUnread()) {
         if (role != Role.OWNER) {
-          return UNREAD;
+          return output.isIncomplete() ? RunRecord.FAILED : UNREAD;
         }
         run.requestCancel(StopSignal.TERMINATE);
       }
@@ -192,7 +192,7 @@ final class RunFollower {
     }
     status.say(run.report);
     if (output != null && output.isUnread()) {
-      return UNREAD;
+      return output.isIncomplete() ? RunRecord.FAILED : UNREAD;
     }
     return output != null && output.isIncomplete() && run.exitCode == 0
         ? RunRecord.FAILED

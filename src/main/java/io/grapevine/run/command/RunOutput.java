@@ -175,11 +175,12 @@ final class RunOutput {
         status.clear();
         target.write(bytes, offset, length);
         if (target.checkError() && !isUnread && (!hadTerminal || Terminal.isOpen())) {
+          if (!mayBePipe(target.equals(terminal.out()) ? "/dev/stdout" : "/dev/stderr")) {
+            isIncomplete = true;
+            status.say("the output cannot be written. Is its disk full, or is it closed?");
+          }
           isUnread = true;
           news.release();
-          if (target.equals(terminal.out()) && !mayBePipe("/dev/stdout")) {
-            status.say("the output cannot be written, so the run is ended. Is its disk full?");
-          }
         }
       }
     }

@@ -10,10 +10,12 @@ import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -77,6 +79,27 @@ class SandboxContractTest {
                 "echo '%s' >A.java; $JAVA_HOME/bin/java -XX:TieredStopAtLevel=1 A.java"
                     .formatted(source)))
         .isEqualTo("true");
+  }
+
+  @Test
+  void commandFollowsTheAffinityThatThePeerSets() throws IOException {
+    String script = "echo up; until [ $(nproc) = 1 ]; do sleep 0.1; done";
+    BitSet one =
+        Processors.ofThisMachine(1, 0).new Booking().book(OptionalInt.empty(), 1).affinity();
+    one.clear(one.nextSetBit(0) + 1, one.length());
+    ReadablePaths readable = new ReadablePaths(Programs.readable(List.of()), List.of());
+
+    try (var command = new SandboxedCommand(level, run, Optional.empty(), readable, script)) {
+      command.awaitOutput("up");
+      await()
+          .atMost(SandboxedCommand.PATIENCE)
+          .until(
+              () -> {
+                command.processes.setAffinity(one);
+                return command.supervisor.status().isPresent();
+              });
+      assertThat(command.exitStatus()).isZero();
+    }
   }
 
   @Test

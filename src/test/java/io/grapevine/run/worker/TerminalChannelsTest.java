@@ -173,6 +173,7 @@ class TerminalChannelsTest {
   private SandboxedCommand start(String script, ObjectNode payload) throws IOException {
     ReadablePaths readable = new ReadablePaths(Programs.readable(List.of()), List.of(machine));
     Path run = Files.createDirectories(machine.resolve("run"));
-    return new SandboxedCommand(level, run, Optional.empty(), readable, SandboxedCommand.payload(script).setAll(payload));
+    return new SandboxedCommand(
+        level, run, Optional.empty(), readable, SandboxedCommand.payload(script).setAll(payload));
   }
 }
