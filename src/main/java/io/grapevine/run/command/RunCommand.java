@@ -54,6 +54,8 @@ enum RunCommand implements Command {
       RunOption.FRESH,
       RunOption.GIT_HISTORY,
       RunOption.ENV,
+      RunOption.PORT,
+      RunOption.LIVE,
       RunOption.TTY,
       RunOption.NO_TTY,
       RunOption.YES),

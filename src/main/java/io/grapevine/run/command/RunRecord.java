@@ -207,8 +207,8 @@ final class RunRecord {
   }
 
   /**
-   * Notes whether the latest key in the run's terminal was Ctrl+C. A program that reads keys gets
-   * it without a signal to the job, and may end with exit code 0 because of it.
+   * Notes whether the latest key in the run's terminal was Ctrl+C or Ctrl+\. A program that reads
+   * keys gets it without a signal to the job, and may end with exit code 0 because of it.
    */
   void noteLastKey(boolean isInterrupt) {
     try {

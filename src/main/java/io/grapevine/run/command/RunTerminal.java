@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * input and output, so they outlast a lost connection. The size and the mode have channels.
  */
 final class RunTerminal implements KeyFilter.Target, AutoCloseable {
+  private static final byte CTRL_BACKSLASH = 28;
   private static final long MODE_SECONDS = 3;
   private static final long RETRY_MILLIS = 1000;
 
@@ -157,8 +158,9 @@ final class RunTerminal implements KeyFilter.Target, AutoCloseable {
 
   @Override
   public void send(byte[] typed) {
-    hasTyped |= !new String(typed, US_ASCII).isBlank();
-    if (endsWithInterrupt != (typed[typed.length - 1] == KeyFilter.CTRL_C)) {
+    hasTyped |= !new String(typed, US_ASCII).matches("[\r\n]*");
+    byte last = typed[typed.length - 1];
+    if (endsWithInterrupt != (last == KeyFilter.CTRL_C || last == CTRL_BACKSLASH)) {
       endsWithInterrupt = !endsWithInterrupt;
       run.noteLastKey(endsWithInterrupt);
     }

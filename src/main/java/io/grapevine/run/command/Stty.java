@@ -14,8 +14,8 @@ import java.util.Optional;
 /**
  * The terminal at the standard input of this process, which POSIX {@code stty} reads and sets.
  *
- * <p>A call of stty takes a few milliseconds. A library such as JLine, or any call of C from Java,
- * would add a large part of the command's time to start.
+ * <p>The five short processes for a raw terminal cost the JVM less than a tenth of the processor
+ * time that JLine 4.6 with its FFM provider takes, and the command has to start in 0.3 seconds.
  */
 final class Stty {
   // The standard streams, as bits.

@@ -107,7 +107,7 @@ final class InnerShells implements AutoCloseable {
 
   private synchronized void requireOpen() throws ChannelException {
     if (isClosed) {
-      throw new ChannelException("The command has ended.");
+      throw new ChannelException("The command has ended, or the peer of its machine restarts.");
     }
   }
 

@@ -48,6 +48,18 @@ class RunRecordTest {
   }
 
   @Test
+  void runCountsAsInterruptedInEveryProcessWhileCtrlCIsItsLastKey() throws IOException {
+    RunRecord run = create();
+    run.save();
+    RunRecord elsewhere = new Runs(terminal()).find("" + run.number);
+
+    run.noteLastKey(true);
+    assertThat(elsewhere.isInterrupted()).isTrue();
+    run.noteLastKey(false);
+    assertThat(elsewhere.isInterrupted()).isFalse();
+  }
+
+  @Test
   void requestIsKeptUntilThePeerHasAnsweredIt() throws IOException {
     RunRecord run = create();
     RunSubmission request = RunSubmission.create(Optional.empty(), "/", Map.of("TOKEN", "s3cr3t"));
