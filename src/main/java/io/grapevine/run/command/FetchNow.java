@@ -42,7 +42,7 @@ record FetchNow(Terminal terminal, PeerClient peer, RunRecord run, StatusLine st
       }
     } catch (PeerException lost) {
       if (lost.isTemporary() && lost.status() != PeerException.NO_ANSWER) {
-        status.say(run + " cannot be reached now, so this waits for its end: " + lost.getMessage());
+        status.say(run + " has not begun or cannot be reached, so this waits for its end");
       }
       return OptionalInt.empty();
     }

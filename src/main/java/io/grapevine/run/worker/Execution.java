@@ -1,5 +1,7 @@
 package io.grapevine.run.worker;
 
+import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.ChannelException;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileNames;
@@ -193,8 +195,7 @@ final class Execution {
     } else {
       console.resume(supervisor);
     }
-    Instant started = Instant.now().minusNanos(System.nanoTime() - state.startNanos());
-    job.serve(SnapshotClient.CHANNEL, it -> space.serveFiles(it, job.attempt().number(), started));
+    job.serve(SnapshotClient.CHANNEL, it -> serveFiles(it, job.attempt().number(), space));
     Runnable checkpoint = () -> checkpoint(payload, space, peer, job.requester(), awarded);
     while (true) {
       int status;
@@ -221,6 +222,14 @@ final class Execution {
           "exit code %d; retry %d of %d".formatted(status, state.starts(), payload.retries()));
       start(job, payload, space, console);
     }
+  }
+
+  private void serveFiles(Channel channel, int attempt, Workspace space) throws IOException {
+    if (supervisor.status().isPresent()) {
+      throw new ChannelException("The command has ended. Its files come with its result.");
+    }
+    Instant started = Instant.now().minusNanos(System.nanoTime() - state.startNanos());
+    space.serveFiles(channel, attempt, started);
   }
 
   private boolean mayRetry(JobContext job, RunPayload payload, RunConsole console)
