@@ -10,6 +10,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.grapevine.cli.commands.Command;
+import io.grapevine.coordination.Channel;
 import io.grapevine.testing.Features;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -187,14 +188,16 @@ class PackageArrows {
           .that()
           .resideInAPackage(WORK)
           .should()
-          .onlyDependOnClassesThat()
-          .resideInAnyPackage(
-              WORK,
-              named("job"),
-              named("libp2p.peer"),
-              "java..",
-              "tools.jackson..",
-              "org.jspecify..");
+          .onlyDependOnClassesThat(
+              JavaClass.Predicates.resideInAnyPackage(
+                      WORK,
+                      named("job"),
+                      named("libp2p.peer"),
+                      "java..",
+                      "tools.jackson..",
+                      "org.jspecify..")
+                  // A handler gets the same stream that the network and the command use.
+                  .or(JavaClass.Predicates.equivalentTo(Channel.class)));
 
   @ArchTest
   static final ArchRule runnerIsAnAdapterOnHandlers =
