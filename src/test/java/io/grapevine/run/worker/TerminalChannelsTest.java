@@ -49,7 +49,7 @@ class TerminalChannelsTest {
 
   @Test
   void terminalControlsTheCommandAndFollowsTheSize() throws IOException {
-    String script = "tty >/dev/null && stty -echo size >/dev/tty; read _; stty size >&2";
+    String script = "tty >/dev/null && stty -echo && stty size >/dev/tty; read _; stty size >&2";
     try (SandboxedCommand command = start(script, withTerminal(true))) {
       command.awaitOutput("30 100");
 
