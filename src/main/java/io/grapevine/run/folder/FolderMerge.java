@@ -163,7 +163,9 @@ public final class FolderMerge {
     Traits traits = traits();
     LocalFiles here = look(traits);
     EarlyFiles early = new EarlyFiles(recover(), sent, sentNanos, attempt, here);
-    Screened screened = admit(run.since(sent), rules, here, sentNanos, early);
+    // A worker could otherwise change any file for a while, and no report would name it.
+    List<Change> claimed = run.since(sent).stream().filter(snapshot::wasAskedFor).toList();
+    Screened screened = admit(claimed, rules, here, sentNanos, early);
     ResultTimes times = new ResultTimes(sent, run, screened.changes(), traits.nowNanos());
     // The search for edits costs a stat for each file of the project, too much for each second.
     long ceiling =

@@ -67,6 +67,13 @@ public final class SnapshotClient implements Closeable {
       return isIn(paths, path) && !isIn(unread, path) && !unread.contains(".");
     }
 
+    /** Whether a change is within the paths, or gives one of them a directory to be in. */
+    boolean wasAskedFor(Tree.Change change) {
+      return isIn(paths, change.path())
+          || (MergePlan.isFolder(change.after())
+              && paths.stream().anyMatch(path -> path.startsWith(change.path() + "/")));
+    }
+
     private static boolean isIn(Set<String> folders, String path) {
       return folders.contains(path) || WorkingCopy.isBelow(path, folders);
     }

@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -132,6 +133,18 @@ class EarlyFilesTest {
     fetch("logs");
 
     assertThat(here("ls -A . logs")).isEqualTo(".:\nfirst\nlogs\n\nlogs:\nb");
+  }
+
+  @Test
+  void workerChangesNothingEarlyOutsideThePathsThatWereAskedFor() throws IOException {
+    send("echo mine > Makefile; echo mine > notes");
+    there("mkdir -p out/logs; echo 1 | tee out/logs/a out/other Makefile; rm notes");
+    RunChanges all = link.client().take(List.of("")).changes();
+
+    merge(new Progress(all, Set.of("out/logs"), Set.of(), false, true));
+
+    assertThat(here("cat Makefile notes; find out").lines())
+        .containsExactly("mine", "mine", "out", "out/logs", "out/logs/a");
   }
 
   @Test
