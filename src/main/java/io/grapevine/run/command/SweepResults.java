@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -74,6 +75,9 @@ final class SweepResults implements SweepMerge.Contents {
 
   /** The results that the peer has confirmed since the last merge. */
   private final Set<String> fetched = new HashSet<>();
+
+  /** The items whose results no machine has, as far as the last merge has asked for them. */
+  private final Set<Integer> unavailable = new TreeSet<>();
 
   /** The batch as the peer has last reported it. */
   private @Nullable JsonNode state;
@@ -192,8 +196,7 @@ final class SweepResults implements SweepMerge.Contents {
     Optional<BlobId> id = JobResult.outputs(result);
     String worker = result.path("peerId").asString("");
     if (id.isPresent() && !fetch(id.get(), worker)) {
-      // It counts as failed, so that a retry runs it.
-      return Row.withoutResult(item, batch, "failed", "No machine has its files any more.");
+      return lostRow(item);
     }
     Tree outputs = id.isEmpty() ? Tree.EMPTY : client.tree(id.get());
     writeLogs(item, outputs);
@@ -230,6 +233,11 @@ final class SweepResults implements SweepMerge.Contents {
         changedGit);
   }
 
+  /** The item counts as failed, so that a retry runs it. */
+  private Row lostRow(int item) {
+    return Row.withoutResult(item, batch, "failed", "No machine has its files any more.");
+  }
+
   private static List<String> cells(JsonNode result) {
     int code = JobResult.exitCode(result);
     String failure = result.path("outOfMemory").asBoolean(false) ? "out of memory" : "failed";
@@ -256,6 +264,7 @@ final class SweepResults implements SweepMerge.Contents {
 
   private Progress commit(Round round) throws IOException {
     Progress progress;
+    unavailable.clear();
     try {
       merge.record(round.results);
       progress = merge.settle();
@@ -264,6 +273,9 @@ final class SweepResults implements SweepMerge.Contents {
     }
     if (run.arguments().has(RunOption.OUT)) {
       new FetchedCaches(run).mark(round.caches, progress.changes(), files.rules(sent));
+    }
+    if (!progress.lost().isEmpty()) {
+      unavailable.forEach(item -> round.rows.add(lostRow(item)));
     }
     if (!round.rows.isEmpty()) {
       syncLogs(round.rows);
@@ -298,7 +310,11 @@ final class SweepResults implements SweepMerge.Contents {
   @Override
   public boolean fetch(int item, String result) throws IOException {
     Row row = table.row(item);
-    return fetch(BlobId.parse(result), row == null ? "" : row.worker());
+    boolean isFetched = fetch(BlobId.parse(result), row == null ? "" : row.worker());
+    if (!isFetched) {
+      unavailable.add(item);
+    }
+    return isFetched;
   }
 
   private boolean fetch(BlobId outputs, String worker) throws IOException {

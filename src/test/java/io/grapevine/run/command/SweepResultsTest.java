@@ -9,9 +9,14 @@ import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Settings;
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
+import io.grapevine.run.command.SweepTable.Row;
 import io.grapevine.run.folder.Project;
+import io.grapevine.run.folder.RunChanges;
+import io.grapevine.run.folder.SweepMerge;
+import io.grapevine.run.folder.SweepMerge.ItemResult;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -22,6 +27,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -96,6 +102,28 @@ class SweepResultsTest {
 
     assertThat(new SweepTable(run).unfinished()).containsExactly(0);
     assertThat(sweep.finish()).contains("No machine has its files");
+  }
+
+  @Test
+  void itemWhoseFilesAreGoneBeforeTheyCouldBeWrittenIsLeftToRetry() throws IOException {
+    BlobId id = new BlobId(Digest.of(new byte[1]), 1);
+    Tree outputs = Tree.of(List.of(Tree.Entry.file("files/a.out", id, 0)));
+    RunChanges changes = new RunChanges(id.toString(), outputs, outputs.blocks(), 0, 0);
+    RunFiles files = new RunFiles(terminal, peer, run);
+    var layout =
+        new SweepMerge.Layout(
+            run.name(), "", run.items.folders(), run.file("landings"), run.undoLog());
+    // An earlier process has recorded the item, and could not write its file.
+    files
+        .folder()
+        .mergeSweep(layout, Tree.EMPTY, 0, sweep)
+        .record(List.of(new ItemResult(0, changes, files.rules(Tree.EMPTY), Set.of(), false)));
+    new SweepTable(run).add(List.of(Row.withoutResult(0, run.id, SweepTable.DONE, "")));
+    refusal = 404;
+
+    collect();
+
+    assertThat(new SweepTable(run).unfinished()).containsExactly(0);
   }
 
   @Test
