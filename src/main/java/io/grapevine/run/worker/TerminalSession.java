@@ -63,10 +63,17 @@ record TerminalSession(int leader, int foreground) {
 
   /** Sends a signal to the foreground. A shell ignores SIGTERM, so it gets SIGHUP as well. */
   boolean signal(Signal signal) {
-    boolean isSent = signal.sendToGroup(foreground);
+    boolean isSent = hasForeground() && signal.sendToGroup(foreground);
     if (signal == Signal.TERM) {
       shells().forEach(Signal.HUP::sendTo);
     }
     return isSent;
+  }
+
+  /** A terminal keeps the number of a group that has ended, and any program may get that number. */
+  private boolean hasForeground() {
+    return Processes.allIds()
+        .anyMatch(
+            id -> Linux.call("getpgid", id) == foreground && Linux.call("getsid", id) == leader);
   }
 }
