@@ -41,6 +41,9 @@ public final class ChannelStreams implements JobChannels {
   /** For the requester to read the last window of a channel whose handler has returned. */
   private static final Duration DRAIN_LIMIT = Duration.ofMinutes(10);
 
+  /** The same for a requester that still sends data, which nobody reads any more. */
+  private static final Duration DISCARD_LIMIT = Duration.ofSeconds(5);
+
   /** A channel may be idle or blocked for as long as its attempt runs. */
   private static final Duration UNLIMITED = Duration.ofDays(3650);
 
@@ -177,12 +180,24 @@ public final class ChannelStreams implements JobChannels {
         } else {
           channel.fail(error);
         }
-        raw.transferTo(OutputStream.nullOutputStream());
+        if (raw.readNBytes(FramedChannel.END_SIZE + 1).length > FramedChannel.END_SIZE) {
+          discard(raw, channel);
+        }
       } finally {
         drained.complete(null);
       }
     } catch (IOException closed) {
       LOG.trace("The requester has closed a channel", closed);
+    }
+  }
+
+  /** Only a reset tells a sender that its bytes are lost, as in TCP. */
+  private static void discard(InputStream raw, Channel channel) throws IOException {
+    CompletableFuture<Void> discarded = closeUnlessDone(channel, DISCARD_LIMIT);
+    try {
+      raw.transferTo(OutputStream.nullOutputStream());
+    } finally {
+      discarded.complete(null);
     }
   }
 }

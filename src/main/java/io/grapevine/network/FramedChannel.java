@@ -24,6 +24,9 @@ final class FramedChannel implements Channel {
   /** Most bytes in the body of a frame. */
   static final int BODY_MAX = 64 << 10;
 
+  /** Bytes of the frame that ends a direction. */
+  static final int END_SIZE = 2;
+
   private static final int MESSAGE_CHARACTERS_MAX = 1000;
 
   private static final int DATA = 0;

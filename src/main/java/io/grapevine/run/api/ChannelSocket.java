@@ -1,6 +1,7 @@
 package io.grapevine.run.api;
 
 import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.ChannelException;
 import io.grapevine.rest.problem.ProblemException;
 import jakarta.websocket.CloseReason;
 import jakarta.websocket.Endpoint;
@@ -48,6 +49,7 @@ final class ChannelSocket extends Endpoint {
   private final CountDownLatch ended = new CountDownLatch(1);
   private final AtomicBoolean isEnded = new AtomicBoolean();
   private volatile @Nullable Session session;
+  private volatile boolean hasWorkerEnded;
 
   /**
    * @param explain tells the client why the channel broke
@@ -67,11 +69,11 @@ final class ChannelSocket extends Endpoint {
     opened.setMaxBinaryMessageBufferSize(MESSAGE_MAX);
     // A client may pause for as long as it likes, as a pager does.
     opened.getUserProperties().put(SEND_TIMEOUT, TimeUnit.DAYS.toMillis(20));
-    opened.addMessageHandler(byte[].class, (byte[] message) -> toWorker(message));
+    opened.addMessageHandler(byte[].class, (byte[] message) -> toWorker(opened, message));
     Thread.ofVirtual().name("grapevine-channel-socket").start(() -> toClient(opened));
   }
 
-  private void toWorker(byte[] message) {
+  private void toWorker(Session client, byte[] message) {
     try {
       if (message.length == 0) {
         channel.closeWrite();
@@ -79,7 +81,18 @@ final class ChannelSocket extends Endpoint {
         channel.output().write(message);
       }
     } catch (IOException broken) {
-      LOG.trace("A channel takes no more bytes; its reader reports that", broken);
+      // While the other direction is open, its reader reports the failure after the last bytes.
+      if (hasWorkerEnded && message.length > 0) {
+        refuse(client);
+      }
+    }
+  }
+
+  private void refuse(Session client) {
+    try {
+      fail(client, new ChannelException("The other end of the channel takes no more bytes."));
+    } catch (IOException | IllegalStateException gone) {
+      end();
     }
   }
 
@@ -97,6 +110,7 @@ final class ChannelSocket extends Endpoint {
         ByteBuffer message = ByteBuffer.wrap(buffer, 0, Math.max(0, count));
         send(() -> client.getBasicRemote().sendBinary(message));
       }
+      hasWorkerEnded = true;
     } catch (IOException | IllegalStateException gone) {
       end();
     }

@@ -3,6 +3,8 @@ package io.grapevine.run.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.cli.client.ChannelClient;
 import io.grapevine.cli.client.PeerClient;
@@ -22,6 +24,7 @@ import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.net.http.WebSocketHandshakeException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -30,6 +33,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -120,6 +124,19 @@ class ChannelControllerTest extends RestTest {
     open(job, "echo").close();
 
     assertThat(seen.get()).isNotInstanceOf(ChannelException.class);
+  }
+
+  @Test
+  @Tag("slow")
+  void clientThatWritesOnAfterTheHandlerHasReturnedGetsAnError() throws IOException {
+    try (Channel channel = open(running(Channel::closeWrite), "port/80")) {
+      assertThat(channel.input().read()).isEqualTo(-1);
+
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(
+              () -> assertThatIOException().isThrownBy(() -> channel.output().write(new byte[9])));
+    }
   }
 
   @Test
