@@ -1,6 +1,5 @@
 package io.grapevine.testing;
 
-
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Node;
 import io.grapevine.job.BlobId;
