@@ -748,7 +748,7 @@ class RunCommandIT {
     }
     String script = "mkdir out; mv {} out/; rm shared; printf +{} >>report; echo {}";
 
-    Ended sweep = run("run", "--each", "a,b", "sh", "-c", script);
+    Ended sweep = run("run", "--json", "--each", "a,b", "sh", "-c", script);
 
     assertThat(sweep.exitCode()).as(sweep.errors()).isZero();
     assertThat(sweep.errors())
@@ -759,6 +759,11 @@ class RunCommandIT {
     assertThat(folder.toFile().list()).containsOnly("out", "report", "shared", name);
     assertThat(folder.resolve("report")).hasContent("old report");
     assertThat(folder.resolve(name + "/a/report")).hasContent("old report+a");
+    JsonNode files =
+        Json.read(sweep.out().lines().toList().getLast().getBytes(UTF_8)).at("/sweep/files");
+    assertThat(files.path("created").valueStream().map(JsonNode::asString))
+        .containsExactlyInAnyOrder("out/a", "out/b", name + "/a/report", name + "/b/report");
+    assertThat(files.path("deleted")).hasToString("[\"a\",\"b\"]");
 
     assertThat(run("undo", name.substring("run-".length())).exitCode()).isZero();
     assertThat(folder.toFile().list()).containsOnly("a", "b", "report", "shared", name);

@@ -4,11 +4,15 @@ import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.commands.Command;
+import io.grapevine.files.Tree.Change;
 import io.grapevine.run.folder.FolderMerge.Outcome;
+import io.grapevine.run.folder.SweepMerge.Summary;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -29,6 +33,19 @@ record RunJson(Terminal terminal, PeerClient peer) {
     facts.put("seconds", result.path("seconds").asDouble(0));
     facts.put("outOfMemory", result.path("outOfMemory").asBoolean(false));
     facts.put("files", new MergeReport(outcome, run.project).toJson());
+    save(run, facts);
+  }
+
+  /** Keeps what all items of a sweep have changed, including the versions in their own folders. */
+  static void saveSweep(RunRecord run, Summary summary) throws IOException {
+    Outcome landed = summary.outcome();
+    List<Change> changes = new ArrayList<>(landed.changes());
+    changes.addAll(summary.apart());
+    Outcome all = new Outcome(changes, Map.of(), landed.conflicts(), Map.of(), List.of());
+    save(run, Map.of("files", new MergeReport(all, run.project).toJson()));
+  }
+
+  private static void save(RunRecord run, Map<String, Object> facts) throws IOException {
     // No fsync: it would slow down every run, and after a loss of power only details are missing.
     Files.write(run.file(RESULT), Json.write(Map.of("job", run.id, "result", facts)));
   }
@@ -56,7 +73,7 @@ record RunJson(Terminal terminal, PeerClient peer) {
         .with("folder", run.folder)
         .with("startedAt", run.startedAt.truncatedTo(ChronoUnit.SECONDS))
         .with("job", run.id.isEmpty() ? null : run.id)
-        .with("result", result(run))
+        .with("result", run.items.isSweep() ? null : result(run))
         .with("sweep", sweep(run))
         .print();
   }
@@ -93,14 +110,15 @@ record RunJson(Terminal terminal, PeerClient peer) {
     }
   }
 
-  private @Nullable Map<String, Object> sweep(RunRecord run) throws IOException {
+  private @Nullable Map<String, @Nullable Object> sweep(RunRecord run) throws IOException {
     if (!run.items.isSweep()) {
       return null;
     }
-    Map<String, Object> sweep = new LinkedHashMap<>();
+    Map<String, @Nullable Object> sweep = new LinkedHashMap<>();
     sweep.put("items", run.items.count());
     sweep.put("done", run.items.count() - new SweepTable(run).unfinished().size());
     sweep.put("table", run.folder.resolve(run.name()).resolve(SweepTable.FILE));
+    sweep.put("files", result(run).get("files"));
     return sweep;
   }
 }

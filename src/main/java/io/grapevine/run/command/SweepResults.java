@@ -393,6 +393,7 @@ final class SweepResults implements SweepMerge.Contents {
   String finish() throws IOException {
     SweepMerge.Summary summary = merge.summary();
     files.noteReturned(summary.outcome().changes());
+    RunJson.saveSweep(run, summary);
     return new SweepReport(run, table.rows(), summary).text();
   }
 }
