@@ -374,6 +374,7 @@ class RunCommandIT {
 
     assertThat(ended.errors()).contains("box has no program no-such-program");
     assertThat(ended.exitCode()).isEqualTo(127);
+    assertThat(run("run", "MODE=fast", "true").errors()).contains("write: --env MODE=");
   }
 
   @Test

@@ -98,6 +98,9 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     if (result.path("outOfMemory").asBoolean(false)) {
       lines.add("the command ran out of memory on " + machine + ". Ask for more with --memory");
     }
+    if (exitCode(result) == RunRecord.NOT_FOUND) {
+      adviceOnShellSyntax(run.arguments().operands().getFirst()).ifPresent(lines::add);
+    }
     Outcome outcome = merge(sent, status);
     if (isGitChanged()) {
       lines.add(
@@ -125,6 +128,17 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     }
     RunJson.saveResult(run, result, outcome);
     return String.join("\n", lines);
+  }
+
+  /** What to write instead of a program that was not found, if only a shell would understand it. */
+  static Optional<String> adviceOnShellSyntax(String program) {
+    if (program.matches("(?s).*[\\s;|&].*")) {
+      return Optional.of("There is no shell. Give the words one by one, or write: sh -c '…'");
+    } else if (program.matches("[A-Za-z_]\\w*=.*")) {
+      String name = program.substring(0, program.indexOf('='));
+      return Optional.of("There is no shell. To set a variable, write: --env " + name + "=…");
+    }
+    return Optional.empty();
   }
 
   /** The changes in a result whose tree the peer has. */
