@@ -35,8 +35,7 @@ record SweepReport(RunRecord run, Collection<Row> rows, Summary files) {
     lines.addAll(aboutFiles());
     if (!failed.isEmpty()) {
       Row first = failed.getFirst();
-      String why = first.lastLine().isEmpty() ? "" : ": " + first.lastLine();
-      lines.add("item " + run.items.folders().get(first.item()) + " failed" + why);
+      lines.add("item " + run.items.folders().get(first.item()) + " " + first.failure());
       lines.add(lackedCaches(first, done));
     }
     lines.addAll(unmatched(done));

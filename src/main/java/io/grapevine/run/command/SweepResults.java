@@ -240,7 +240,8 @@ final class SweepResults implements SweepMerge.Contents {
 
   private static List<String> cells(JsonNode result) {
     int code = JobResult.exitCode(result);
-    String failure = result.path("outOfMemory").asBoolean(false) ? "out of memory" : "failed";
+    String failure =
+        result.path("outOfMemory").asBoolean(false) ? SweepTable.OUT_OF_MEMORY : "failed";
     String line = result.path("lastLine").stringValueOpt().orElse("");
     int length = Math.min(CELL_LENGTH_MAX, line.codePointCount(0, line.length()));
     return List.of(

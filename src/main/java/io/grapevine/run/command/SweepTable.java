@@ -34,6 +34,7 @@ final class SweepTable {
 
   static final String DONE = "done";
   static final String NOT_RUN = "not run";
+  static final String OUT_OF_MEMORY = "out of memory";
 
   private static final List<String> COLUMNS =
       List.of("status", "exit_code", "seconds", "machine", "last_line", "folder");
@@ -88,6 +89,13 @@ final class SweepTable {
 
     String machine() {
       return cells.get(3);
+    }
+
+    /** Such as "failed with exit code 2: no such file", to follow the name of a failed item. */
+    String failure() {
+      return (cells.getFirst().equals(OUT_OF_MEMORY) ? "ran out of memory" : "failed")
+          + (hasResult() ? " with exit code " + cells.get(1) : "")
+          + (lastLine().isEmpty() ? "" : ": " + lastLine());
     }
 
     String lastLine() {

@@ -151,7 +151,20 @@ class SweepResultsTest {
 
     collect();
 
-    assertThat(sweep.finish()).contains("b failed\nits workspace lacks node_modules, which");
+    assertThat(sweep.finish())
+        .contains("b failed with exit code 1\nits workspace lacks node_modules, which");
+  }
+
+  @Test
+  void reportSaysThatAnItemRanOutOfMemory() throws IOException {
+    results =
+        """
+        {"item":1,"result":{"exitCode":137,"outOfMemory":true,"lastLine":"epoch 3"}}
+        """;
+
+    collect();
+
+    assertThat(sweep.finish()).contains("item a ran out of memory with exit code 137: epoch 3");
   }
 
   @Test
