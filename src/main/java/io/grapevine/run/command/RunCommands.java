@@ -29,6 +29,9 @@ import tools.jackson.databind.JsonNode;
 
 /** The commands that start, show and end runs. Each returns its exit code. */
 final class RunCommands {
+  /** The command of the run that {@code grapevine shell} starts. */
+  static final List<String> SHELL = List.of("sh", "-c", ShellMessage.START_SHELL);
+
   private static final int LISTED = 20;
 
   private static final int CONFIRM_TRIES = 10;
@@ -113,7 +116,8 @@ final class RunCommands {
       List<String> words = new ArrayList<>(arguments.words());
       words.set(words.indexOf(RunCommand.SHELL.word()), RunCommand.RUN.word());
       words.remove("--");
-      words.addAll(List.of("--", "sh", "-c", ShellMessage.START_SHELL));
+      words.add("--");
+      words.addAll(SHELL);
       return run(Arguments.parse(words));
     } else if (RunCommand.SHELL.options().stream().anyMatch(arguments::has)) {
       throw new UsageException("A shell inside a run has what the run has. Leave the options out.");
@@ -398,9 +402,13 @@ final class RunCommands {
     terminal.out().println(row("RUN", "STARTED", "COMMAND", "STATE"));
     for (RunRecord run : listed) {
       String state = run.isClosed() ? ending(run) : peek(run);
-      List<String> command = run.arguments().operands().stream().map(Installer::quoted).toList();
+      List<String> words = run.arguments().operands();
+      String command =
+          words.equals(SHELL)
+              ? "(shell)"
+              : String.join(" ", words.stream().map(Installer::quoted).toList());
       String started = time.format(run.startedAt.atZone(ZoneId.systemDefault()));
-      terminal.out().println(row("" + run.number, started, String.join(" ", command), state));
+      terminal.out().println(row("" + run.number, started, command, state));
       json.print(run, state);
     }
     new Collector(terminal, peer).ensure();

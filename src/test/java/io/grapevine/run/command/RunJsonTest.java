@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -74,6 +75,16 @@ class RunJsonTest {
 
     assertThat(grapevine("wait", "--json", "--timeout", "0", "1", "3", "2", "1")).isEqualTo(4);
     assertThat(lines()).extracting(run -> run.path("number").asInt()).containsExactly(1, 3, 2);
+  }
+
+  @Test
+  void jobsNamesAShellInsteadOfTheScriptThatStartsIt() throws IOException {
+    RunRecord run = end(0, 0);
+    run.words = Stream.concat(Stream.of("run", "--"), RunCommands.SHELL.stream()).toList();
+    run.close(0, "over");
+
+    assertThat(grapevine("jobs")).isZero();
+    assertThat(user.out()).contains("(shell)").doesNotContain("sh -c");
   }
 
   @Test
