@@ -29,6 +29,7 @@ final class InputSender {
   static final int KEPT_MAX = 16 << 20;
 
   private final InputStream from;
+  private final boolean isTerminal;
   private final int keptMax;
   private final BooleanSupplier mayRepeat;
 
@@ -37,6 +38,7 @@ final class InputSender {
   private long read;
   private long confirmed;
   private boolean isAtEnd;
+  private @Nullable IOException failure;
   private @Nullable Thread reader;
 
   /** The worker asks for bytes that this sender does not have. */
@@ -49,13 +51,15 @@ final class InputSender {
   }
 
   InputSender(InputStream from, int keptMax) {
-    this(from, keptMax, () -> true);
+    this(from, false, keptMax, () -> true);
   }
 
   /**
+   * @param isTerminal whether a failed read is a hang-up, which ends the input in order
    * @param mayRepeat false once the input has keys that were typed at a terminal
    */
-  InputSender(InputStream from, int keptMax, BooleanSupplier mayRepeat) {
+  InputSender(InputStream from, boolean isTerminal, int keptMax, BooleanSupplier mayRepeat) {
+    this.isTerminal = isTerminal;
     this.mayRepeat = mayRepeat;
     this.from = from;
     this.keptMax = keptMax;
@@ -72,8 +76,17 @@ final class InputSender {
       for (long offset = start; offset >= 0; offset = readOffset(confirmations)) {
         confirm(offset);
       }
+    } catch (IOException broken) {
+      requireReadable();
+      throw broken;
     } finally {
       writer.interrupt();
+    }
+  }
+
+  private synchronized void requireReadable() throws InputLostException {
+    if (failure != null) {
+      throw new InputLostException("Its input cannot be read: " + failure.getMessage());
     }
   }
 
@@ -116,7 +129,10 @@ final class InputSender {
         channel.output().write(piece.getValue(), skipped, piece.getValue().length - skipped);
         offset += piece.getValue().length - skipped;
       }
+      requireReadable();
       channel.closeWrite();
+    } catch (InputLostException cut) {
+      channel.close();
     } catch (IOException | InterruptedException ended) {
       // The reader of the confirmations meets the same error, and reports it.
     }
@@ -142,13 +158,20 @@ final class InputSender {
       for (int count = from.read(buffer); count >= 0; count = from.read(buffer)) {
         add(Arrays.copyOf(buffer, count));
       }
-    } catch (IOException | InterruptedException closed) {
-      // The terminal is gone, which ends the input.
+    } catch (IOException unreadable) {
+      noteFailure(unreadable);
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
     }
     synchronized (this) {
       isAtEnd = true;
       notifyAll();
     }
+  }
+
+  /** An input that cannot be read from the start, as under {@code nohup}, counts as empty. */
+  private synchronized void noteFailure(IOException unreadable) {
+    failure = isTerminal || read == 0 ? null : unreadable;
   }
 
   private synchronized void add(byte[] piece) throws InterruptedException {
