@@ -11,6 +11,7 @@ import org.springframework.boot.web.server.autoconfigure.ServerProperties;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.annotation.Order;
+import org.springframework.core.env.Environment;
 
 /**
  * Applies the checks of the service's port to {@code management.server.port}, if that is another
@@ -26,8 +27,9 @@ class ManagementPortConfiguration {
   }
 
   @Bean
-  WebServerFactoryCustomizer<TomcatServletWebServerFactory> connectorCustomizer() {
-    return ServerConfiguration::customize;
+  WebServerFactoryCustomizer<TomcatServletWebServerFactory> connectorCustomizer(
+      Environment settings) {
+    return factory -> ServerConfiguration.customize(factory, settings);
   }
 
   /** After Spring Boot's own customizer, which listens on all addresses if none is set. */

@@ -26,6 +26,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.Ordered;
+import org.springframework.core.env.Environment;
 import org.springframework.http.MediaType;
 import org.springframework.web.accept.HeaderContentNegotiationStrategy;
 import org.springframework.web.cors.CorsConfiguration;
@@ -128,16 +129,17 @@ class ServerConfiguration {
   }
 
   @Bean
-  WebServerFactoryCustomizer<TomcatServletWebServerFactory> connectorCustomizer() {
-    return ServerConfiguration::customize;
+  WebServerFactoryCustomizer<TomcatServletWebServerFactory> connectorCustomizer(
+      Environment settings) {
+    return factory -> customize(factory, settings);
   }
 
   /**
    * Turns errors of the connector into problems, answers {@code Expect: 100-continue} only when the
-   * body is read, accepts host names with underscores, and begins requests in the order of their
-   * arrival.
+   * body is read, accepts host names with underscores, limits the connections, and begins requests
+   * in the order of their arrival.
    */
-  static void customize(TomcatServletWebServerFactory factory) {
+  static void customize(TomcatServletWebServerFactory factory, Environment settings) {
     factory.setDocumentRoot(emptyDirectory());
     factory.setProtocol(UnderscoreHostProtocol.class.getName());
     factory.addContextCustomizers(
@@ -147,10 +149,12 @@ class ServerConfiguration {
           }
         });
     factory.addContextValves(new ClientConnection.Recorder());
-    factory.addConnectorCustomizers(ServerConfiguration::configure);
+    int connectionsMax = ConnectionLimit.of(settings, Runtime.getRuntime().maxMemory());
+    factory.addConnectorCustomizers(connector -> configure(connector, connectionsMax));
   }
 
-  private static void configure(Connector connector) {
+  private static void configure(Connector connector, int connectionsMax) {
+    connector.setProperty("maxConnections", Integer.toString(connectionsMax));
     connector.setProperty("continueResponseTiming", "onRead");
     // A feature may admit encoded slashes in its paths. Spring Security refuses all others.
     connector.setEncodedSolidusHandling("decode");

@@ -1,0 +1,26 @@
+package io.grapevine.rest.server;
+
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+
+/**
+ * How many connections a port holds at once. Tomcat's default of 8192 would need more than a
+ * gigabyte of heap, so clients that retry against a slow peer could end it. Connections above the
+ * limit wait in the backlog of the socket.
+ */
+final class ConnectionLimit {
+  /** The heap that Tomcat's buffers take for one open request, as measured by a histogram. */
+  private static final int REQUEST_BYTES = 140 << 10;
+
+  private static final int LIMIT_MIN = 64;
+  private static final int LIMIT_MAX = 8192;
+
+  private ConnectionLimit() {}
+
+  /** The setting of the operator, or else as many open requests as fit a quarter of the heap. */
+  static int of(Environment settings, long heapBytes) {
+    return Binder.get(settings)
+        .bind("server.tomcat.max-connections", Integer.class)
+        .orElseGet(() -> Math.clamp(heapBytes / 4 / REQUEST_BYTES, LIMIT_MIN, LIMIT_MAX));
+  }
+}
