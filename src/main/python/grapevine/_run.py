@@ -123,6 +123,9 @@ class Run:
             raise GrapevineError(f"Job {self._job['id']} is {self._job['status'].lower()}. {detail}")
         result = self._job["result"]["json"]
         outcomes = list(_read_outcomes(self._fetch(result))) if "outputs" in result else []
+        for output in self._outputs:
+            if any(turn["stream"] == output.name for turn in result.get("console", ())):
+                output.copy()
         if outcomes and result["exitCode"] == 0:
             return outcomes, None
         if result["outOfMemory"]:

@@ -4,14 +4,12 @@ import io.grapevine.coordination.Channel;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobChannels;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.BlobId;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.run.worker.Lending;
 import java.io.IOException;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
@@ -20,7 +18,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.MissingNode;
 
 /** The state of a job for a call that lasts as long as the job. For one thread. */
 final class JobWatch implements AutoCloseable {
@@ -145,8 +145,8 @@ final class JobWatch implements AutoCloseable {
         .orElse(null);
   }
 
-  /** The tree that the result of a command names. */
-  Optional<BlobId> outputs(Job job) {
+  /** The result of a command; a missing node if there is none. */
+  JsonNode result(Job job) {
     try {
       return service
           .journal()
@@ -154,9 +154,9 @@ final class JobWatch implements AutoCloseable {
           .filter(result -> !result.bytes().isLarge())
           .filter(_ -> job.spec().type().equals(Lending.TYPE))
           .map(result -> JsonMapper.shared().readTree(result.bytes().array()))
-          .flatMap(result -> BlobId.ofText(result.path("outputs").asString("")));
+          .orElse(MissingNode.getInstance());
     } catch (JacksonException notJson) {
-      return Optional.empty();
+      return MissingNode.getInstance();
     }
   }
 

@@ -16,6 +16,7 @@ import io.grapevine.rest.files.Trees;
 import io.grapevine.rest.jobs.ResponseHeaders;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.OutputCursor;
 import io.grapevine.run.console.OutputLog;
 import io.grapevine.run.console.OutputOrder;
@@ -32,6 +33,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
 
 /**
  * One response with the output of a job: from the worker while the job runs, then from its result.
@@ -198,7 +200,13 @@ final class OutputResponse {
 
   /** False while the files of the result are on their way. */
   private boolean sendStored(Job job, PeerId worker) throws IOException, InterruptedException {
-    BlobId outputs = watch.outputs(job).orElse(null);
+    JsonNode result = watch.result(job);
+    InlineOutput inline = InlineOutput.of(result);
+    if (!inline.isEmpty()) {
+      sendInline(inline);
+      return true;
+    }
+    BlobId outputs = BlobId.ofText(result.path("outputs").stringValue("")).orElse(null);
     if (outputs == null) {
       return true;
     } else if (!trees.isResultOf(job, outputs)) {
@@ -214,10 +222,16 @@ final class OutputResponse {
       }
       return false;
     }
-    if (request.getMethod().equals("GET")) {
-      sendFiles(outputs, files);
-    }
+    sendFiles(outputs, files);
     return true;
+  }
+
+  private void sendInline(InlineOutput output) throws IOException {
+    Map<StandardStream, Bytes> streams = new EnumMap<>(StandardStream.class);
+    for (StandardStream stream : StandardStream.values()) {
+      streams.put(stream, Bytes.wrap(output.bytes(stream)));
+    }
+    sendInOrder(streams, output.order());
   }
 
   /** The outputs of which the client lacks bytes, by name, and their order if it lacks both. */
@@ -245,20 +259,37 @@ final class OutputResponse {
   }
 
   private void sendFiles(BlobId outputs, Map<String, BlobId> files) throws IOException {
-    Map<StandardStream, DataInputStream> sources = new EnumMap<>(StandardStream.class);
-    OutputCursor sizes = OutputCursor.START;
+    Map<StandardStream, Bytes> streams = new EnumMap<>(StandardStream.class);
     for (StandardStream stream : StandardStream.values()) {
       BlobId file = files.get(stream.fileName());
       if (file != null) {
-        Bytes rest = trees.bytes(outputs, file).slice(position.offset(stream), file.size());
-        sources.put(stream, new DataInputStream(rest.stream()));
-        sizes = sizes.with(stream, file.size());
+        streams.put(stream, trees.bytes(outputs, file));
       }
     }
     BlobId order = files.get(OutputOrder.FILE_NAME);
     byte[] stored =
         order == null ? new byte[0] : trees.bytes(outputs, order).stream().readAllBytes();
-    OutputOrder.Reader turns = new OutputOrder(stored).reader();
+    sendInOrder(streams, new OutputOrder(stored));
+  }
+
+  /** Sends the part of the whole streams that the client wants and lacks. */
+  private void sendInOrder(Map<StandardStream, Bytes> streams, OutputOrder order)
+      throws IOException {
+    if (!request.getMethod().equals("GET")) {
+      return;
+    }
+    Map<StandardStream, DataInputStream> sources = new EnumMap<>(StandardStream.class);
+    OutputCursor sizes = OutputCursor.START;
+    for (Map.Entry<StandardStream, Bytes> entry : streams.entrySet()) {
+      StandardStream stream = entry.getKey();
+      long size = entry.getValue().size();
+      if (position.wants(stream) && position.offset(stream) < size) {
+        Bytes rest = entry.getValue().slice(position.offset(stream), size);
+        sources.put(stream, new DataInputStream(rest.stream()));
+        sizes = sizes.with(stream, size);
+      }
+    }
+    OutputOrder.Reader turns = order.reader();
     for (OutputOrder.Turn turn; (turn = turns.next(position, sizes)) != null; ) {
       long left = turn.end() - position.offset(turn.stream());
       record.fill(turn.stream(), left, requireNonNull(sources.get(turn.stream()))::readFully);

@@ -2,9 +2,6 @@ package io.grapevine.run.command;
 
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 
-import io.grapevine.files.Blobs;
-import io.grapevine.files.Blocks;
-import io.grapevine.job.BlobId;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -39,8 +36,7 @@ record ItemLogs(Path folder) {
    *
    * @param content null if the stream was empty
    */
-  void write(String item, String stream, @Nullable BlobId content, Blocks blocks)
-      throws IOException {
+  void write(String item, String stream, @Nullable InputStream content) throws IOException {
     ResultFolder.removeLink(folder);
     if (content == null) {
       Files.deleteIfExists(file(item, stream));
@@ -49,7 +45,7 @@ record ItemLogs(Path folder) {
     Path draft = Files.createDirectories(folder).resolve(".draft");
     Files.deleteIfExists(draft);
     try {
-      try (InputStream in = Blobs.read(blocks, content);
+      try (InputStream in = content;
           OutputStream out = new BufferedOutputStream(Files.newOutputStream(draft, CREATE_NEW))) {
         if (stream.equals("stderr")) {
           keepLastStates(in, out);

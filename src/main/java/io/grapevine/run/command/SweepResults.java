@@ -7,6 +7,7 @@ import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
@@ -14,11 +15,14 @@ import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.run.command.SweepTable.Row;
+import io.grapevine.run.console.InlineOutput;
+import io.grapevine.run.console.StandardStream;
 import io.grapevine.run.folder.FileRules;
 import io.grapevine.run.folder.FolderMerge.Outcome;
 import io.grapevine.run.folder.SweepMerge;
 import io.grapevine.run.folder.SweepMerge.ItemResult;
 import io.grapevine.run.folder.SweepMerge.Progress;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -199,7 +203,7 @@ final class SweepResults implements SweepMerge.Contents {
       return lostRow(item);
     }
     Tree outputs = id.isEmpty() ? Tree.EMPTY : client.tree(id.get());
-    writeLogs(item, outputs);
+    List<String> streams = writeLogs(item, outputs, InlineOutput.of(result));
     List<String> out = request.out(item);
     if (!round.rules.containsKey(out)) {
       round.rules.put(out, files.rules(sent, out));
@@ -227,7 +231,7 @@ final class SweepResults implements SweepMerge.Contents {
             .filter(path -> !path.endsWith("__pycache__") && path.length() <= CELL_LENGTH_MAX)
             .limit(SweepReport.CACHES_MAX)
             .toList(),
-        ItemLogs.STREAMS.stream().filter(name -> contentOf(outputs, name) != null).toList(),
+        streams,
         id.map(BlobId::toString).orElse(""),
         worker,
         changedGit);
@@ -252,11 +256,23 @@ final class SweepResults implements SweepMerge.Contents {
         line.substring(0, line.offsetByCodePoints(0, length)));
   }
 
-  private void writeLogs(int item, Tree outputs) throws IOException {
+  /** Returns the names of the streams that were not empty. */
+  private List<String> writeLogs(int item, Tree outputs, InlineOutput inline) throws IOException {
     Blocks blocks = client.blocks(outputs.filter(ItemLogs.STREAMS::contains));
-    for (String stream : ItemLogs.STREAMS) {
-      logs.write(folders.get(item), stream, contentOf(outputs, stream), blocks);
+    List<String> written = new ArrayList<>();
+    for (StandardStream stream : StandardStream.values()) {
+      BlobId stored = contentOf(outputs, stream.fileName());
+      byte[] bytes = inline.bytes(stream);
+      InputStream content =
+          stored != null
+              ? Blobs.read(blocks, stored)
+              : bytes.length > 0 ? new ByteArrayInputStream(bytes) : null;
+      logs.write(folders.get(item), stream.fileName(), content);
+      if (content != null) {
+        written.add(stream.fileName());
+      }
     }
+    return written;
   }
 
   private static @Nullable BlobId contentOf(Tree outputs, String stream) {
@@ -356,8 +372,7 @@ final class SweepResults implements SweepMerge.Contents {
               .map(stream -> logs.file(folders.get(row.item()), stream))
               .filter(Files::notExists)
               .toList();
-      if (!missing.isEmpty() && fetch(row.item(), row.outputs())) {
-        writeLogs(row.item(), client.tree(BlobId.parse(row.outputs())));
+      if (!missing.isEmpty() && restoreLogs(row)) {
         restored.add(row);
       } else {
         missing.forEach(file -> lost.add(run.folder.relativize(file).toString()));
@@ -366,6 +381,23 @@ final class SweepResults implements SweepMerge.Contents {
     syncLogs(restored);
     requireWritten(progress);
     return lost.stream().map(FileNames::printable).toList();
+  }
+
+  private boolean restoreLogs(Row row) throws IOException {
+    int number = row.batch().equals(batch) ? run.pending.indexOf(row.item()) : -1;
+    InlineOutput inline = InlineOutput.of(Json.read(new byte[0]));
+    if (number >= 0) {
+      String path = run.path() + "/results?after=" + number;
+      try (InputStream in = peer.open("GET", path, Map.of(), null)) {
+        String line = new String(in.readAllBytes(), UTF_8).lines().findFirst().orElse("");
+        inline = InlineOutput.of(Json.read(line.getBytes(UTF_8)).path("result"));
+      }
+    }
+    if (inline.isEmpty() && (row.outputs().isEmpty() || !fetch(row.item(), row.outputs()))) {
+      return false;
+    }
+    Tree outputs = inline.isEmpty() ? client.tree(BlobId.parse(row.outputs())) : Tree.EMPTY;
+    return !writeLogs(row.item(), outputs, inline).isEmpty();
   }
 
   /**

@@ -10,6 +10,7 @@ import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.OutputOrder;
 import io.grapevine.run.folder.SnapshotClient;
 import io.grapevine.run.folder.WorkingCopy;
@@ -505,20 +506,6 @@ final class Execution {
         changes.leftOut().entrySet().stream().limit(20).toList()) {
       supervisor.note(FileNames.printable(left.getKey()) + " is left out: " + left.getValue());
     }
-    List<Tree.Entry> entries = new ArrayList<>();
-    for (Path output : List.of(supervisor.stdout(), supervisor.stderr())) {
-      if (Files.size(output) > 0) {
-        Blobs.Output blob = new Blobs.Output(store);
-        Supervisor.copy(output, Supervisor.HEAD, Supervisor.TAIL, blob);
-        long modified = Files.getLastModifiedTime(output).to(TimeUnit.NANOSECONDS);
-        entries.add(Tree.Entry.file(output.toFile().getName(), blob.finish(), modified));
-      }
-    }
-    byte[] order = console.output().order();
-    if (order.length > 0) {
-      BlobId blob = Blobs.write(store, new ByteArrayInputStream(order));
-      entries.add(Tree.Entry.file(OutputOrder.FILE_NAME, blob, 0));
-    }
     ObjectNode result = JsonMapper.shared().createObjectNode().put("exitCode", status);
     result.put("seconds", TimeUnit.NANOSECONDS.toMillis(nanos) / 1e3);
     Instant now = Instant.now();
@@ -532,7 +519,7 @@ final class Execution {
     }
     result.set("caches", JsonMapper.shared().valueToTree(space.measure(changes.caches(), nanos)));
     changes.unmatched().forEach(result.putArray("unmatched")::add);
-    Tree outputs = Tree.of(entries).plus(changes.asOutputs());
+    Tree outputs = addOutput(result, console.output().order(), store).plus(changes.asOutputs());
     if (!outputs.isEmpty()) {
       result.put("outputs", outputs.write(store).toString());
     }
@@ -543,6 +530,30 @@ final class Execution {
     String end = isOutOfMemory ? "ran out of memory" : "ended with exit code " + status;
     WorkResult json = WorkResult.json(result);
     return status == 0 ? json : json.asFailure("The command " + end + ".");
+  }
+
+  /** Puts small output into the result. Larger output is stored, and returned as a tree. */
+  private Tree addOutput(ObjectNode result, byte[] order, BlockStore store) throws IOException {
+    Optional<InlineOutput> small =
+        InlineOutput.read(supervisor.stdout(), supervisor.stderr(), order);
+    if (small.isPresent()) {
+      small.get().addTo(result);
+      return Tree.EMPTY;
+    }
+    List<Tree.Entry> entries = new ArrayList<>();
+    for (Path output : List.of(supervisor.stdout(), supervisor.stderr())) {
+      if (Files.size(output) > 0) {
+        Blobs.Output blob = new Blobs.Output(store);
+        Supervisor.copy(output, Supervisor.HEAD, Supervisor.TAIL, blob);
+        long modified = Files.getLastModifiedTime(output).to(TimeUnit.NANOSECONDS);
+        entries.add(Tree.Entry.file(output.toFile().getName(), blob.finish(), modified));
+      }
+    }
+    if (order.length > 0) {
+      BlobId blob = Blobs.write(store, new ByteArrayInputStream(order));
+      entries.add(Tree.Entry.file(OutputOrder.FILE_NAME, blob, 0));
+    }
+    return Tree.of(entries);
   }
 
   /** Returns whether no process had to be killed. */

@@ -12,7 +12,6 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
-import io.grapevine.files.FileExchange;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Content;
@@ -28,6 +27,8 @@ import io.grapevine.network.membership.Newcomer;
 import io.grapevine.rest.access.Access;
 import io.grapevine.run.consent.Consent;
 import io.grapevine.run.consent.ConsentFile;
+import io.grapevine.run.console.InlineOutput;
+import io.grapevine.run.console.StandardStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -146,13 +147,13 @@ class LendingIT {
   @Test
   void jobOfAnotherPeerShowsOnlyOutputThatThisPeerHasFetched() throws Exception {
     lendTo(laptop, box);
-    Content payload = Content.of(Content.JSON, JSON.writeValueAsBytes(sh("echo said")));
+    Content payload = Content.of(Content.JSON, JSON.writeValueAsBytes(sh("seq 5000")));
     String client = "admin@" + peer(box).peerId();
     var request = new JobRequest(Lending.TYPE, payload, JobOptions.builder().build(), client, null);
     var accepted = (Submission.Accepted) peer(laptop).coordination().submit(request);
     String job = "/api/v1/jobs/" + accepted.job().id();
     BlobId outputs = BlobId.parse(result(job).path("outputs").asString());
-    assertThat(call(laptop, "GET", job + "/stdout", null).body()).isEqualTo("said\n");
+    assertThat(call(laptop, "GET", job + "/stdout", null).body()).endsWith("5000\n");
 
     // As if the job had come finished, with a result that its sender has made up.
     peer(laptop).files().store().keep(outputs, Instant.EPOCH, List.of());
@@ -465,12 +466,9 @@ class LendingIT {
     return JSON.readTree(call(laptop, "GET", job + "/result", null).body());
   }
 
-  private String output(JsonNode result, String name) throws Exception {
-    BlobId outputs = BlobId.parse(result.path("outputs").asString());
-    FileExchange files = peer(laptop).files();
-    BlobId content =
-        Tree.read(files.store(), outputs).find(name).map(Tree.Entry::content).orElseThrow();
-    return new String(Blobs.read(files.store(), content).readAllBytes(), UTF_8);
+  private static String output(JsonNode result, String name) {
+    StandardStream stream = name.equals("stdout") ? StandardStream.STDOUT : StandardStream.STDERR;
+    return new String(InlineOutput.of(result).bytes(stream), UTF_8);
   }
 
   private static String bearer(ConfigurableApplicationContext peer) {

@@ -20,7 +20,9 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.StopSignal;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.OutputRecord;
+import io.grapevine.run.console.StandardStream;
 import io.grapevine.run.worker.WorkFolders.Freed;
 import io.grapevine.testing.FakeChannels;
 import io.grapevine.testing.NoFiles;
@@ -128,6 +130,7 @@ class RunHandlerTest {
 
     assertThat(result.path("exitCode").asInt()).isEqualTo(143);
     assertThat(outputs(result)).isEqualTo(Map.of("stderr", "last\n"));
+    assertThat(result.has("outputs")).as("small output needs no tree").isFalse();
   }
 
   @Test
@@ -812,10 +815,16 @@ class RunHandlerTest {
   }
 
   private Map<String, String> outputs(JsonNode result) throws IOException {
-    if (!result.has("outputs")) {
-      return Map.of();
+    Map<String, String> texts = new TreeMap<>();
+    if (result.has("outputs")) {
+      texts.putAll(files(BlobId.parse(result.path("outputs").asString())));
     }
-    Map<String, String> texts = files(BlobId.parse(result.path("outputs").asString()));
+    for (StandardStream stream : StandardStream.values()) {
+      byte[] bytes = InlineOutput.of(result).bytes(stream);
+      if (bytes.length > 0) {
+        texts.put(stream.fileName(), new String(bytes, UTF_8));
+      }
+    }
     texts.remove("order"); // It depends on timing.
     return texts;
   }

@@ -48,7 +48,7 @@ export function runResult(id, signal, may) {
   }
 
   /** False while the files are on their way to this peer. */
-  async function showOutputs({ outputs, peerId }) {
+  async function showOutputs({ outputs, peerId, console: turns }) {
     const tree = 'trees/' + encodeURIComponent(outputs);
     if (outputs && may('run')) {
       const from = [...new Set([job.requester, peerId])].join();
@@ -59,7 +59,9 @@ export function runResult(id, signal, may) {
       }
     }
     const { items, nextCursor } = outputs ? await get(tree, { limit: LISTED_MAX }, signal) : { items: [] };
-    await Promise.all(streams.map(one => one.readEnd(tree, Boolean(nextCursor) || items.some(entry => entry.path === one.name), signal)));
+    await Promise.all(streams.map(one => turns
+      ? one.readAll(path, signal)
+      : one.readEnd(tree, Boolean(nextCursor) || items.some(entry => entry.path === one.name), signal)));
     render(files, fileList(tree, items, Boolean(nextCursor), id), deletedList(items, Boolean(nextCursor)));
     return true;
   }
@@ -126,7 +128,14 @@ function stream(name, title) {
     draw(response && downloadButton(name + '.txt', () => getBlob(tree + '/file', { path: name }), `Download ${name}`));
   }
 
-  return { name, element, readNews, readEnd };
+  /** Small output is inside the result, and not in its tree. */
+  async function readAll(jobPath, signal) {
+    const blob = await (await send('GET', `${jobPath}/${name}`, { headers: { Accept: '*/*' }, signal })).blob();
+    [text, offset] = [await blob.text(), blob.size];
+    draw(blob.size > 0 && downloadButton(name + '.txt', async () => blob, `Download ${name}`));
+  }
+
+  return { name, element, readNews, readEnd, readAll };
 }
 
 /** Without colours, and with only the last state of a line that a progress bar has written again. */
