@@ -39,8 +39,8 @@ public interface CoordinationListener {
   /** The worker of this peer did something. */
   default void workerReport(WorkerReport report) {}
 
-  /** An outcome reached this peer. */
-  default void outcomeHeard(Outcome outcome) {}
+  /** New outcomes reached this peer. */
+  default void outcomesHeard(List<Outcome> outcomes) {}
 
   /**
    * Another peer announced itself for the first time, or after a silence. Not called for every peer

@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import io.grapevine.network.wire.OutcomeCodec;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -8,6 +9,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,27 +19,27 @@ import org.slf4j.LoggerFactory;
  */
 final class Coalescer<T> {
   /** Most items of a batch. A full batch does not wait for the interval. */
-  static final int BATCH_MAX = 256;
+  static final int BATCH_MAX = OutcomeCodec.OUTCOMES_MAX;
 
   static final int WAITING_MAX = 16_384;
 
   private static final Logger LOG = LoggerFactory.getLogger(Coalescer.class);
 
   private final Executor threads;
-  private final long intervalNanos;
-
+  private final IntFunction<Duration> interval;
   private final Consumer<List<T>> send;
   private final ArrayDeque<T> waiting = new ArrayDeque<>();
   private boolean running;
+  private boolean isClosing;
   private long dueAt = System.nanoTime();
 
   /**
-   * @param interval shortest time between a batch and the next one, unless that is full
+   * @param interval gives for the size of a batch the shortest time until the next one, unless that
+   *     is full
    */
-  Coalescer(Executor threads, Duration interval, Consumer<List<T>> send) {
+  Coalescer(Executor threads, IntFunction<Duration> interval, Consumer<List<T>> send) {
     this.threads = threads;
-    this.intervalNanos = interval.toNanos();
-
+    this.interval = interval;
     this.send = send;
   }
 
@@ -65,6 +67,12 @@ final class Coalescer<T> {
     }
   }
 
+  /** Sends what waits, and all later items, without regard to the interval. */
+  synchronized void hurry() {
+    isClosing = true;
+    notifyAll();
+  }
+
   private void run() {
     for (List<T> batch = next(); !batch.isEmpty(); batch = next()) {
       try {
@@ -73,14 +81,17 @@ final class Coalescer<T> {
         LOG.warn("{} messages could not be published", batch.size(), failure);
       }
       synchronized (this) {
-        dueAt = System.nanoTime() + intervalNanos;
+        dueAt = System.nanoTime() + interval.apply(batch.size()).toNanos();
       }
     }
   }
 
   /** The next batch; empty if no item waits, which ends the run. */
   private synchronized List<T> next() {
-    while (dueAt - System.nanoTime() > 0 && !waiting.isEmpty() && waiting.size() < BATCH_MAX) {
+    while (!isClosing
+        && dueAt - System.nanoTime() > 0
+        && !waiting.isEmpty()
+        && waiting.size() < BATCH_MAX) {
       try {
         TimeUnit.NANOSECONDS.timedWait(this, dueAt - System.nanoTime());
       } catch (InterruptedException closing) {

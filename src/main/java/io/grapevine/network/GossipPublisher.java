@@ -27,8 +27,9 @@ final class GossipPublisher {
   private static final Logger LOG = LoggerFactory.getLogger(GossipPublisher.class);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
 
-  /** No client waits for an outcome, so it may wait longer than an offer. */
-  private static final Duration OUTCOME_INTERVAL = Duration.ofMillis(500);
+  private static final long OUTCOME_MILLIS_MIN = 500;
+  private static final long OUTCOME_MILLIS_MAX = 2_000;
+  private static final long MILLIS_PER_OUTCOME = 50;
 
   private final NetworkContext context;
   private final Set<WorkType> ownTypes;
@@ -36,13 +37,23 @@ final class GossipPublisher {
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("grapevine-gossip-", 0).factory());
 
   private final Coalescer<Outcome> outcomes =
-      new Coalescer<>(threads, OUTCOME_INTERVAL, this::publishOutcomes);
+      new Coalescer<>(threads, GossipPublisher::intervalAfter, this::publishOutcomes);
   private final Coalescer<Announcement> announcements =
-      new Coalescer<>(threads, Duration.ZERO, this::publishAnnouncements);
+      new Coalescer<>(threads, _ -> Duration.ZERO, this::publishAnnouncements);
 
   GossipPublisher(NetworkContext context, Set<WorkType> ownTypes) {
     this.context = context;
     this.ownTypes = ownTypes;
+  }
+
+  /**
+   * The time for which outcomes are collected after an envelope with so many. An envelope costs
+   * each peer as much as a hundred outcomes in it, and no client waits for one. So the interval
+   * grows once more than 20 jobs end in a second. An outcome after a quiet interval leaves at once.
+   */
+  static Duration intervalAfter(int outcomes) {
+    return Duration.ofMillis(
+        Math.clamp(outcomes * MILLIS_PER_OUTCOME, OUTCOME_MILLIS_MIN, OUTCOME_MILLIS_MAX));
   }
 
   /** Publishes an offer, to the worker of this peer too, and reports the number of recipients. */
@@ -67,6 +78,7 @@ final class GossipPublisher {
 
   /** Publishes what waits, for a moment at most. */
   void close() {
+    outcomes.hurry();
     threads.shutdown();
     try {
       if (!threads.awaitTermination(CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {

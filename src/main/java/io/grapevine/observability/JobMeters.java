@@ -41,6 +41,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -231,8 +232,10 @@ public final class JobMeters implements CoordinationListener {
   }
 
   @Override
-  public void outcomeHeard(Outcome outcome) {
-    OUTCOMES_HEARD.increment(registry, tag(outcome.status()));
+  public void outcomesHeard(List<Outcome> outcomes) {
+    Map<JobStatus, Integer> counts = new EnumMap<>(JobStatus.class);
+    outcomes.forEach(outcome -> counts.merge(outcome.status(), 1, Integer::sum));
+    counts.forEach((status, count) -> OUTCOMES_HEARD.add(registry, count, tag(status)));
   }
 
   @Override

@@ -30,7 +30,7 @@ class CoalescerTest {
 
   @Test
   void singleItemIsSentImmediately() throws InterruptedException {
-    Coalescer<Integer> coalescer = new Coalescer<>(threads, LONG, sent::add);
+    Coalescer<Integer> coalescer = new Coalescer<>(threads, _ -> LONG, sent::add);
     assertThat(coalescer.add(1)).isTrue();
     assertThat(sent.poll(10, TimeUnit.SECONDS)).containsExactly(1);
   }
@@ -42,7 +42,7 @@ class CoalescerTest {
     Coalescer<Integer> coalescer =
         new Coalescer<>(
             threads,
-            Duration.ZERO,
+            _ -> Duration.ZERO,
             batch -> {
               sent.add(batch);
               sending.countDown();
@@ -58,7 +58,7 @@ class CoalescerTest {
 
   @Test
   void itemsAfterABatchWaitUntilTheNextIsFull() throws InterruptedException {
-    Coalescer<Integer> coalescer = new Coalescer<>(threads, LONG, sent::add);
+    Coalescer<Integer> coalescer = new Coalescer<>(threads, _ -> LONG, sent::add);
     coalescer.add(0);
     assertThat(sent.poll(10, TimeUnit.SECONDS)).containsExactly(0);
     List<Integer> crowd = IntStream.rangeClosed(1, Coalescer.BATCH_MAX).boxed().toList();
@@ -68,7 +68,7 @@ class CoalescerTest {
 
   @Test
   void itemAfterABatchIsSentAfterTheInterval() throws InterruptedException {
-    Coalescer<Integer> coalescer = new Coalescer<>(threads, Duration.ofMillis(20), sent::add);
+    Coalescer<Integer> coalescer = new Coalescer<>(threads, _ -> Duration.ofMillis(20), sent::add);
     coalescer.add(0);
     assertThat(sent.poll(10, TimeUnit.SECONDS)).containsExactly(0);
     coalescer.add(1);
@@ -76,10 +76,26 @@ class CoalescerTest {
   }
 
   @Test
+  void hurryEndsTheInterval() throws InterruptedException {
+    Coalescer<Integer> coalescer = new Coalescer<>(threads, _ -> LONG, sent::add);
+    coalescer.add(0);
+    assertThat(sent.poll(10, TimeUnit.SECONDS)).containsExactly(0);
+    coalescer.add(1);
+    coalescer.hurry();
+    assertThat(sent.poll(10, TimeUnit.SECONDS)).containsExactly(1);
+  }
+
+  @Test
+  void intervalOfOutcomesGrowsWithTheLoadUpToALimit() {
+    assertThat(IntStream.of(1, 20, 400).mapToObj(GossipPublisher::intervalAfter))
+        .containsExactly(Duration.ofMillis(500), Duration.ofSeconds(1), Duration.ofSeconds(2));
+  }
+
+  @Test
   void queueHasALimit() {
     CountDownLatch never = new CountDownLatch(1);
     Coalescer<Integer> coalescer =
-        new Coalescer<>(threads, Duration.ZERO, _ -> awaitQuietly(never));
+        new Coalescer<>(threads, _ -> Duration.ZERO, _ -> awaitQuietly(never));
     int taken = 0;
     while (taken <= 2 * Coalescer.WAITING_MAX && coalescer.add(taken)) {
       taken++;
@@ -90,7 +106,8 @@ class CoalescerTest {
 
   @Test
   void itemsOfManyThreadsAreSentOnce() throws InterruptedException {
-    Coalescer<Integer> coalescer = new Coalescer<>(threads, Duration.ofNanos(100_000), sent::add);
+    Coalescer<Integer> coalescer =
+        new Coalescer<>(threads, _ -> Duration.ofNanos(100_000), sent::add);
     for (int i = 0; i < 8; i++) {
       int from = i * 100;
       threads.execute(() -> IntStream.range(from, from + 100).forEach(coalescer::add));
@@ -107,7 +124,7 @@ class CoalescerTest {
   @Test
   void itemsAreRefusedAfterTheThreadsHaveEnded() {
     threads.shutdown();
-    assertThat(new Coalescer<Integer>(threads, LONG, sent::add).add(1)).isFalse();
+    assertThat(new Coalescer<Integer>(threads, _ -> LONG, sent::add).add(1)).isFalse();
   }
 
   private static void awaitQuietly(CountDownLatch latch) {

@@ -90,8 +90,8 @@ class JobMetersTest {
     service.journal().history(job.id()).forEach(meters::jobEvent);
     meters.eventDropped(Dropped.GOSSIP);
     meters.invariantBroken("something");
-    meters.outcomeHeard(
-        ((JobEvent.Concluded) service.journal().history(job.id()).getLast()).outcome());
+    meters.outcomesHeard(
+        List.of(((JobEvent.Concluded) service.journal().history(job.id()).getLast()).outcome()));
 
     assertThat(count("grapevine.refusals", "reason", "unsuitable")).isEqualTo(1);
     assertThat(count("grapevine.events.dropped", "kind", "gossip")).isEqualTo(1);

@@ -11,6 +11,7 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Offer;
+import io.grapevine.job.Outcome;
 import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.libp2p.peer.PeerId;
@@ -85,13 +86,12 @@ record NetworkReceiver(
 
   /** Notifies the listeners of new outcomes. */
   void appended(List<LedgerEntry> entries) {
+    List<Outcome> outcomes = entries.stream().map(LedgerEntry::outcome).toList();
     post(
         EventPriority.GOSSIP,
         () -> {
-          for (LedgerEntry entry : entries) {
-            worker.hear(entry.outcome());
-            listeners.notifyEach(each -> each.outcomeHeard(entry.outcome()));
-          }
+          worker.hear(outcomes);
+          listeners.notifyEach(each -> each.outcomesHeard(outcomes));
         });
   }
 

@@ -175,10 +175,10 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     handle(new WorkerEvent.OfferReceived(offer, sample.cpu(), sample.memory(), readiness));
   }
 
-  /** The outcome of a job arrived from its requester. */
-  void hear(Outcome outcome) {
+  /** The outcomes of jobs arrived from their requesters. */
+  void hear(List<Outcome> outcomes) {
     if (worker.hasLostRequester()) {
-      handle(new WorkerEvent.JobClosed(outcome.requester(), outcome.job()));
+      outcomes.forEach(each -> handle(new WorkerEvent.JobClosed(each.requester(), each.job())));
     }
   }
 

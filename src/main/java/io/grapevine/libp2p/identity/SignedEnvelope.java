@@ -45,17 +45,25 @@ public record SignedEnvelope(
   public static SignedEnvelope seal(
       KeyPair keyPair, String domain, byte[] payloadType, byte[] payload, int maxBytes) {
     byte[] signature = keyPair.sign(signedBytes(domain, payloadType, payload));
-    byte[] encoded =
-        new ProtobufWriter()
-            .bytes(PUBLIC_KEY, keyPair.publicKey().encoded())
-            .bytes(PAYLOAD_TYPE, payloadType)
-            .bytes(PAYLOAD, payload)
-            .bytes(SIGNATURE, signature)
-            .toByteArray();
+    byte[] encoded = encode(keyPair.publicKey().encoded(), payloadType, payload, signature);
     if (encoded.length > maxBytes) {
       throw new IllegalArgumentException("envelope of " + encoded.length + " bytes is too long");
     }
     return new SignedEnvelope(keyPair.publicKey(), payloadType, payload, signature, encoded);
+  }
+
+  /**
+   * Puts an envelope together from its parts, and checks none of them.
+   *
+   * @param key the protobuf form of the signer's public key
+   */
+  public static byte[] encode(byte[] key, byte[] payloadType, byte[] payload, byte[] signature) {
+    return new ProtobufWriter()
+        .bytes(PUBLIC_KEY, key)
+        .bytes(PAYLOAD_TYPE, payloadType)
+        .bytes(PAYLOAD, payload)
+        .bytes(SIGNATURE, signature)
+        .toByteArray();
   }
 
   /**

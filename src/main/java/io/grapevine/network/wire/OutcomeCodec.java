@@ -9,6 +9,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.Receipt;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
@@ -16,16 +17,26 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Outcomes in the envelope that their requester signs. */
+/**
+ * Outcomes in the envelope that their requester signs.
+ *
+ * <p>Every peer decrypts, hashes and stores every byte of an envelope, so further outcomes leave
+ * out what can be derived. They refer to an earlier one for the work type and the peers, and have
+ * only those fields of the receipt that are not in the outcome. That leaves 145 of 400 bytes. The
+ * reader restores the receipt byte for byte, so the worker's signature can still be checked.
+ */
 public final class OutcomeCodec {
 
   /** Domain of the signature. */
   public static final String DOMAIN = "grapevine-outcome";
 
-  static final int OUTCOMES_MAX = 256;
+  /** Most outcomes in one envelope. So many usual ones fit into its bytes. */
+  public static final int OUTCOMES_MAX = 400;
 
   /** Longest envelope. Each one costs every peer two checks of a signature and a commit. */
   static final int BYTES_MAX = 64 << 10;
@@ -36,6 +47,16 @@ public final class OutcomeCodec {
   /** Key, type, signature and the fields around them, at most. */
   private static final int OVERHEAD_BYTES = 256;
 
+  /** Tag and length of a further outcome, at most. */
+  private static final int FIELD_BYTES = 4;
+
+  /** The fields that an outcome can take from an earlier one. */
+  private record Parties(WorkType type, PeerId requester, @Nullable PeerId worker) {
+    static Parties of(Outcome outcome) {
+      return new Parties(outcome.type(), outcome.requester(), outcome.worker());
+    }
+  }
+
   private OutcomeCodec() {}
 
   /** Signs outcomes of this peer, in as few envelopes as they fit in. */
@@ -44,23 +65,57 @@ public final class OutcomeCodec {
     if (outcomes.stream().anyMatch(each -> !each.requester().equals(requester.peerId()))) {
       throw new IllegalArgumentException("a peer signs only outcomes of its own jobs");
     }
-    List<io.grapevine.network.wire.Outcome> encoded =
-        outcomes.stream().map(OutcomeCodec::encode).toList();
     List<OutcomeEnvelope> envelopes = new ArrayList<>();
-    int next = 0;
-    for (var part : MessagePacker.split(encoded, BYTES_MAX - OVERHEAD_BYTES, OUTCOMES_MAX)) {
-      byte[] statement =
-          part.getFirst().toBuilder()
-              .addAllAlso(part.subList(1, part.size()))
-              .build()
-              .toByteArray();
-      Bytes envelope =
-          Bytes.wrap(
-              SignedEnvelope.seal(requester, DOMAIN, PAYLOAD_TYPE, statement, BYTES_MAX).encoded());
-      envelopes.add(new OutcomeEnvelope(envelope, outcomes.subList(next, next + part.size())));
-      next += part.size();
+    for (int next = 0; next < outcomes.size(); next += envelopes.getLast().outcomes().size()) {
+      envelopes.add(sealFirst(requester, outcomes.subList(next, outcomes.size())));
     }
     return envelopes;
+  }
+
+  /** Signs as many of the first outcomes as fit into one envelope, at least one. */
+  private static OutcomeEnvelope sealFirst(KeyPair requester, List<Outcome> outcomes) {
+    var first = encode(outcomes.getFirst());
+    var statement = first.toBuilder();
+    Map<Parties, Integer> places = new HashMap<>(Map.of(Parties.of(outcomes.getFirst()), 0));
+    int bytes = OVERHEAD_BYTES + first.getSerializedSize();
+    int count = 1;
+    for (; count < Math.min(outcomes.size(), OUTCOMES_MAX); count++) {
+      Outcome outcome = outcomes.get(count);
+      var further = encodeFurther(outcome, places.putIfAbsent(Parties.of(outcome), count));
+      bytes += FIELD_BYTES + further.getSerializedSize();
+      if (bytes > BYTES_MAX) {
+        break;
+      }
+      statement.addAlso(further);
+    }
+    byte[] payload = statement.build().toByteArray();
+    SignedEnvelope envelope =
+        SignedEnvelope.seal(requester, DOMAIN, PAYLOAD_TYPE, payload, BYTES_MAX);
+    return new OutcomeEnvelope(Bytes.wrap(envelope.encoded()), outcomes.subList(0, count));
+  }
+
+  /**
+   * @param like place of an earlier outcome with the same parties; null if there is none
+   */
+  private static io.grapevine.network.wire.Outcome encodeFurther(
+      Outcome outcome, @Nullable Integer like) {
+    var message = encode(outcome).toBuilder();
+    if (like != null) {
+      message.setLike(like + 1).clearWorkType().clearRequester().clearWorker();
+    }
+    Receipt receipt = outcome.receipt();
+    if (receipt != null && receipt.requester().equals(outcome.requester())) {
+      ReceiptCodec.detachSignature(receipt)
+          .ifPresent(
+              signature ->
+                  message
+                      .clearReceipt()
+                      .setReceiptSignature(signature)
+                      .setShortReceipt(
+                          ReceiptCodec.shortForm(
+                              receipt.attempt(), receipt.result(), receipt.usage())));
+    }
+    return message.build();
   }
 
   /** The detail of a failure may quote the payload, and all peers get outcomes. */
@@ -112,10 +167,10 @@ public final class OutcomeCodec {
         envelope.encoded().length <= count * SignedEnvelope.MAX_BYTES,
         "the envelope is too long for its outcomes");
     List<Outcome> outcomes = new ArrayList<>(count);
-    outcomes.add(decode(first));
+    outcomes.add(decode(first, outcomes));
     for (var further : first.getAlsoList()) {
       require(further.getAlsoCount() == 0, "a further outcome has no outcomes of its own");
-      outcomes.add(decode(further));
+      outcomes.add(decode(further, outcomes));
     }
     require(
         outcomes.stream().map(Outcome::requester).allMatch(envelope.peerId()::equals),
@@ -147,30 +202,57 @@ public final class OutcomeCodec {
     return message.build();
   }
 
-  private static Outcome decode(io.grapevine.network.wire.Outcome message)
+  private static Outcome decode(io.grapevine.network.wire.Outcome message, List<Outcome> earlier)
       throws MalformedException {
     @Nullable Failure failure =
         message.hasFailure() ? WireFields.failure(message.getFailure()) : null;
-    @Nullable PeerId worker =
-        message.getWorker().isEmpty() ? null : WireFields.peerId(message.getWorker());
-    @Nullable Receipt receipt =
-        message.getReceipt().isEmpty()
-            ? null
-            : ReceiptCodec.read(message.getReceipt().toByteArray());
-    PeerId requester = WireFields.peerId(message.getRequester());
-    require(
-        receipt == null || receipt.requester().equals(requester),
-        "the receipt is for another requester");
+    Parties parties = parties(message, earlier);
+    @Nullable Receipt receipt = receipt(message, parties);
     return WireFields.sound(
         () ->
             new Outcome(
                 WireFields.jobId(message.getJobId()),
-                WireFields.workType(message.getWorkType()),
+                parties.type(),
                 WireFields.constant(JobStatus.class, message.getStatus()),
-                requester,
-                worker,
+                parties.requester(),
+                parties.worker(),
                 WireFields.between(message.getAttempts(), 0, WireFields.ATTEMPT_MAX, "attempts"),
                 failure,
                 receipt));
+  }
+
+  private static Parties parties(io.grapevine.network.wire.Outcome message, List<Outcome> earlier)
+      throws MalformedException {
+    int like = WireFields.between(message.getLike(), 0, earlier.size(), "like");
+    if (like == 0) {
+      return new Parties(
+          WireFields.workType(message.getWorkType()),
+          WireFields.peerId(message.getRequester()),
+          message.getWorker().isEmpty() ? null : WireFields.peerId(message.getWorker()));
+    }
+    require(
+        message.getWorkType().isEmpty()
+            && message.getRequester().isEmpty()
+            && message.getWorker().isEmpty(),
+        "an outcome states fields that it takes from an earlier one");
+    return Parties.of(earlier.get(like - 1));
+  }
+
+  private static @Nullable Receipt receipt(
+      io.grapevine.network.wire.Outcome message, Parties parties) throws MalformedException {
+    if (message.hasShortReceipt()) {
+      PeerId worker = parties.worker();
+      if (worker == null || !message.getReceipt().isEmpty()) {
+        throw new MalformedException("a short receipt needs a worker, and no other receipt");
+      }
+      return ReceiptCodec.restore(message, parties.requester(), worker);
+    }
+    if (message.getReceipt().isEmpty()) {
+      return null;
+    }
+    Receipt receipt = ReceiptCodec.read(message.getReceipt().toByteArray());
+    require(
+        receipt.requester().equals(parties.requester()), "the receipt is for another requester");
+    return receipt;
   }
 }

@@ -1,5 +1,6 @@
 package io.grapevine.network.wire;
 
+import com.google.protobuf.ByteString;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Digest;
@@ -12,6 +13,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Optional;
 
 /** Receipts in the envelope that their worker signs. */
 public final class ReceiptCodec {
@@ -22,26 +24,85 @@ public final class ReceiptCodec {
   /** Longest receipt. It leaves room for the outcome around it, which has a limit as a whole. */
   private static final int BYTES_MAX = SignedEnvelope.MAX_BYTES / 2;
 
+  /** An Ed25519 signature, which is the last field of an envelope. */
+  private static final int SIGNATURE_BYTES = 64;
+
   private ReceiptCodec() {}
 
   /** Signs a receipt as the worker. */
   public static Receipt seal(
       KeyPair worker, AttemptId attempt, PeerId requester, Digest result, Usage usage) {
-    byte[] statement =
-        io.grapevine.network.wire.Receipt.newBuilder()
-            .setJobId(WireFields.jobId(attempt.job()))
-            .setAttempt(attempt.number())
-            .setRequester(WireFields.peerId(requester))
-            .setWorker(WireFields.peerId(worker.peerId()))
-            .setResultDigest(WireFields.digest(result))
-            .setRunTimeNs(usage.runTime().toNanos())
-            .setPayloadSize(usage.payloadSize())
-            .setResultSize(usage.resultSize())
-            .build()
-            .toByteArray();
+    byte[] statement = statement(attempt, requester, worker.peerId(), result, usage);
     SignedEnvelope envelope = SignedEnvelope.seal(worker, DOMAIN, PAYLOAD_TYPE, statement);
     return new Receipt(
         attempt, requester, worker.peerId(), result, usage, Bytes.wrap(envelope.encoded()));
+  }
+
+  private static byte[] statement(
+      AttemptId attempt, PeerId requester, PeerId worker, Digest result, Usage usage) {
+    return shortForm(attempt, result, usage)
+        .setJobId(WireFields.jobId(attempt.job()))
+        .setRequester(WireFields.peerId(requester))
+        .setWorker(WireFields.peerId(worker))
+        .build()
+        .toByteArray();
+  }
+
+  /** The fields of a receipt that its outcome does not have. */
+  static io.grapevine.network.wire.Receipt.Builder shortForm(
+      AttemptId attempt, Digest result, Usage usage) {
+    return io.grapevine.network.wire.Receipt.newBuilder()
+        .setAttempt(attempt.number())
+        .setResultDigest(WireFields.digest(result))
+        .setRunTimeNs(usage.runTime().toNanos())
+        .setPayloadSize(usage.payloadSize())
+        .setResultSize(usage.resultSize());
+  }
+
+  /**
+   * The signature of a receipt, if {@link #restore} gets the very same envelope back from it and
+   * the short form. Empty if the worker has another kind of key, or has encoded it in another way.
+   */
+  static Optional<ByteString> detachSignature(Receipt receipt) {
+    byte[] envelope = receipt.envelope().array();
+    byte[] signature =
+        Arrays.copyOfRange(
+            envelope, Math.max(0, envelope.length - SIGNATURE_BYTES), envelope.length);
+    byte[] statement =
+        statement(
+            receipt.attempt(),
+            receipt.requester(),
+            receipt.worker(),
+            receipt.result(),
+            receipt.usage());
+    return receipt
+        .worker()
+        .inlinedPublicKey()
+        .map(key -> SignedEnvelope.encode(key, PAYLOAD_TYPE, statement, signature))
+        .filter(restored -> Arrays.equals(restored, envelope))
+        .map(_ -> ByteString.copyFrom(signature));
+  }
+
+  /**
+   * Restores the receipt that an outcome has in short form, without a check of the signature.
+   *
+   * @throws MalformedException if a field is out of range, or the worker's id contains no key
+   */
+  static Receipt restore(Outcome outcome, PeerId requester, PeerId worker)
+      throws MalformedException {
+    byte[] signature = outcome.getReceiptSignature().toByteArray();
+    WireFields.require(signature.length == SIGNATURE_BYTES, "a signature has 64 bytes");
+    byte[] key =
+        worker
+            .inlinedPublicKey()
+            .orElseThrow(() -> new MalformedException("the id of the worker contains no key"));
+    var fields = outcome.getShortReceipt();
+    AttemptId attempt = WireFields.attemptId(outcome.getJobId(), fields.getAttempt());
+    Digest result = WireFields.digest(fields.getResultDigest());
+    Usage usage = usage(fields);
+    byte[] statement = statement(attempt, requester, worker, result, usage);
+    Bytes envelope = Bytes.wrap(SignedEnvelope.encode(key, PAYLOAD_TYPE, statement, signature));
+    return new Receipt(attempt, requester, worker, result, usage, envelope);
   }
 
   /**
@@ -74,10 +135,14 @@ public final class ReceiptCodec {
         WireFields.peerId(receipt.getRequester()),
         worker,
         WireFields.digest(receipt.getResultDigest()),
-        new Usage(
-            Duration.ofNanos(WireFields.size(receipt.getRunTimeNs())),
-            WireFields.size(receipt.getPayloadSize()),
-            WireFields.size(receipt.getResultSize())),
+        usage(receipt),
         Bytes.wrap(envelope.encoded()));
+  }
+
+  private static Usage usage(io.grapevine.network.wire.Receipt receipt) throws MalformedException {
+    return new Usage(
+        Duration.ofNanos(WireFields.size(receipt.getRunTimeNs())),
+        WireFields.size(receipt.getPayloadSize()),
+        WireFields.size(receipt.getResultSize()));
   }
 }

@@ -37,6 +37,15 @@ public final class WireFields {
   private static final int JOB_ID_BYTES = 16;
   private static final int LOAD_COUNT_MAX = 1_000_000;
 
+  /** The first constant of each wire type is the prefix and {@code UNSPECIFIED}. */
+  private static final ClassValue<String> PREFIXES =
+      new ClassValue<>() {
+        @Override
+        protected String computeValue(Class<?> wireType) {
+          return ((Enum<?>) wireType.getEnumConstants()[0]).name().replace("UNSPECIFIED", "");
+        }
+      };
+
   private WireFields() {}
 
   /** Builds a value from fields that may not fit together. */
@@ -173,13 +182,13 @@ public final class WireFields {
    * @throws MalformedException if there is none
    */
   static <E extends Enum<E>> E constant(Class<E> type, Enum<?> wire) throws MalformedException {
-    String prefix = prefix(wire.getDeclaringClass());
-    for (E candidate : type.getEnumConstants()) {
-      if (wire.name().equals(prefix + candidate.name())) {
-        return candidate;
-      }
+    String prefix = PREFIXES.get(wire.getDeclaringClass());
+    String name = wire.name();
+    try {
+      return Enum.valueOf(type, name.startsWith(prefix) ? name.substring(prefix.length()) : "");
+    } catch (IllegalArgumentException unknown) {
+      throw new MalformedException(name + " stands for no constant", unknown);
     }
-    throw new MalformedException(wire.name() + " stands for no constant");
   }
 
   /**
@@ -193,12 +202,7 @@ public final class WireFields {
   }
 
   static <W extends Enum<W>> W wireConstant(Class<W> wireType, Enum<?> constant) {
-    return Enum.valueOf(wireType, prefix(wireType) + constant.name());
-  }
-
-  /** The first constant of each wire type is the prefix and {@code UNSPECIFIED}. */
-  private static String prefix(Class<?> wireType) {
-    return ((Enum<?>) wireType.getEnumConstants()[0]).name().replace("UNSPECIFIED", "");
+    return Enum.valueOf(wireType, PREFIXES.get(wireType) + constant.name());
   }
 
   static io.grapevine.network.wire.Load load(Load load) {

@@ -46,9 +46,11 @@ class ReceiptCodecTest {
             null,
             receipt);
 
-    byte[] sealed = OutcomeCodec.seal(REQUESTER, List.of(outcome)).getFirst().signed().array();
+    // As a further outcome too, it must keep the field that the short form would lose.
+    List<Outcome> twice = List.of(outcome, outcome);
+    byte[] sealed = OutcomeCodec.seal(REQUESTER, twice).getFirst().signed().array();
 
-    assertThat(OutcomeCodec.open(sealed).outcomes()).containsExactly(outcome);
+    assertThat(OutcomeCodec.open(sealed).outcomes()).isEqualTo(twice);
   }
 
   /** A valid receipt with an unknown field at the end of its envelope. */
