@@ -1,9 +1,15 @@
 package io.grapevine.storage.ledger;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.stream.Collectors.toSet;
+
 import io.grapevine.job.Bytes;
+import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.OutcomeEnvelope;
+import io.grapevine.job.WorkType;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.WorkRole;
@@ -15,30 +21,38 @@ import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.WhereClause;
 import io.grapevine.storage.sql.Write;
 import java.io.IOException;
-import java.sql.ResultSet;
-import java.sql.SQLException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
- * The tables of one peer's ledger: a row for each envelope, and a short one for each outcome in it.
- * Repeating a write changes nothing.
+ * The tables of one peer's ledger. Outcomes are stored only in their envelopes. Two indexes lead to
+ * these: {@code ledger_jobs} from a job, and {@code ledger_facets} from the conditions of a page. A
+ * query decodes the envelopes that it finds, and picks its entries. Repeating a write changes
+ * nothing.
  */
 final class LedgerTables {
   private static final Logger LOG = LoggerFactory.getLogger(LedgerTables.class);
 
-  /** CROSS makes SQLite begin with the entries, which have the order and the index of jobs. */
-  private static final String ENTRIES = " FROM ledger_entries e CROSS JOIN ledger_envelopes v";
+  /** The mark of an outcome that is an entry. One that the ledger had before has the mark 0. */
+  private static final byte FIRST = 1;
+
+  private static final byte CONFLICTING = 2;
 
   private final String ledger;
   private final JdbcClient reads;
@@ -50,37 +64,60 @@ final class LedgerTables {
     this.reader = reader;
   }
 
+  /** The values by which a page can select an entry within its envelope. */
+  private record Facet(@Nullable PeerId worker, WorkType type, JobStatus status) {}
+
   /** Stores an envelope with its new entries, at least one. */
   Write insert(OutcomeEnvelope envelope, List<LedgerEntry> entries) {
+    long number = entries.getFirst().envelope();
+    long scope = scope(envelope.requester());
+    byte[] marks = new byte[envelope.outcomes().size()];
+    Set<Facet> facets = new LinkedHashSet<>();
+    List<JobId> jobs = new ArrayList<>(entries.size());
+    for (LedgerEntry entry : entries) {
+      Outcome outcome = entry.outcome();
+      marks[entry.place()] = entry.conflicting() ? CONFLICTING : FIRST;
+      facets.add(new Facet(outcome.worker(), outcome.type(), outcome.status()));
+      jobs.add(outcome.job());
+    }
     return batch -> {
       batch.add(
-          "INSERT INTO ledger_envelopes (ledger, envelope, received_at, requester, content)"
-              + " VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
+          "INSERT INTO ledger_envelopes (ledger, envelope, received_at, requester, youngest, marks,"
+              + " content) VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
           ledger,
-          entries.getFirst().envelope(),
+          number,
           Columns.nanos(entries.getFirst().receivedAt()),
           envelope.requester().toString(),
+          Columns.id(Collections.max(jobs)),
+          marks,
           envelope.signed().array());
-      // Printing a peer id takes as long as storing its row.
-      Map<PeerId, String> printed = new HashMap<>();
-      for (LedgerEntry entry : entries) {
-        Outcome outcome = entry.outcome();
-        PeerId worker = outcome.worker();
+      for (Facet facet : facets) {
         batch.add(
-            "INSERT INTO ledger_entries (ledger, sequence, envelope, place, conflicting, job,"
-                + " worker, type, status) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO"
-                + " NOTHING",
+            "INSERT INTO ledger_facets (ledger, envelope, worker, type, status)"
+                + " VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
             ledger,
-            entry.sequence(),
-            entry.envelope(),
-            entry.place(),
-            entry.conflicting() ? 1 : 0,
-            Columns.id(outcome.job()),
-            worker == null ? null : printed.computeIfAbsent(worker, PeerId::toString),
-            outcome.type().name(),
-            outcome.status().name());
+            number,
+            Objects.toString(facet.worker(), ""),
+            facet.type().name(),
+            facet.status().name());
+      }
+      for (LedgerEntry entry : entries) {
+        if (!entry.conflicting()) {
+          // An earlier row leads to an envelope that cannot be read any more.
+          batch.add(
+              "INSERT INTO ledger_jobs (scope, job, envelope) VALUES (?, ?, ?)"
+                  + " ON CONFLICT (scope, job) DO UPDATE SET envelope = excluded.envelope",
+              scope,
+              Columns.id(entry.outcome().job()),
+              number);
+        }
       }
     };
+  }
+
+  /** Stands for this ledger and a requester in 8 bytes, where their ids would take 104. */
+  private long scope(PeerId requester) {
+    return ByteBuffer.wrap(Digest.of((ledger + requester).getBytes(US_ASCII)).toBytes()).getLong();
   }
 
   Write update(WorkRole role, WorkTotal total) {
@@ -99,32 +136,45 @@ final class LedgerTables {
             total.resultBytes());
   }
 
+  /** Stores the youngest job of a requester whose entry is dropped. */
+  Write updateHorizon(PeerId requester, JobId job) {
+    return batch ->
+        batch.add(
+            "INSERT INTO ledger_horizons (ledger, requester, job) VALUES (?, ?, ?) ON CONFLICT"
+                + " (ledger, requester) DO UPDATE SET job = excluded.job",
+            ledger,
+            requester.toString(),
+            Columns.id(job));
+  }
+
   /**
-   * Deletes all envelopes before this one, and stores the youngest job that each requester lost.
+   * Deletes all envelopes before this one.
+   *
+   * @param youngest as {@link #youngestBefore} gives it
    */
   Write deleteBefore(long envelope, Map<PeerId, JobId> youngest) {
     return batch -> {
       for (Map.Entry<PeerId, JobId> job : youngest.entrySet()) {
         batch.add(
-            "INSERT INTO ledger_horizons (ledger, requester, job) VALUES (?, ?, ?) ON CONFLICT"
-                + " (ledger, requester) DO UPDATE SET job = excluded.job",
-            ledger,
-            job.getKey().toString(),
-            Columns.id(job.getValue()));
+            "DELETE FROM ledger_jobs WHERE scope = ? AND job <= ? AND envelope < ?",
+            scope(job.getKey()),
+            Columns.id(job.getValue()),
+            envelope);
       }
-      batch.add("DELETE FROM ledger_entries WHERE ledger = ? AND sequence < ?", ledger, envelope);
+      batch.add("DELETE FROM ledger_facets WHERE ledger = ? AND envelope < ?", ledger, envelope);
       batch.add("DELETE FROM ledger_envelopes WHERE ledger = ? AND envelope < ?", ledger, envelope);
     };
   }
 
   /** The youngest job of each requester before this envelope. */
   Map<PeerId, JobId> youngestBefore(long envelope) {
-    WhereClause where = entries().and("e.ledger = ? AND sequence < ?", ledger, envelope);
     Map<String, PeerId> parsed = new HashMap<>();
     Map<PeerId, JobId> youngest = new HashMap<>();
     reads
-        .sql("SELECT requester, job" + ENTRIES + where + "ORDER BY job")
-        .params(where.values())
+        .sql(
+            "SELECT requester, youngest FROM ledger_envelopes WHERE ledger = ? AND envelope < ?"
+                + " ORDER BY youngest")
+        .params(ledger, envelope)
         .query(
             row -> {
               youngest.put(
@@ -163,7 +213,10 @@ final class LedgerTables {
   }
 
   Optional<Long> lastSequence() {
-    return first("SELECT sequence FROM ledger_entries WHERE ledger = ? ORDER BY 1 DESC", ledger);
+    return first(
+        "SELECT envelope + length(marks) - 1 FROM ledger_envelopes WHERE ledger = ?"
+            + " ORDER BY envelope DESC",
+        ledger);
   }
 
   Optional<Long> firstEnvelope() {
@@ -214,70 +267,114 @@ final class LedgerTables {
 
   /** The outcomes that a requester stated first for these jobs. */
   List<LedgerEntry> find(PeerId requester, List<JobId> jobs) {
+    long scope = scope(requester);
+    // Ids grow with time, so most jobs of a new envelope need no look-up.
+    Set<JobId> wanted =
+        reads
+            .sql("SELECT job FROM ledger_jobs WHERE scope = ? ORDER BY job DESC LIMIT 1")
+            .param(scope)
+            .query((row, _) -> Columns.job(row.getBytes(1)))
+            .optional()
+            .map(last -> jobs.stream().filter(job -> job.compareTo(last) <= 0).collect(toSet()))
+            .orElse(Set.of());
+    if (wanted.isEmpty()) {
+      return List.of();
+    }
     WhereClause where =
-        entries()
+        new WhereClause()
+            .and("scope = ?", scope)
             .and(
-                "job IN (?" + ", ?".repeat(jobs.size() - 1) + ")",
-                jobs.stream().map(Columns::id).toArray())
-            // With a plain column, SQLite would search the primary key, and so the whole ledger.
-            .and("e.ledger || '' = ?", ledger)
-            .and("requester = ? AND conflicting = 0", requester.toString());
-    return read(where, "ORDER BY sequence");
+                "job IN (?" + ", ?".repeat(wanted.size() - 1) + ")",
+                wanted.stream().map(Columns::id).toArray());
+    List<LedgerEntry> found = new ArrayList<>();
+    for (long envelope : numbers("SELECT DISTINCT envelope FROM ledger_jobs" + where, where)) {
+      for (LedgerEntry entry : entries(envelope)) {
+        Outcome outcome = entry.outcome();
+        if (!entry.conflicting()
+            && wanted.contains(outcome.job())
+            && outcome.requester().equals(requester)) {
+          found.add(entry);
+        }
+      }
+    }
+    return found;
   }
 
   /** One entry more than the page has room for, if there is one. */
   List<LedgerEntry> page(OutcomeQuery query) {
     WhereClause where =
-        entries()
-            .and("e.ledger = ? AND sequence < ?", ledger, query.before())
+        new WhereClause()
+            .and("f.ledger = ? AND f.envelope < ?", ledger, query.before())
+            .and("v.ledger = f.ledger AND v.envelope = f.envelope")
             .andIfPresent("status = ?", query.status(), Enum::name)
             .andIfPresent("requester = ?", query.requester(), PeerId::toString)
             .andIfPresent("worker = ?", query.worker(), PeerId::toString)
             .andIfPresent("type = ?", query.type(), type -> type.name())
             .andIfPresent("received_at >= ?", query.since(), Columns::nanos);
-    return read(where, "ORDER BY sequence DESC LIMIT " + (query.limit() + 1));
-  }
-
-  private static WhereClause entries() {
-    return new WhereClause().and("v.ledger = e.ledger AND v.envelope = e.envelope");
-  }
-
-  /** An entry without its outcome. */
-  private record Row(long sequence, Instant at, long envelope, int place, boolean conflicting) {
-    static Row of(ResultSet row, int number) throws SQLException {
-      Instant at = Instant.ofEpochSecond(0, row.getLong(2));
-      return new Row(row.getLong(1), at, row.getLong(3), row.getInt(4), row.getInt(5) == 1);
-    }
-
-    LedgerEntry in(List<Outcome> outcomes) {
-      return new LedgerEntry(sequence, at, outcomes.get(place), envelope, place, conflicting);
-    }
-  }
-
-  /** Decodes one envelope at a time. Entries whose envelope is damaged or gone are left out. */
-  private List<LedgerEntry> read(WhereClause where, String order) {
-    String columns = "SELECT sequence, received_at, e.envelope, place, conflicting";
-    List<Row> rows =
-        reads.sql(columns + ENTRIES + where + order).params(where.values()).query(Row::of).list();
-    List<LedgerEntry> entries = new ArrayList<>(rows.size());
-    long envelope = 0;
-    List<Outcome> outcomes = List.of();
-    for (Row row : rows) {
-      if (row.envelope() != envelope) {
-        envelope = row.envelope();
-        outcomes = outcomes(envelope);
-      }
-      if (row.place() < outcomes.size()) {
-        entries.add(row.in(outcomes));
+    // CROSS makes SQLite begin with the facets. The first envelope may have its matches on the page
+    // before, and each other one has at least one.
+    String envelopes =
+        "SELECT DISTINCT f.envelope FROM ledger_facets f CROSS JOIN ledger_envelopes v"
+            + where
+            + "ORDER BY f.envelope DESC LIMIT "
+            + (query.limit() + 2);
+    List<LedgerEntry> found = new ArrayList<>();
+    for (long envelope : numbers(envelopes, where)) {
+      entries(envelope).reversed().stream()
+          .filter(entry -> entry.sequence() < query.before() && matches(entry.outcome(), query))
+          .limit(query.limit() + 1L - found.size())
+          .forEach(found::add);
+      if (found.size() > query.limit()) {
+        break;
       }
     }
+    return found;
+  }
+
+  /** The other conditions of a query hold for whole envelopes. */
+  private static boolean matches(Outcome outcome, OutcomeQuery query) {
+    return (query.status() == null || query.status() == outcome.status())
+        && (query.worker() == null || query.worker().equals(outcome.worker()))
+        && (query.type() == null || query.type().equals(outcome.type()));
+  }
+
+  private List<Long> numbers(String query, WhereClause where) {
+    return reads.sql(query).params(where.values()).query((row, _) -> row.getLong(1)).list();
+  }
+
+  /** The entries of an envelope in their order; none if it is damaged or gone. */
+  private List<LedgerEntry> entries(long envelope) {
+    List<LedgerEntry> entries = new ArrayList<>();
+    reads
+        .sql(
+            "SELECT received_at, marks, content FROM ledger_envelopes"
+                + " WHERE ledger = ? AND envelope = ?")
+        .params(ledger, envelope)
+        .query(
+            row -> {
+              Instant at = Instant.ofEpochSecond(0, row.getLong(1));
+              byte[] marks = row.getBytes(2);
+              List<Outcome> outcomes = outcomes(envelope, row.getBytes(3));
+              for (int place = 0; place < Math.min(marks.length, outcomes.size()); place++) {
+                if (marks[place] != 0) {
+                  boolean isConflicting = marks[place] == CONFLICTING;
+                  entries.add(
+                      new LedgerEntry(
+                          envelope + place,
+                          at,
+                          outcomes.get(place),
+                          envelope,
+                          place,
+                          isConflicting));
+                }
+              }
+            });
     return entries;
   }
 
-  private List<Outcome> outcomes(long envelope) {
-    Bytes content = envelopes(envelope, 1, Integer.MAX_VALUE).get(envelope);
+  private List<Outcome> outcomes(long envelope, byte[] content) {
     try {
-      return content == null ? List.of() : reader.read(content).outcomes();
+      return reader.read(Bytes.wrap(content)).outcomes();
     } catch (IOException unreadable) {
       LOG.debug("Envelope {} of the ledger cannot be decoded", envelope, unreadable);
       return List.of();

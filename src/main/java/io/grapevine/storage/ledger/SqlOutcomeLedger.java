@@ -43,13 +43,18 @@ import org.springframework.dao.DataAccessException;
 
 /**
  * A peer's ledger in SQL. Most outcomes are of jobs of other peers, so they must be cheap: an
- * envelope costs one query and at most one commit, on the ledger's own thread. While the database
- * cannot be written, envelopes wait in a queue; beyond its limit they are dropped and counted.
+ * envelope costs one or two queries and at most one commit, on the ledger's own thread. While the
+ * database cannot be written, envelopes wait in a queue; beyond its limit they are dropped and
+ * counted.
  */
 public final class SqlOutcomeLedger implements OutcomeLedger {
   private static final Logger LOG = LoggerFactory.getLogger(SqlOutcomeLedger.class);
 
-  private static final int QUEUE_BYTES_MAX = 16 << 20;
+  private static final int QUEUE_BYTES_MAX = 32 << 20;
+
+  /** Memory of a decoded outcome, beside the bytes of its envelope. */
+  private static final int OUTCOME_BYTES = 600;
+
   private static final int ENVELOPES_PER_WRITE = 64;
 
   /** More than one envelope has. */
@@ -118,12 +123,16 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
 
   @Override
   public void append(OutcomeEnvelope envelope, Instant receivedAt) {
-    if (closed || !queueBytes.tryAcquire(envelope.signed().heapSize())) {
+    if (closed || !queueBytes.tryAcquire(heapSize(envelope))) {
       dropped.add(envelope.outcomes().size());
       return;
     }
     seen.add(Digest.of(envelope.signed().array()));
     queue.add(new Received(envelope, receivedAt));
+  }
+
+  private static int heapSize(OutcomeEnvelope envelope) {
+    return envelope.signed().heapSize() + OUTCOME_BYTES * envelope.outcomes().size();
   }
 
   @Override
@@ -142,7 +151,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
         List<Received> group = new ArrayList<>(List.of(queue.take()));
         queue.drainTo(group, ENVELOPES_PER_WRITE - 1);
         group.removeIf(END::equals);
-        group.forEach(each -> queueBytes.release(each.envelope().signed().heapSize()));
+        group.forEach(each -> queueBytes.release(heapSize(each.envelope())));
         write(group);
         deleteOldest();
       }
@@ -216,8 +225,14 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
         return;
       }
       Map<PeerId, JobId> youngest = retry(() -> tables.youngestBefore(envelope));
-      youngest.entrySet().removeIf(job -> !totals.dropped(job.getKey(), job.getValue()));
-      retry(() -> writer.submit(tables.deleteBefore(envelope, youngest)).join());
+      List<Write> writes = new ArrayList<>(List.of(tables.deleteBefore(envelope, youngest)));
+      youngest.forEach(
+          (requester, job) -> {
+            if (totals.dropped(requester, job)) {
+              writes.add(tables.updateHorizon(requester, job));
+            }
+          });
+      retry(() -> writer.submit(Write.all(writes)).join());
       firstSequence = envelope;
     }
   }

@@ -177,28 +177,33 @@ CREATE TABLE worker_attempts (
 -- A signed message with outcomes. The content is last, so that the other columns are read without it.
 CREATE TABLE ledger_envelopes (
   ledger      TEXT     NOT NULL, -- the peer whose ledger it is
-  envelope    BIGINT   NOT NULL, -- above the sequences of earlier envelopes, not above its own
+  envelope    BIGINT   NOT NULL, -- the sequence of its first outcome; the others follow
   received_at BIGINT   NOT NULL,
   requester   TEXT     NOT NULL,
+  youngest    ${bytes} NOT NULL, -- the highest job id of its entries
+  marks       ${bytes} NOT NULL, -- a byte for each outcome: 0 known before, 1 first of its job, 2 conflicting
   content     ${bytes} NOT NULL,
   PRIMARY KEY (ledger, envelope)
 );
 CREATE INDEX ledger_envelopes_by_time ON ledger_envelopes (ledger, received_at, envelope);
 
--- The columns by which outcomes are searched. Everything else is in their envelopes.
-CREATE TABLE ledger_entries (
-  ledger      TEXT     NOT NULL,
-  sequence    BIGINT   NOT NULL,
-  envelope    BIGINT   NOT NULL,
-  place       INTEGER  NOT NULL, -- in the envelope, from 0
-  conflicting INTEGER  NOT NULL, -- 1 after another outcome of the same job and requester
-  job         ${bytes} NOT NULL,
-  worker      TEXT,
-  type        TEXT     NOT NULL,
-  status      TEXT     NOT NULL,
-  PRIMARY KEY (ledger, sequence)
+-- The combinations of values that the entries of an envelope have, by which envelopes are searched.
+CREATE TABLE ledger_facets (
+  ledger   TEXT   NOT NULL,
+  envelope BIGINT NOT NULL,
+  worker   TEXT   NOT NULL, -- empty if there is none
+  type     TEXT   NOT NULL,
+  status   TEXT   NOT NULL,
+  PRIMARY KEY (ledger, envelope, worker, type, status)
 ) ${clustered};
-CREATE INDEX ledger_entries_by_job ON ledger_entries (job);
+
+-- The envelope with the first outcome of each job. Every peer writes such a row for every job, so it is short.
+CREATE TABLE ledger_jobs (
+  scope    BIGINT   NOT NULL, -- 64 bits of the SHA-256 of ledger and requester
+  job      ${bytes} NOT NULL,
+  envelope BIGINT   NOT NULL,
+  PRIMARY KEY (scope, job)
+) ${clustered};
 
 -- The youngest job of each requester whose entry was dropped.
 CREATE TABLE ledger_horizons (

@@ -148,6 +148,32 @@ abstract class SqlOutcomeLedgerContract {
   }
 
   @Test
+  void pageOfOneWorkerBeginsInsideAnEnvelope() {
+    append(seal(succeeded(1, 1), succeeded(2, 2)));
+    append(seal(succeeded(3, 2), succeeded(4, 1), succeeded(1, 1)));
+    append(seal(succeeded(5, 2), succeeded(6, 1), succeeded(7, 1)));
+    awaitEntry(8);
+
+    OutcomePage page = ledger.page(new OutcomeQuery(7, 1, null, null, peer(1), null, null));
+
+    assertThat(sequences(page)).containsExactly(4L);
+    assertThat(page.next()).isEqualTo(4L);
+  }
+
+  @Test
+  void jobThatEndsAfterYoungerOnesIsFoundAndCountsOnce() {
+    append(seal(succeeded(5, 1)));
+    restart();
+    append(seal(succeeded(2, 1)));
+    restart();
+    append(seal(succeeded(2, 1), succeeded(6, 1)));
+    awaitEntry(4);
+
+    assertThat(ledger.find(SELF, job(2))).map(LedgerEntry::sequence).contains(2L);
+    assertThat(ledger.totals(WorkRole.WORKER)).extracting(WorkTotal::jobs).containsExactly(3L);
+  }
+
+  @Test
   void ledgerContinuesAfterARestart() {
     append(seal(succeeded(1, 1), succeeded(2, 2)));
     restart();
@@ -179,6 +205,8 @@ abstract class SqlOutcomeLedgerContract {
         .hasSizeBetween(KEPT, KEPT + KEPT / 8)
         .hasSize(ledger.envelopes(1, 999, 9_999).size());
     assertThat(ledger.find(SELF, job(1))).isEmpty();
+    assertThat(database.reads().sql("SELECT job FROM ledger_jobs").query().listOfRows())
+        .hasSameSizeAs(entries());
 
     append(seal(succeeded(1, 1), succeeded(99, 1)));
     awaitEntry(2 * KEPT + 2);
