@@ -334,7 +334,7 @@ final class LedgerTables {
   /** The other conditions of a query hold for whole envelopes. */
   private static boolean matches(Outcome outcome, OutcomeQuery query) {
     return (query.status() == null || query.status() == outcome.status())
-        && (query.worker() == null || query.worker().equals(outcome.worker()))
+        && (query.worker() == null || Objects.equals(query.worker(), outcome.worker()))
         && (query.type() == null || query.type().equals(outcome.type()));
   }
 
