@@ -6,7 +6,6 @@ import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.files.Blocks;
-import io.grapevine.files.IoAction;
 import io.grapevine.files.Node;
 import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
@@ -21,8 +20,12 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
@@ -39,10 +42,18 @@ final class FileClient {
   /** Blocks in one call. Together they have the size of one block at most. */
   private static final int GROUP_MAX = 1000;
 
+  /** Nodes in one question for missing blocks. */
+  private static final int ASKED_MAX = 2000;
+
+  /** The most bytes of directories that {@link #prefetch} keeps. */
+  private static final int PREFETCHED_MAX = BlobId.BLOCK_SIZE;
+
   private final PeerClient peer;
 
-  /** Repeats the last {@link #fetch}. */
-  private volatile IoAction fetchAgain = () -> {};
+  /** The trees that the peer has confirmed, each with the peers that may have it. */
+  private final Map<BlobId, List<String>> fetched = new ConcurrentHashMap<>();
+
+  private final Map<Digest, byte[]> directories = new ConcurrentHashMap<>();
 
   FileClient(PeerClient peer) {
     this.peer = peer;
@@ -56,7 +67,14 @@ final class FileClient {
    * @param progress is told every few seconds what has reached the peer
    */
   void fetch(BlobId tree, List<String> from, TransferProgress progress) throws IOException {
-    fetchAgain = () -> fetch(tree, from, TransferProgress.NONE);
+    if (!fetched.containsKey(tree)) {
+      awaitFetch(tree, from, progress);
+      fetched.put(tree, from);
+    }
+  }
+
+  private void awaitFetch(BlobId tree, List<String> from, TransferProgress progress)
+      throws IOException {
     String query = String.join("&from=", from.stream().map(PeerClient::encode).toList());
     for (long total = 0, present = 0; ; ) {
       JsonNode state =
@@ -71,9 +89,71 @@ final class FileClient {
     }
   }
 
+  /**
+   * Lets {@link #fetch} and {@link #tree} answer for many trees without a call of their own. It
+   * asks once which of them the peer has, and reads their directories with one call for each level.
+   *
+   * @param trees each with the peers that may have it
+   */
+  void prefetch(Map<BlobId, List<String>> trees) throws IOException {
+    Set<Node> level = new LinkedHashSet<>(trees.keySet().stream().map(Node::tree).toList());
+    missing(peer, List.copyOf(level)).forEach(level::remove);
+    trees.forEach(
+        (tree, from) -> {
+          if (level.contains(Node.tree(tree))) {
+            fetched.put(tree, from);
+          }
+        });
+    long room = PREFETCHED_MAX;
+    for (Collection<Node> nodes = level; !nodes.isEmpty(); ) {
+      List<Node> wanted = new ArrayList<>();
+      for (Node node : nodes) {
+        if (node.block().size() <= room && wanted.size() < ASKED_MAX) {
+          room -= node.block().size();
+          wanted.add(node);
+        }
+      }
+      nodes = readDirectories(wanted);
+    }
+  }
+
+  /** Returns the directories below these that were not read yet. */
+  private Set<Node> readDirectories(List<Node> nodes) throws IOException {
+    Set<Node> below = new LinkedHashSet<>();
+    if (!nodes.isEmpty()) {
+      directories.putAll(receive(nodes.stream().map(Node::block).toList()));
+    }
+    for (Node node : nodes) {
+      for (Node child : node.children(this::directory)) {
+        if (!child.isBlob() && !directories.containsKey(child.block().digest())) {
+          below.add(child);
+        }
+      }
+    }
+    return below;
+  }
+
+  private byte[] directory(Digest digest) throws NoSuchFileException {
+    byte[] block = directories.get(digest);
+    if (block == null) {
+      throw new NoSuchFileException(digest.hex());
+    }
+    return block;
+  }
+
+  /** Forgets what was fetched. The peer may drop a tree an hour after the last question for it. */
+  void forget() {
+    fetched.clear();
+    directories.clear();
+  }
+
   /** Reads a tree that the peer has. */
   Tree tree(BlobId id) throws IOException {
-    return Tree.read(new Download(List.of(Node.tree(id)), false, TransferProgress.NONE), id);
+    try {
+      return Tree.read(this::directory, id);
+    } catch (NoSuchFileException notPrefetched) {
+      return Tree.read(new Download(List.of(Node.tree(id)), false, TransferProgress.NONE), id);
+    }
   }
 
   /** The blocks of a tree's files, which the peer has. They come fastest in the tree's order. */
@@ -92,8 +172,27 @@ final class FileClient {
     return new Download(tree.blobs().stream().map(Node::blob).toList(), true, progress);
   }
 
+  /** The nodes of which the peer lacks a block, their own or one below. */
+  static List<Node> missing(PeerClient peer, List<Node> nodes) throws IOException {
+    List<Node> missing = new ArrayList<>();
+    for (int from = 0; from < nodes.size(); from += ASKED_MAX) {
+      List<Node> asked = nodes.subList(from, Math.min(nodes.size(), from + ASKED_MAX));
+      try (InputStream answer = post(peer, "/missing", asked)) {
+        String lines = new String(answer.readAllBytes(), US_ASCII);
+        Set<String> named = new HashSet<>(List.of(lines.split("\n")));
+        for (Node node : asked) {
+          if (named.contains(node.toString())) {
+            missing.add(node);
+          }
+        }
+      }
+    }
+    return missing;
+  }
+
   /** Posts the texts of ids or nodes, one on each line. */
-  static InputStream post(PeerClient peer, String path, Collection<?> names) throws IOException {
+  private static InputStream post(PeerClient peer, String path, Collection<?> names)
+      throws IOException {
     StringBuilder lines = new StringBuilder();
     for (Object name : names) {
       lines.append(name).append('\n');
@@ -233,7 +332,9 @@ final class FileClient {
       if (refused.status() != 404) {
         throw refused;
       }
-      fetchAgain.run();
+      for (Map.Entry<BlobId, List<String>> tree : fetched.entrySet()) {
+        awaitFetch(tree.getKey(), tree.getValue(), TransferProgress.NONE);
+      }
       return post(peer, "/read", blocks);
     }
   }

@@ -2,15 +2,24 @@ package io.grapevine.run.command;
 
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 
+import io.grapevine.files.Blobs;
+import io.grapevine.files.Blocks;
+import io.grapevine.files.Tree;
+import io.grapevine.job.BlobId;
+import io.grapevine.run.console.InlineOutput;
+import io.grapevine.run.console.StandardStream;
 import java.io.BufferedOutputStream;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The output of a sweep's items: {@code run-10/logs/ITEM.out} and {@code ITEM.err}. A stream that
@@ -22,40 +31,69 @@ record ItemLogs(Path folder) {
   /** The name of the folder among the results. */
   static final String FOLDER = "logs";
 
-  /** The names of the streams in the tree of a result. */
-  static final List<String> STREAMS = List.of("stdout", "stderr");
-
   private static final int LINE_BYTES_MAX = 64 << 10;
 
-  Path file(String item, String stream) {
-    return folder.resolve(item + "." + stream.substring("std".length()));
+  Path file(String item, StandardStream stream) {
+    return folder.resolve(item + (stream == StandardStream.STDOUT ? ".out" : ".err"));
+  }
+
+  /** The logs that are in the tree of a result, since they were too large for the result itself. */
+  static List<BlobId> stored(Tree outputs) {
+    return Stream.of(StandardStream.values())
+        .flatMap(stream -> stored(outputs, stream).stream())
+        .toList();
+  }
+
+  private static Optional<BlobId> stored(Tree outputs, StandardStream stream) {
+    return outputs.find(stream.fileName()).map(Tree.Entry::content);
   }
 
   /**
-   * Replaces a log, without a sync. Standard output may be data, so it stays as it is.
+   * Replaces the logs of an item, without a sync. A crash can leave a part of one, so the caller
+   * must sync them before it notes that they are here.
    *
-   * @param content null if the stream was empty
+   * @param blocks has those that are {@link #stored}
+   * @return the streams that were not empty
    */
-  void write(String item, String stream, @Nullable InputStream content) throws IOException {
+  List<StandardStream> write(String item, JsonNode result, Tree outputs, Blocks blocks)
+      throws IOException {
     ResultFolder.removeLink(folder);
-    if (content == null) {
-      Files.deleteIfExists(file(item, stream));
-      return;
-    }
-    Path draft = Files.createDirectories(folder).resolve(".draft");
-    Files.deleteIfExists(draft);
-    try {
-      try (InputStream in = content;
-          OutputStream out = new BufferedOutputStream(Files.newOutputStream(draft, CREATE_NEW))) {
-        if (stream.equals("stderr")) {
-          keepLastStates(in, out);
-        } else {
-          in.transferTo(out);
-        }
+    InlineOutput inline = InlineOutput.of(result);
+    List<StandardStream> written = new ArrayList<>();
+    for (StandardStream stream : StandardStream.values()) {
+      Path file = file(item, stream);
+      Files.deleteIfExists(file);
+      BlobId stored = stored(outputs, stream).orElse(null);
+      byte[] bytes = inline.bytes(stream);
+      if (stored != null) {
+        create(file, stream, Blobs.read(blocks, stored), stored.size());
+        written.add(stream);
+      } else if (bytes.length > 0) {
+        create(file, stream, new ByteArrayInputStream(bytes), bytes.length);
+        written.add(stream);
       }
-      Files.move(draft, file(item, stream), StandardCopyOption.ATOMIC_MOVE);
-    } finally {
-      Files.deleteIfExists(draft);
+    }
+    return written;
+  }
+
+  /** Standard output may be data, so it stays as it is. A log that fails is removed. */
+  private void create(Path file, StandardStream stream, InputStream content, long size)
+      throws IOException {
+    if (!Files.isDirectory(folder)) {
+      Files.createDirectories(folder);
+    }
+    try (content;
+        OutputStream out =
+            new BufferedOutputStream(
+                Files.newOutputStream(file, CREATE_NEW), Math.clamp(size, 1, 8192))) {
+      if (stream == StandardStream.STDERR) {
+        keepLastStates(content, out);
+      } else {
+        content.transferTo(out);
+      }
+    } catch (IOException failed) {
+      Files.deleteIfExists(file);
+      throw failed;
     }
   }
 

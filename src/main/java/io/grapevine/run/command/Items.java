@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  */
 record Items(Map<String, List<String>> lists) {
   /** The most that one batch has. */
-  static final int COUNT_MAX = 10_000;
+  static final int COUNT_MAX = 100_000;
 
   private static final int INPUT_MAX = 64_000_000;
   private static final String BYTE_ORDER_MARK = "\uFEFF";
@@ -130,8 +130,9 @@ record Items(Map<String, List<String>> lists) {
           .forEach(
               (name, value) ->
                   parts.add(lists.size() == 1 || name.isEmpty() ? value : name + "=" + value));
-      String name =
-          odd.matcher(String.join(",", parts).replaceFirst("^\\./(?=.)", "")).replaceAll("_");
+      String name = String.join(",", parts);
+      name = name.startsWith("./") && name.length() > 2 ? name.substring(2) : name;
+      name = odd.matcher(name).replaceAll("_");
       int length = Math.min(FOLDER_LENGTH_MAX, name.codePointCount(0, name.length()));
       name = name.isEmpty() ? "_" : name.substring(0, name.offsetByCodePoints(0, length));
       folders.add(used.add(name.toLowerCase(Locale.ROOT)) ? name : name + "~" + (index + 1));

@@ -48,11 +48,12 @@ final class ResultFolder {
    * @param words the arguments and the items
    */
   static Predicate<String> namedBy(Project project, List<String> words) {
+    List<String> candidates = words.stream().filter(word -> word.contains("run-")).toList();
     return path -> {
       String name = Pattern.quote(FileNames.name(path));
       Pattern mention = Pattern.compile("(?<![\\w-])(" + name + "(?![\\w-])|run-\\d*[*?\\[{$])");
       return (project.directory() + "/").startsWith(path + "/")
-          || words.stream().anyMatch(word -> mention.matcher(word).find());
+          || candidates.stream().anyMatch(word -> mention.matcher(word).find());
     };
   }
 }

@@ -15,6 +15,7 @@ import io.grapevine.run.folder.Project;
 import io.grapevine.run.terminal.WindowSize;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
@@ -130,6 +131,23 @@ final class RunRecord {
 
   /** Outlasts the record, which Ctrl+C removes if nothing was submitted. */
   private volatile @Nullable StopSignal signalHere;
+
+  private @Nullable Parsed parsed;
+
+  /** The file as it was last read. Each look reads it, and it can have 100 000 items. */
+  private record Parsed(ByteBuffer bytes, JsonNode json, Items items, List<Integer> pending) {
+    static Parsed of(byte[] bytes) {
+      JsonNode json = Json.read(bytes);
+      Map<String, List<String>> lists = new LinkedHashMap<>();
+      json.path("items").forEachEntry((name, values) -> lists.put(name, Json.strings(values)));
+      List<Integer> pending = json.path("pending").valueStream().map(JsonNode::asInt).toList();
+      return new Parsed(ByteBuffer.wrap(bytes), json, new Items(lists), pending);
+    }
+
+    boolean isOf(byte[] content) {
+      return bytes.equals(ByteBuffer.wrap(content));
+    }
+  }
 
   RunRecord(int number, Path directory) {
     this.number = number;
@@ -367,11 +385,15 @@ final class RunRecord {
    * @throws CommandException if it is damaged
    */
   RunRecord load() throws IOException {
-    JsonNode json = Json.read(Files.readAllBytes(file("run.json")));
+    byte[] bytes = Files.readAllBytes(file("run.json"));
     try {
+      Parsed now = parsed != null && parsed.isOf(bytes) ? parsed : Parsed.of(bytes);
+      parsed = now;
       if (Stream.of("words", "folder", "root", "peer", "id", "exitCode")
-          .allMatch(json::hasNonNull)) {
-        read(json);
+          .allMatch(now.json()::hasNonNull)) {
+        read(now.json());
+        items = now.items();
+        pending = now.pending();
         if (arguments().command() == RunCommand.RUN) {
           return this;
         }
@@ -391,10 +413,6 @@ final class RunRecord {
     project =
         new Project(Path.of(json.path("root").asString("")), json.path("directory").asString(""));
     peer = json.path("peer").asString("");
-    Map<String, List<String>> lists = new LinkedHashMap<>();
-    json.path("items").forEachEntry((name, values) -> lists.put(name, Json.strings(values)));
-    items = new Items(lists);
-    pending = json.path("pending").valueStream().map(JsonNode::asInt).toList();
     variables = new TreeMap<>();
     json.path("variables").forEachEntry((name, value) -> variables.put(name, value.asString()));
     if (!id.isEmpty() && !id.equals(json.path("id").asString(""))) {

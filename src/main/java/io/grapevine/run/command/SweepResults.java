@@ -3,11 +3,9 @@ package io.grapevine.run.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.cli.client.CommandException;
-import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.Terminal;
-import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
@@ -22,19 +20,18 @@ import io.grapevine.run.folder.FolderMerge.Outcome;
 import io.grapevine.run.folder.SweepMerge;
 import io.grapevine.run.folder.SweepMerge.ItemResult;
 import io.grapevine.run.folder.SweepMerge.Progress;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -43,21 +40,48 @@ import tools.jackson.databind.JsonNode;
 /**
  * Brings the results of one batch of a sweep from the peer, as its items end: their files to the
  * {@link SweepMerge}, their output to the {@link ItemLogs}, and their rows to the {@link
- * SweepTable}. Items arrive in rounds that share their syncs, and the rows are written last. So an
- * item without a row is simply read again after a crash. The caller has the run's lock.
+ * SweepTable}. The caller has the run's lock.
+ *
+ * <p>Items arrive in <em>rounds</em> of up to a page of results. A round shares its HTTP calls, its
+ * merge and its fsyncs, so their number does not depend on the number of items. Its rows are
+ * written last, when its files and logs are durable. An item without a row is simply read again
+ * after a crash, since the peer has its result.
  */
 final class SweepResults implements SweepMerge.Contents {
-  private static final long TABLE_PAUSE_NANOS = 5_000_000_000L;
-  private static final long ROUND_NANOS = 2_000_000_000L;
+  /** While the sweep runs, results gather for this time, so that rounds are large. */
+  private static final long GATHER_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A round takes no further item after this time, so that slow transfers show progress. */
+  private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private static final long TABLE_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** The pause after a large table is so many times as long as it took to write. */
+  private static final int TABLE_PAUSE_FACTOR = 50;
+
   private static final int CELL_LENGTH_MAX = 200;
+
+  /** The result of an item, with its tree, which the peer has. */
+  private record Arrival(int item, JsonNode line, Tree outputs) {}
 
   /** The items that are committed together. */
   private static final class Round {
-    final long began = System.nanoTime();
+    final List<Arrival> arrivals = new ArrayList<>();
     final List<Row> rows = new ArrayList<>();
     final List<ItemResult> results = new ArrayList<>();
     final Set<String> caches = new HashSet<>();
     final Map<List<String>, FileRules> rules = new HashMap<>();
+
+    /** The first error that has kept an item out of this round. */
+    @Nullable IOException failure;
+
+    /** Throws the error if it concerns all items, and else keeps it. */
+    void fail(IOException cause) throws PeerException {
+      if (cause instanceof PeerException lost && lost.isTemporary()) {
+        throw lost;
+      }
+      failure = failure == null ? cause : failure;
+    }
   }
 
   private final Terminal terminal;
@@ -77,22 +101,23 @@ final class SweepResults implements SweepMerge.Contents {
   /** The peer ids of the machines that have sent a result. */
   private final Set<String> workers = new HashSet<>();
 
-  /** The results that the peer has confirmed since the last merge. */
-  private final Set<String> fetched = new HashSet<>();
-
   /** The items whose results no machine has, as far as the last merge has asked for them. */
   private final Set<Integer> unavailable = new TreeSet<>();
 
   /** The batch as the peer has last reported it. */
   private @Nullable JsonNode state;
 
-  /** The number in the batch of the last result that was read; 0 before the first. */
+  /** The number in the batch of the result up to which all are here; 0 before the first. */
   private int last;
 
   /** Whether the last call has left files that could not be written. */
   private boolean hasFailed;
 
-  private long tableAt = System.nanoTime();
+  /** Whether the table lacks rows. */
+  private boolean isTableStale;
+
+  private long roundDueAt = System.nanoTime();
+  private long tableDueAt = System.nanoTime() + TABLE_PAUSE_NANOS;
 
   SweepResults(Terminal terminal, PeerClient peer, RunRecord run) throws IOException {
     this.terminal = terminal;
@@ -126,97 +151,156 @@ final class SweepResults implements SweepMerge.Contents {
     state = now;
     table.catchUp();
     int ended = now.path("succeeded").asInt(0) + now.path("failed").asInt(0);
-    if (!isFinal && !hasFailed && ended <= table.count(batch)) {
-      return;
+    boolean hasNews = ended > table.count(batch) && System.nanoTime() - roundDueAt >= 0;
+    if (isFinal || hasFailed || hasNews) {
+      ResultFolder.create(root);
+      isTableStale = true;
+      try {
+        addNewResults();
+        hasFailed = false;
+      } catch (IOException failed) {
+        hasFailed = true;
+        writeTable("open");
+        throw failed;
+      }
+      roundDueAt = System.nanoTime() + GATHER_NANOS;
     }
-    ResultFolder.create(root);
-    try {
-      addAll(newResults());
-      hasFailed = false;
-    } catch (IOException failed) {
-      hasFailed = true;
-      writeTable("open");
-      throw failed;
-    }
-    if (isFinal || System.nanoTime() - tableAt > TABLE_PAUSE_NANOS) {
+    if (isFinal || (isTableStale && System.nanoTime() - tableDueAt >= 0)) {
       writeTable(isFinal ? SweepTable.NOT_RUN : "open");
     }
   }
 
-  /** Reads all at once: the peer does not wait for a reader that stops to fetch large files. */
-  private List<String> newResults() throws IOException {
-    String path = run.path() + "/results" + (last == 0 ? "" : "?after=" + last);
-    try (InputStream in = peer.open("GET", path, Map.of(), null)) {
-      return new String(in.readAllBytes(), UTF_8).lines().toList();
-    }
-  }
-
-  private void addAll(List<String> lines) throws IOException {
-    Round round = new Round();
-    int reached = last;
+  private void addNewResults() throws IOException {
+    ResultPages pages = new ResultPages(peer, batch);
     IOException first = null;
-    for (String text : lines) {
-      JsonNode line = Json.read(text.getBytes(UTF_8));
-      int number = line.path("item").asInt(0);
-      if (number < 1 || number > run.pending.size()) {
-        continue;
-      }
-      Row known = table.row(run.pending.get(number - 1));
+    Progress progress;
+    int position = last;
+    boolean hasMore;
+    do {
+      ResultPages.Page page = pages.after(position);
+      Round round = new Round();
+      int taken;
       try {
-        if (known == null || !known.batch().equals(batch)) {
-          round.rows.add(receive(run.pending.get(number - 1), line, round));
-        }
-      } catch (IOException failed) {
-        first = first == null ? failed : first;
-        if (failed instanceof PeerException lost && lost.isTemporary()) {
-          break;
-        }
+        taken = fetchTrees(page.lines(), round);
+        receive(round);
+        progress = commit(round);
+      } finally {
+        client.forget();
       }
-      reached = first == null ? number : reached;
-      if (System.nanoTime() - round.began > ROUND_NANOS) {
-        // The last round tries again what fails here.
-        commit(round);
-        last = reached;
-        round = new Round();
-      }
-    }
-    Progress progress = commit(round);
-    last = reached;
+      position = taken == 0 ? position : ResultPages.number(page.lines().get(taken - 1));
+      first = first == null ? round.failure : first;
+      last = first == null ? position : last;
+      hasMore = page.isFull() || taken < page.lines().size();
+    } while (hasMore);
     if (first != null) {
       throw first;
     }
+    // Each round tries again what the earlier ones could not write.
     requireWritten(progress);
   }
 
-  /** Writes the logs of an item, adds its files to the round, and returns its row. */
-  private Row receive(int item, JsonNode line, Round round) throws IOException {
+  /** Adds the items that have no row yet to the round. Returns how many lines it has handled. */
+  private int fetchTrees(List<JsonNode> lines, Round round) throws IOException {
+    prefetch(lines.stream().filter(this::isNew).toList());
+    long deadline = System.nanoTime() + ROUND_NANOS;
+    int taken = 0;
+    for (JsonNode line : lines) {
+      try {
+        if (isNew(line)) {
+          fetchTree(run.pending.get(ResultPages.number(line) - 1), line, round);
+        }
+      } catch (IOException failed) {
+        round.fail(failed);
+      }
+      taken++;
+      if (System.nanoTime() - deadline > 0) {
+        break;
+      }
+    }
+    return taken;
+  }
+
+  private boolean isNew(JsonNode line) {
+    int number = ResultPages.number(line);
+    if (number > run.pending.size()) {
+      return false;
+    }
+    Row known = table.row(run.pending.get(number - 1));
+    return known == null || !known.batch().equals(batch);
+  }
+
+  private void prefetch(List<JsonNode> lines) throws IOException {
+    Map<BlobId, List<String>> trees = new LinkedHashMap<>();
+    for (JsonNode line : lines) {
+      JsonNode result = line.path("result");
+      BlobId id = BlobId.ofText(result.path("outputs").stringValue("")).orElse(null);
+      if (id != null) {
+        trees.put(id, sources(result.path("peerId").stringValue("")));
+      }
+    }
+    try {
+      client.prefetch(trees);
+    } catch (IOException failed) {
+      // Each item then asks for itself, so that one that is at fault holds back no other one.
+    }
+  }
+
+  private void fetchTree(int item, JsonNode line, Round round) throws IOException {
     JsonNode result = line.path("result");
     if (result.isMissingNode()) {
       JsonNode failure = line.path("failure");
       boolean isCancelled = failure.path("code").asString("").equals("CANCELLED");
       String status = isCancelled ? SweepTable.NOT_RUN : "failed";
-      return Row.withoutResult(item, batch, status, failure.path("detail").asString(""));
+      round.rows.add(Row.withoutResult(item, batch, status, failure.path("detail").asString("")));
+      return;
     }
-    Optional<BlobId> id = JobResult.outputs(result);
-    String worker = result.path("peerId").asString("");
-    if (id.isPresent() && !fetch(id.get(), worker)) {
-      return lostRow(item);
+    BlobId id = JobResult.outputs(result).orElse(null);
+    if (id == null) {
+      round.arrivals.add(new Arrival(item, line, Tree.EMPTY));
+    } else if (fetch(id, result.path("peerId").asString(""))) {
+      round.arrivals.add(new Arrival(item, line, client.tree(id)));
+    } else {
+      round.rows.add(lostRow(item));
     }
-    Tree outputs = id.isEmpty() ? Tree.EMPTY : client.tree(id.get());
-    List<String> streams = writeLogs(item, outputs, InlineOutput.of(result));
+  }
+
+  /** Writes the logs of the round's items, and prepares their files and rows. */
+  private void receive(Round round) throws IOException {
+    Blocks blocks =
+        client.blocks(
+            round.arrivals.stream().flatMap(it -> ItemLogs.stored(it.outputs()).stream()).toList());
+    for (Arrival arrival : round.arrivals) {
+      try {
+        round.rows.add(receive(arrival, blocks, round));
+      } catch (IOException failed) {
+        round.fail(failed);
+      }
+    }
+  }
+
+  private Row receive(Arrival arrival, Blocks blocks, Round round) throws IOException {
+    int item = arrival.item();
+    Tree outputs = arrival.outputs();
+    JsonNode result = arrival.line().path("result");
+    List<StandardStream> streams = logs.write(folders.get(item), result, outputs, blocks);
     List<String> out = request.out(item);
-    if (!round.rules.containsKey(out)) {
-      round.rules.put(out, files.rules(sent, out));
-    }
     boolean changedGit = result.path("gitChanged").asBoolean(false);
-    round.results.add(
-        new ItemResult(
-            item,
-            JobResult.changes(result, outputs, outputs.blocks()),
-            Objects.requireNonNull(round.rules.get(out)),
-            request.ownPaths(item),
-            changedGit));
-    round.caches.addAll(JobResult.caches(result));
+    // A result without files matters to the merge only if it replaces that of an earlier try.
+    if (!outputs.isEmpty() || table.row(item) != null) {
+      if (!round.rules.containsKey(out)) {
+        round.rules.put(out, files.rules(sent, out));
+      }
+      round.results.add(
+          new ItemResult(
+              item,
+              JobResult.changes(result, outputs, outputs.blocks()),
+              Objects.requireNonNull(round.rules.get(out)),
+              request.ownPaths(item),
+              changedGit));
+    }
+    List<String> caches = JobResult.caches(result);
+    round.caches.addAll(caches);
+    String worker = result.path("peerId").asString("");
     if (workers.add(worker)) {
       // The first result of a machine has the cost of its cold start.
       new KnownWorkspaces(terminal, run.project)
@@ -225,14 +309,15 @@ final class SweepResults implements SweepMerge.Contents {
     return new Row(
         item,
         batch,
+        ResultPages.number(arrival.line()),
         cells(result),
-        JobResult.unmatched(run, request.out(item), result),
-        JobResult.caches(result).stream()
+        JobResult.unmatched(run, out, result),
+        caches.stream()
             .filter(path -> !path.endsWith("__pycache__") && path.length() <= CELL_LENGTH_MAX)
             .limit(SweepReport.CACHES_MAX)
             .toList(),
         streams,
-        id.map(BlobId::toString).orElse(""),
+        result.path("outputs").asString(""),
         worker,
         changedGit);
   }
@@ -256,38 +341,10 @@ final class SweepResults implements SweepMerge.Contents {
         line.substring(0, line.offsetByCodePoints(0, length)));
   }
 
-  /** Returns the names of the streams that were not empty. */
-  private List<String> writeLogs(int item, Tree outputs, InlineOutput inline) throws IOException {
-    Blocks blocks = client.blocks(outputs.filter(ItemLogs.STREAMS::contains));
-    List<String> written = new ArrayList<>();
-    for (StandardStream stream : StandardStream.values()) {
-      BlobId stored = contentOf(outputs, stream.fileName());
-      byte[] bytes = inline.bytes(stream);
-      InputStream content =
-          stored != null
-              ? Blobs.read(blocks, stored)
-              : bytes.length > 0 ? new ByteArrayInputStream(bytes) : null;
-      logs.write(folders.get(item), stream.fileName(), content);
-      if (content != null) {
-        written.add(stream.fileName());
-      }
-    }
-    return written;
-  }
-
-  private static @Nullable BlobId contentOf(Tree outputs, String stream) {
-    return outputs.find(stream).map(Tree.Entry::content).orElse(null);
-  }
-
   private Progress commit(Round round) throws IOException {
-    Progress progress;
     unavailable.clear();
-    try {
-      merge.record(round.results);
-      progress = merge.settle();
-    } finally {
-      fetched.clear();
-    }
+    merge.record(round.results);
+    Progress progress = merge.settle();
     if (run.arguments().has(RunOption.OUT)) {
       new FetchedCaches(run).mark(round.caches, progress.changes(), files.rules(sent));
     }
@@ -320,8 +377,12 @@ final class SweepResults implements SweepMerge.Contents {
   }
 
   private void writeTable(String missing) throws IOException {
+    long began = System.nanoTime();
+    ResultFolder.create(root);
     Disk.replace(root.resolve(SweepTable.FILE), table.toCsv(missing).getBytes(UTF_8));
-    tableAt = System.nanoTime();
+    long took = System.nanoTime() - began;
+    tableDueAt = began + Math.max(TABLE_PAUSE_NANOS, TABLE_PAUSE_FACTOR * took);
+    isTableStale = false;
   }
 
   @Override
@@ -335,12 +396,8 @@ final class SweepResults implements SweepMerge.Contents {
   }
 
   private boolean fetch(BlobId outputs, String worker) throws IOException {
-    state = state == null ? peer.call("GET", run.path()) : state;
     try {
-      if (!fetched.contains(outputs.toString())) {
-        client.fetch(outputs, JobResult.sources(run, state, worker), TransferProgress.NONE);
-        fetched.add(outputs.toString());
-      }
+      client.fetch(outputs, sources(worker), TransferProgress.NONE);
       return true;
     } catch (PeerException refused) {
       if (refused.status() != 404) {
@@ -348,6 +405,11 @@ final class SweepResults implements SweepMerge.Contents {
       }
       return false;
     }
+  }
+
+  private List<String> sources(String worker) throws IOException {
+    state = state == null ? peer.call("GET", run.path()) : state;
+    return JobResult.sources(run, state, worker);
   }
 
   @Override
@@ -365,39 +427,63 @@ final class SweepResults implements SweepMerge.Contents {
     Progress progress = merge.restore();
     List<String> lost =
         new ArrayList<>(progress.lost().stream().map(run.project::fromHere).toList());
-    List<Row> restored = new ArrayList<>();
+    Map<String, Map<Integer, Row>> byBatch = new TreeMap<>();
     for (Row row : table.rows()) {
-      List<Path> missing =
-          row.logs().stream()
-              .map(stream -> logs.file(folders.get(row.item()), stream))
-              .filter(Files::notExists)
-              .toList();
-      if (!missing.isEmpty() && restoreLogs(row)) {
-        restored.add(row);
-      } else {
-        missing.forEach(file -> lost.add(run.folder.relativize(file).toString()));
+      if (!missingLogs(row).isEmpty()) {
+        byBatch.computeIfAbsent(row.batch(), _ -> new TreeMap<>()).put(row.number(), row);
       }
     }
-    syncLogs(restored);
+    for (Map.Entry<String, Map<Integer, Row>> rows : byBatch.entrySet()) {
+      restoreLogs(new ResultPages(peer, rows.getKey()), rows.getValue());
+      for (Row row : rows.getValue().values()) {
+        missingLogs(row).forEach(file -> lost.add(run.folder.relativize(file).toString()));
+      }
+    }
     requireWritten(progress);
     return lost.stream().map(FileNames::printable).toList();
   }
 
-  private boolean restoreLogs(Row row) throws IOException {
-    int number = row.batch().equals(batch) ? run.pending.indexOf(row.item()) : -1;
-    InlineOutput inline = InlineOutput.of(Json.read(new byte[0]));
-    if (number >= 0) {
-      String path = run.path() + "/results?after=" + number;
-      try (InputStream in = peer.open("GET", path, Map.of(), null)) {
-        String line = new String(in.readAllBytes(), UTF_8).lines().findFirst().orElse("");
-        inline = InlineOutput.of(Json.read(line.getBytes(UTF_8)).path("result"));
+  private List<Path> missingLogs(Row row) {
+    return row.logs().stream()
+        .map(stream -> logs.file(folders.get(row.item()), stream))
+        .filter(Files::notExists)
+        .toList();
+  }
+
+  /** Writes the logs of these rows, by their numbers in the batch, as far as the peer has them. */
+  private void restoreLogs(ResultPages pages, Map<Integer, Row> rows) throws IOException {
+    for (int position = 0; ; ) {
+      ResultPages.Page page;
+      try {
+        page = pages.after(position);
+      } catch (PeerException refused) {
+        if (refused.status() == 404) {
+          return;
+        }
+        throw refused;
       }
+      List<JsonNode> lines =
+          page.lines().stream().filter(it -> rows.containsKey(ResultPages.number(it))).toList();
+      prefetch(lines);
+      List<Row> restored = new ArrayList<>();
+      for (JsonNode line : lines) {
+        Row row = Objects.requireNonNull(rows.get(ResultPages.number(line)));
+        JsonNode result = line.path("result");
+        boolean isInline = !InlineOutput.of(result).isEmpty();
+        if (isInline || (!row.outputs().isEmpty() && fetch(row.item(), row.outputs()))) {
+          Tree outputs = isInline ? Tree.EMPTY : client.tree(BlobId.parse(row.outputs()));
+          logs.write(
+              folders.get(row.item()), result, outputs, client.blocks(ItemLogs.stored(outputs)));
+          restored.add(row);
+        }
+      }
+      syncLogs(restored);
+      client.forget();
+      if (!page.isFull()) {
+        return;
+      }
+      position = ResultPages.number(page.lines().getLast());
     }
-    if (inline.isEmpty() && (row.outputs().isEmpty() || !fetch(row.item(), row.outputs()))) {
-      return false;
-    }
-    Tree outputs = inline.isEmpty() ? client.tree(BlobId.parse(row.outputs())) : Tree.EMPTY;
-    return !writeLogs(row.item(), outputs, inline).isEmpty();
   }
 
   /**

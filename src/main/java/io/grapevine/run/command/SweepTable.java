@@ -6,8 +6,12 @@ import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.Words;
 import io.grapevine.files.Disk;
+import io.grapevine.run.console.StandardStream;
+import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -19,9 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -39,6 +41,9 @@ final class SweepTable {
   private static final List<String> COLUMNS =
       List.of("status", "exit_code", "seconds", "machine", "last_line", "folder");
 
+  /** Most cells are like this, and need no further look. */
+  private static final Pattern PLAIN = Pattern.compile("(\\w[\\w ./=:+-]*)?");
+
   /** What a spreadsheet takes for the start of a formula. Many locales split cells at ";". */
   private static final Pattern FORMULA = Pattern.compile("(^|;)(?=[\\s\\p{Z}\"]*[-=+@－＝＋＠])");
 
@@ -51,28 +56,30 @@ final class SweepTable {
    *
    * @param item counts from 0
    * @param batch the id of the batch that ran the item
+   * @param number of the item in that batch, from 1; 0 if it has no result
    * @param cells status, exit code, seconds, machine, and the last line of the output
    * @param unmatched the patterns of {@code --out} that matched nothing, as the user wrote them
    * @param caches the largest caches of the item's workspace
-   * @param logs the names of its streams that were not empty
-   * @param outputs the id of the tree with its logs and files; empty if it has none
+   * @param logs its streams that were not empty
+   * @param outputs the id of the tree with its files and large logs; empty if it has none
    * @param worker the peer id of the machine that ran it; empty if it has no result
    * @param changedGit whether it changed HEAD or refs
    */
   record Row(
       int item,
       String batch,
+      int number,
       List<String> cells,
       List<String> unmatched,
       List<String> caches,
-      List<String> logs,
+      List<StandardStream> logs,
       String outputs,
       String worker,
       boolean changedGit) {
 
     static Row withoutResult(int item, String batch, String status, String why) {
       List<String> cells = List.of(status, "", "", "", why);
-      return new Row(item, batch, cells, List.of(), List.of(), List.of(), "", "", false);
+      return new Row(item, batch, 0, cells, List.of(), List.of(), List.of(), "", "", false);
     }
 
     boolean isDone() {
@@ -120,32 +127,48 @@ final class SweepTable {
     if (Files.notExists(run.file("rows"))) {
       return;
     }
-    try (InputStream in = Files.newInputStream(run.file("rows"))) {
-      in.skipNBytes(position);
-      byte[] added = in.readAllBytes();
-      position += added.length;
-      for (String line : new String(added, UTF_8).lines().toList()) {
+    try (FileChannel file = FileChannel.open(run.file("rows"))) {
+      file.position(position);
+      // A crash can cut a character, which a strict decoder would not get past.
+      var lines = new BufferedReader(new InputStreamReader(Channels.newInputStream(file), UTF_8));
+      for (String line; (line = lines.readLine()) != null; ) {
         JsonNode json = Json.read(line.getBytes(UTF_8));
-        if (json.size() == 9) {
-          Row row = read(json);
-          rows.put(row.item(), row);
-          countsByBatch.merge(row.batch(), 1, Integer::sum);
+        if (json.size() == 10) {
+          put(read(json));
         }
       }
+      position = file.position();
     }
   }
 
+  private void put(Row row) {
+    Row earlier = rows.put(row.item(), row);
+    if (earlier == null || !earlier.batch().equals(row.batch())) {
+      countsByBatch.merge(row.batch(), 1, Integer::sum);
+    }
+  }
+
+  /** Most texts are the same in many rows, so they are interned. */
   private static Row read(JsonNode json) {
+    List<StandardStream> logs = new ArrayList<>();
+    json.path(6).forEach(name -> logs.add(StandardStream.valueOf(name.asString())));
     return new Row(
         json.path(0).asInt(),
-        json.path(1).asString(),
-        Json.strings(json.path(2)),
-        Json.strings(json.path(3)),
-        Json.strings(json.path(4)),
-        Json.strings(json.path(5)),
-        json.path(6).asString(),
+        json.path(1).asString().intern(),
+        json.path(2).asInt(),
+        interned(json.path(3)),
+        interned(json.path(4)),
+        interned(json.path(5)),
+        List.copyOf(logs),
         json.path(7).asString(),
-        json.path(8).asBoolean());
+        json.path(8).asString().intern(),
+        json.path(9).asBoolean());
+  }
+
+  private static List<String> interned(JsonNode array) {
+    List<String> texts = new ArrayList<>();
+    array.forEach(text -> texts.add(text.asString().intern()));
+    return List.copyOf(texts);
   }
 
   /** Adds rows durably. The caller has the run's lock. */
@@ -156,6 +179,7 @@ final class SweepTable {
           List.of(
               it.item(),
               it.batch(),
+              it.number(),
               it.cells(),
               it.unmatched(),
               it.caches(),
@@ -222,19 +246,24 @@ final class SweepTable {
     heads.addAll(COLUMNS);
     StringBuilder table = new StringBuilder(String.join(",", heads)).append('\n');
     List<String> folders = run.items.folders();
+    Row absent = Row.withoutResult(0, "", missing, "");
     for (int item = 0; item < folders.size(); item++) {
-      Row row = rows.getOrDefault(item, Row.withoutResult(item, "", missing, ""));
-      table.append(
-          Stream.of(run.items.item(item).values(), row.cells(), List.of(folders.get(item)))
-              .flatMap(Collection::stream)
-              .map(SweepTable::cell)
-              .collect(Collectors.joining(",", "", "\n")));
+      for (String value : run.items.item(item).values()) {
+        table.append(cell(value)).append(',');
+      }
+      for (String value : rows.getOrDefault(item, absent).cells()) {
+        table.append(cell(value)).append(',');
+      }
+      table.append(cell(folders.get(item))).append('\n');
     }
     return table.toString();
   }
 
   /** A spreadsheet would run a formula, and values come from other machines and from file names. */
   static String cell(String value) {
+    if (PLAIN.matcher(value).matches()) {
+      return value;
+    }
     // CSV has no escapes, and some readers end a row at Unicode's line separators.
     String text = Terminal.printable(value.replaceAll("[\\t\\x85\\p{Zl}\\p{Zp}]", " "));
     text = HARMLESS.matcher(text).matches() ? text : FORMULA.matcher(text).replaceAll("$1'");

@@ -9,7 +9,6 @@ import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -131,7 +130,7 @@ final class Upload implements Blocks.Sink {
         nodes.add(Node.blob(block));
       }
       Set<BlobId> wanted = new HashSet<>();
-      for (Node node : missing(nodes)) {
+      for (Node node : FileClient.missing(peer, nodes)) {
         wanted.add(node.block());
       }
       blocks.keySet().retainAll(wanted);
@@ -158,24 +157,6 @@ final class Upload implements Blocks.Sink {
     return size;
   }
 
-  /** The nodes of which the peer lacks a block, their own or one below. */
-  private List<Node> missing(List<Node> nodes) throws IOException {
-    List<Node> missing = new ArrayList<>();
-    for (int from = 0; from < nodes.size(); from += BATCH_COUNT_MAX) {
-      List<Node> asked = nodes.subList(from, Math.min(nodes.size(), from + BATCH_COUNT_MAX));
-      try (InputStream answer = FileClient.post(peer, "/missing", asked)) {
-        String lines = new String(answer.readAllBytes(), US_ASCII);
-        Set<String> named = new HashSet<>(List.of(lines.split("\n")));
-        for (Node node : asked) {
-          if (named.contains(node.toString())) {
-            missing.add(node);
-          }
-        }
-      }
-    }
-    return missing;
-  }
-
   /**
    * Sends all that the peer still lacks of these trees.
    *
@@ -194,7 +175,7 @@ final class Upload implements Blocks.Sink {
     List<BlobId> contents = new ArrayList<>();
     while (!level.isEmpty()) {
       Map<Node, Blocks> next = new LinkedHashMap<>();
-      for (Node node : missing(List.copyOf(level.keySet()))) {
+      for (Node node : FileClient.missing(peer, List.copyOf(level.keySet()))) {
         Blocks blocks = level.get(node);
         if (blocks == null || node.isBlob()) {
           contents.add(node.blobId());

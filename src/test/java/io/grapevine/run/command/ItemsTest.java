@@ -72,7 +72,7 @@ class ItemsTest {
 
   @Test
   void endlessRangeIsRefused() {
-    assertThatThrownBy(() -> items("1-999999999999")).hasMessageContaining("at most 10000 items");
+    assertThatThrownBy(() -> items("1-999999999999")).hasMessageContaining("at most 100000 items");
   }
 
   @Test
