@@ -3,6 +3,7 @@ package io.grapevine.cli.launcher;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.grapevine.cli.client.Terminal;
 import java.io.Closeable;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
@@ -10,6 +11,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 
 /**
  * Takes SIGQUIT (Ctrl+\) away from the JVM, which answers it with a thread dump and lets no Java
@@ -21,15 +23,16 @@ import java.util.concurrent.atomic.AtomicReference;
  * it to the default on delivery. A thread installs it again and again: if the call returns the
  * default as the previous handler, a signal has come. Only glibc has that function, and elsewhere
  * the thread dump stays.
+ *
+ * <p>The first native call starts the foreign linker, which takes a tenth of a second of processor
+ * time. So it is made only where a person can press the key: in a process that has a controlling
+ * terminal, and has lasted for a second. Until then the signal gives a thread dump on stderr.
  */
 public final class QuitSignal {
   private static final int SIGQUIT = 3;
   private static final long SIG_DFL = 0;
 
-  /**
-   * The first native call costs tens of milliseconds, which the start of a command cannot spare.
-   */
-  private static final long DELAY_MILLIS = 200;
+  private static final long DELAY_MILLIS = 1000;
 
   private static final long POLL_MILLIS = 50;
 
@@ -40,8 +43,12 @@ public final class QuitSignal {
 
   /** Begins to watch for the signal. It is not for a peer, whose operator wants the thread dump. */
   public static void watch() {
+    watch(Terminal::isOpen);
+  }
+
+  static void watch(BooleanSupplier hasTerminal) {
     if (QuitSignal.class.getModule().isNativeAccessEnabled()) {
-      Thread.ofPlatform().daemon().name("quit-signal").start(QuitSignal::poll);
+      Thread.ofPlatform().daemon().name("quit-signal").start(() -> poll(hasTerminal));
     }
   }
 
@@ -56,9 +63,12 @@ public final class QuitSignal {
   }
 
   @SuppressWarnings("restricted") // the manifest of the jar allows native access
-  private static void poll() {
+  private static void poll(BooleanSupplier hasTerminal) {
     try {
       Thread.sleep(DELAY_MILLIS);
+      if (!hasTerminal.getAsBoolean()) {
+        return;
+      }
       Linker linker = Linker.nativeLinker();
       Optional<MemorySegment> function = linker.defaultLookup().find("sysv_signal");
       if (function.isEmpty()) {

@@ -167,7 +167,7 @@ final class RunFollower {
         remote.start(output::isOver);
       }
       output.follow();
-      if (role == Role.OWNER && !run.arguments().has(RunOption.AFTER)) {
+      if (run.hasInput) {
         output.passInput(() -> remote == null || !remote.hasTyped());
       }
     }

@@ -111,6 +111,9 @@ final class RunRecord {
   /** Whether the process that submits it has no input for it. Not stored. */
   boolean isDetached = true;
 
+  /** Whether this process has submitted it with its own input. Not stored. */
+  boolean hasInput;
+
   /** The first size of its terminal, if the process that submits it has the keys. Not stored. */
   @Nullable WindowSize window;
 

@@ -48,7 +48,11 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
       payloads.getLast().putAll(files.members(item));
     }
     if (!run.items.isSweep() && !run.isDetached && !arguments.has(RunOption.AFTER)) {
-      payloads.getFirst().put("stdin", true);
+      // Without input, the command reads /dev/null there too, and no channel is opened for it.
+      run.hasInput = arguments.has(RunOption.TTY) || !Stty.isInputNull(terminal);
+      if (run.hasInput) {
+        payloads.getFirst().put("stdin", true);
+      }
       if (SharedOutput.isUsedBy(terminal)) {
         payloads.getFirst().put("mergeErrors", true);
       }

@@ -35,8 +35,8 @@ final class Stty {
 
     private static int find() {
       try {
-        // Pipes and files need no further process.
-        if (!isDevice("/dev/fd/0")) {
+        // Pipes, files and /dev/null need no further process.
+        if (!isDevice("/dev/fd/0") || isInputNull()) {
           return 0;
         }
         Process test = new ProcessBuilder("/bin/sh", "-c", TEST).inheritIO().start();
@@ -54,6 +54,19 @@ final class Stty {
   /** Whether the input is a terminal, and this stream too. */
   static boolean isTerminal(Terminal terminal, int stream) {
     return terminal.in().equals(System.in) && (~Streams.TERMINALS & (INPUT | stream)) == 0;
+  }
+
+  /** Whether the input is /dev/null, as under cron and in most CI systems. */
+  static boolean isInputNull(Terminal terminal) {
+    return terminal.in().equals(System.in) && isInputNull();
+  }
+
+  private static boolean isInputNull() {
+    try {
+      return Files.isSameFile(Path.of("/dev/fd/0"), Path.of("/dev/null"));
+    } catch (IOException noUnix) {
+      return false;
+    }
   }
 
   /** Whether the errors go to the terminal. */

@@ -61,11 +61,14 @@ public final class Parallel {
         break;
       }
     }
-    switch (failure.get()) {
-      case IOException failed -> throw failed;
-      case RuntimeException failed -> throw failed;
-      case Error failed -> throw failed;
-      case null, default -> {}
+    // A switch over types would generate a class at the start of each command.
+    Throwable failed = failure.get();
+    if (failed instanceof IOException checked) {
+      throw checked;
+    } else if (failed instanceof RuntimeException unchecked) {
+      throw unchecked;
+    } else if (failed instanceof Error error) {
+      throw error;
     }
   }
 

@@ -53,7 +53,7 @@ class QuitSignalTest {
     private Child() {}
 
     public static void main(String[] arguments) throws InterruptedException {
-      QuitSignal.watch();
+      QuitSignal.watch(() -> true);
       System.out.println("up");
       new CountDownLatch(1).await();
     }
