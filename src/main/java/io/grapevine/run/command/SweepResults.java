@@ -59,6 +59,7 @@ final class SweepResults implements SweepMerge.Contents {
   /** The pause after a large table is so many times as long as it took to write. */
   private static final int TABLE_PAUSE_FACTOR = 50;
 
+  private static final String SPOOL = "results";
   private static final int CELL_LENGTH_MAX = 200;
 
   /** The result of an item, with its tree, which the peer has. */
@@ -171,27 +172,25 @@ final class SweepResults implements SweepMerge.Contents {
   }
 
   private void addNewResults() throws IOException {
-    ResultPages pages = new ResultPages(peer, batch);
     IOException first = null;
     Progress progress;
-    int position = last;
-    boolean hasMore;
-    do {
-      ResultPages.Page page = pages.after(position);
-      Round round = new Round();
-      int taken;
-      try {
-        taken = fetchTrees(page.lines(), round);
-        receive(round);
-        progress = commit(round);
-      } finally {
-        client.forget();
-      }
-      position = taken == 0 ? position : ResultPages.number(page.lines().get(taken - 1));
-      first = first == null ? round.failure : first;
-      last = first == null ? position : last;
-      hasMore = page.isFull() || taken < page.lines().size();
-    } while (hasMore);
+    try (ResultLines answer = new ResultLines(peer, batch, last, run.file(SPOOL))) {
+      List<JsonNode> lines = answer.nextPage();
+      do {
+        Round round = new Round();
+        int taken;
+        try {
+          taken = fetchTrees(lines, round);
+          receive(round);
+          progress = commit(round);
+        } finally {
+          client.forget();
+        }
+        first = first == null ? round.failure : first;
+        last = first == null && taken > 0 ? ResultLines.number(lines.get(taken - 1)) : last;
+        lines = taken < lines.size() ? lines.subList(taken, lines.size()) : answer.nextPage();
+      } while (!lines.isEmpty());
+    }
     if (first != null) {
       throw first;
     }
@@ -207,7 +206,7 @@ final class SweepResults implements SweepMerge.Contents {
     for (JsonNode line : lines) {
       try {
         if (isNew(line)) {
-          fetchTree(run.pending.get(ResultPages.number(line) - 1), line, round);
+          fetchTree(run.pending.get(ResultLines.number(line) - 1), line, round);
         }
       } catch (IOException failed) {
         round.fail(failed);
@@ -221,7 +220,7 @@ final class SweepResults implements SweepMerge.Contents {
   }
 
   private boolean isNew(JsonNode line) {
-    int number = ResultPages.number(line);
+    int number = ResultLines.number(line);
     if (number > run.pending.size()) {
       return false;
     }
@@ -309,7 +308,7 @@ final class SweepResults implements SweepMerge.Contents {
     return new Row(
         item,
         batch,
-        ResultPages.number(arrival.line()),
+        ResultLines.number(arrival.line()),
         cells(result),
         JobResult.unmatched(run, out, result),
         caches.stream()
@@ -434,7 +433,7 @@ final class SweepResults implements SweepMerge.Contents {
       }
     }
     for (Map.Entry<String, Map<Integer, Row>> rows : byBatch.entrySet()) {
-      restoreLogs(new ResultPages(peer, rows.getKey()), rows.getValue());
+      restoreLogs(rows.getKey(), rows.getValue());
       for (Row row : rows.getValue().values()) {
         missingLogs(row).forEach(file -> lost.add(run.folder.relativize(file).toString()));
       }
@@ -451,39 +450,38 @@ final class SweepResults implements SweepMerge.Contents {
   }
 
   /** Writes the logs of these rows, by their numbers in the batch, as far as the peer has them. */
-  private void restoreLogs(ResultPages pages, Map<Integer, Row> rows) throws IOException {
-    for (int position = 0; ; ) {
-      ResultPages.Page page;
-      try {
-        page = pages.after(position);
-      } catch (PeerException refused) {
-        if (refused.status() == 404) {
-          return;
+  private void restoreLogs(String ofBatch, Map<Integer, Row> rows) throws IOException {
+    try (ResultLines answer = new ResultLines(peer, ofBatch, 0, run.file(SPOOL))) {
+      for (List<JsonNode> page = answer.nextPage(); !page.isEmpty(); page = answer.nextPage()) {
+        page.removeIf(line -> !rows.containsKey(ResultLines.number(line)));
+        prefetch(page);
+        List<Row> restored = new ArrayList<>();
+        for (JsonNode line : page) {
+          Row row = Objects.requireNonNull(rows.get(ResultLines.number(line)));
+          if (restoreLogs(row, line.path("result"))) {
+            restored.add(row);
+          }
         }
+        syncLogs(restored);
+        client.forget();
+      }
+    } catch (PeerException refused) {
+      if (refused.status() != 404) {
         throw refused;
       }
-      List<JsonNode> lines =
-          page.lines().stream().filter(it -> rows.containsKey(ResultPages.number(it))).toList();
-      prefetch(lines);
-      List<Row> restored = new ArrayList<>();
-      for (JsonNode line : lines) {
-        Row row = Objects.requireNonNull(rows.get(ResultPages.number(line)));
-        JsonNode result = line.path("result");
-        boolean isInline = !InlineOutput.of(result).isEmpty();
-        if (isInline || (!row.outputs().isEmpty() && fetch(row.item(), row.outputs()))) {
-          Tree outputs = isInline ? Tree.EMPTY : client.tree(BlobId.parse(row.outputs()));
-          logs.write(
-              folders.get(row.item()), result, outputs, client.blocks(ItemLogs.stored(outputs)));
-          restored.add(row);
-        }
-      }
-      syncLogs(restored);
-      client.forget();
-      if (!page.isFull()) {
-        return;
-      }
-      position = ResultPages.number(page.lines().getLast());
     }
+  }
+
+  private boolean restoreLogs(Row row, JsonNode result) throws IOException {
+    Tree outputs = Tree.EMPTY;
+    if (InlineOutput.of(result).isEmpty()) {
+      if (row.outputs().isEmpty() || !fetch(row.item(), row.outputs())) {
+        return false;
+      }
+      outputs = client.tree(BlobId.parse(row.outputs()));
+    }
+    logs.write(folders.get(row.item()), result, outputs, client.blocks(ItemLogs.stored(outputs)));
+    return true;
   }
 
   /**

@@ -10,7 +10,7 @@ import java.util.List;
 
 /**
  * The line that stands for an item in the table of its sweep. It is part of the result, so that a
- * table of 10 000 items needs none of their logs.
+ * table of 100 000 items needs none of their logs.
  */
 final class LastLine {
   private static final int TAIL_BYTES = 4096;

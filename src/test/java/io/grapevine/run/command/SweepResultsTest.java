@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.PeerClient;
@@ -23,11 +24,18 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,6 +60,9 @@ class SweepResultsTest {
   private volatile int refusal;
   private volatile String results = RESULTS;
 
+  private final List<String> calls = new CopyOnWriteArrayList<>();
+  private final Map<String, byte[]> blocks = new ConcurrentHashMap<>();
+
   @BeforeEach
   void start() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
@@ -59,6 +70,11 @@ class SweepResultsTest {
         "/",
         call -> {
           try (call) {
+            calls.add(call.getRequestURI().getPath().replace("/api/v1/", ""));
+            if (refusal == 0 && call.getRequestMethod().equals("POST")) {
+              serveBlocks(call);
+              return;
+            }
             call.sendResponseHeaders(call.getRequestMethod().equals("GET") ? 200 : refusal, 0);
             call.getResponseBody().write(results.getBytes(UTF_8));
           }
@@ -80,6 +96,33 @@ class SweepResultsTest {
     sweep = new SweepResults(terminal, peer, run);
   }
 
+  /** No block is missing. */
+  private void serveBlocks(HttpExchange call) throws IOException {
+    List<String> ids = new String(call.getRequestBody().readAllBytes(), UTF_8).lines().toList();
+    call.sendResponseHeaders(200, 0);
+    if (call.getRequestURI().getPath().endsWith("/read")) {
+      for (String id : ids) {
+        call.getResponseBody().write(blocks.get(id));
+      }
+    }
+  }
+
+  private BlobId store(byte[] block) {
+    BlobId id = new BlobId(Digest.of(block), block.length);
+    blocks.put(id.toString(), block);
+    return id;
+  }
+
+  private void useItems(int count, IntFunction<String> result) {
+    run.items = new Items(Map.of("", IntStream.range(0, count).mapToObj(i -> "i" + i).toList()));
+    run.pending = IntStream.range(0, count).boxed().toList();
+    results =
+        run.pending.stream()
+            .map(i -> "{'item':%d,'result':{'exitCode':0%s}}\n".formatted(i + 1, result.apply(i)))
+            .collect(Collectors.joining())
+            .replace('\'', '"');
+  }
+
   @AfterEach
   void stop() {
     server.stop(0);
@@ -92,6 +135,51 @@ class SweepResultsTest {
     assertThatThrownBy(this::collect).hasMessageContaining("507");
 
     assertThat(folder.resolve("run-1/table.csv")).content().contains("a,open", "b,done");
+  }
+
+  @Test
+  void itemsWithoutFilesShareOneCallHoweverManyPagesTheyFill() throws IOException {
+    int last = ResultLines.PAGE_MAX;
+    useItems(last + 1, i -> i == last ? ",'console':[{'stream':'stderr','text':'oh'}]" : "");
+
+    collect();
+
+    assertThat(sweep.isComplete()).isTrue();
+    assertThat(calls).containsExactly("batches/batch/results");
+    assertThat(folder.resolve("run-1/logs/i" + last + ".err")).hasContent("oh");
+  }
+
+  @Test
+  void itemsWithFilesShareTheirCalls() throws IOException {
+    List<BlobId> trees = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      BlobId content = store(("text " + i).getBytes(UTF_8));
+      List<Tree.Entry> entries =
+          List.of(
+              Tree.Entry.file("files/out/" + i, content, 0), Tree.Entry.file("stdout", content, 0));
+      trees.add(Tree.of(entries).write(block -> store(block).digest()));
+    }
+    useItems(trees.size(), i -> ",'outputs':'" + trees.get(i) + "'");
+
+    collect();
+
+    assertThat(folder.resolve("out/19")).hasContent("text 19");
+    assertThat(folder.resolve("run-1/logs/i19.out")).hasContent("text 19");
+    // A stall of the machine can split the round.
+    assertThat(calls).noneMatch(call -> call.endsWith("/fetch")).hasSizeLessThan(trees.size());
+  }
+
+  @Test
+  void deletedLogIsRestoredFromTheResultOfAnEarlierBatch() throws IOException {
+    useItems(2, i -> ",'console':[{'stream':'stdout','text':'" + i + "'}]");
+    collect();
+    Files.delete(folder.resolve("run-1/logs/i1.out"));
+    run.id = "retry";
+
+    assertThat(new SweepResults(terminal, peer, run).restoreDeleted()).isEmpty();
+
+    assertThat(calls).last().isEqualTo("batches/batch/results");
+    assertThat(folder.resolve("run-1/logs/i1.out")).hasContent("1");
   }
 
   @Test

@@ -1,4 +1,4 @@
-// The plot of a sweep's scores over one parameter. The points are on a canvas, since there may be 10 000. The axes and
+// The plot of a sweep's scores over one parameter. The points are on a canvas, since there may be 100 000. The axes and
 // the extremes are text, and the table below has every number.
 
 import { h, render } from '../dom.js';

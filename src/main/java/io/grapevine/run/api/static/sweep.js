@@ -15,6 +15,9 @@ import { sweepTable } from './sweep-table.js';
 
 const PAUSE = 1000;
 
+/** Drawing 100 000 rows blocks the page for a moment, so it gets only one part in so many of the time. */
+const PAUSE_FACTOR = 10;
+
 /** The other batches of a sweep are sought among the latest 1000 at first, and then among the latest 20. */
 const FIRST_SEARCH = { limit: 100, pages: 10 };
 const LATER_SEARCH = { limit: 20, pages: 1 };
@@ -36,11 +39,14 @@ export async function showSweep({ element, signal, may }, batch) {
   const [top, failure, timeline, plot, table] = [h('div'), h('div'), h('div'), sweepPlot(signal), sweepTable()];
   let lanes = { id: null, leaving: new AbortController() };
   let isBusy = false;
+  let dueAt = 0;
 
   function draw() {
+    const began = performance.now();
     render(top, head(reader, may));
     plot.update(reader.sweep);
     table.update(reader.sweep);
+    dueAt = began + PAUSE_FACTOR * (performance.now() - began);
     if (lanes.id !== reader.latest.id) {
       lanes.leaving.abort();
       lanes = { id: reader.latest.id, leaving: new AbortController() };
@@ -52,7 +58,7 @@ export async function showSweep({ element, signal, may }, batch) {
   element.append(top, failure, plot.element, table.element, timeline);
   draw();
   every(PAUSE, signal, async () => {
-    if (!isBusy) {
+    if (!isBusy && performance.now() >= dueAt) {
       isBusy = true;
       try {
         if (await reader.read(LATER_SEARCH)) {
