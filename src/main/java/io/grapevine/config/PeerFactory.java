@@ -27,6 +27,7 @@ import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.resources.AccessList;
 import io.grapevine.network.ChannelStreams;
@@ -182,7 +183,7 @@ final class PeerFactory {
     FileExchange files = new BlockExchange(host, blocks, observers.network());
     var limits = new NetworkConfig(spool, files, catalog::hasSecrets, jobs.allowedWorkers());
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
-    HandlerRunner runner = runner(work, observers);
+    HandlerRunner runner = runner(identity.peerId(), work, observers);
     CallbackSender sender = clients.useHttp() ? callbackSender(journal, host, roles) : null;
     PeerCoordination coordination =
         PeerCoordination.start(
@@ -356,12 +357,11 @@ final class PeerFactory {
         .withTopicFilter(Topics::isKnown);
   }
 
-  private HandlerRunner runner(WorkerConfig work, PeerObservers observers) {
-
+  private HandlerRunner runner(PeerId self, WorkerConfig work, PeerObservers observers) {
     return new HandlerRunner(
         catalog,
         work.concurrency(),
-        RunnerConfig.of(spool),
+        RunnerConfig.of(spool, spool.folder().resolve("shares-" + self)),
         work.concurrency().isEmpty()
             ? Availability.ALWAYS
             : worker.availability(() -> probe.sample().cpuOfOthers()),

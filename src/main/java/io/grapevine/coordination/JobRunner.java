@@ -62,6 +62,9 @@ public interface JobRunner extends AutoCloseable {
    */
   void stop(Assignment assignment);
 
+  /** The requester of a run has presented the award again, on a stream that has no output yet. */
+  default void reconnected(Assignment assignment) {}
+
   /** Passes a signal to the handler of a run. One that handles no signals is stopped. */
   default void signal(Assignment assignment, StopSignal signal) {
     stop(assignment);
@@ -74,7 +77,10 @@ public interface JobRunner extends AutoCloseable {
   @Override
   void close();
 
-  /** Receives the events of a run, on a thread of the runner. Only {@link #written} waits. */
+  /**
+   * Receives the events of a run, on a thread of the runner. Only {@link #written} and {@link
+   * #offerFiles} wait.
+   */
   interface RunListener {
     /** Longest piece of output, in bytes. */
     int PIECE_MAX = 15 << 10;
@@ -94,6 +100,14 @@ public interface JobRunner extends AutoCloseable {
      */
     default void written(Assignment assignment, String mediaType, long position, Bytes piece)
         throws IOException, InterruptedException {}
+
+    /**
+     * Syncs the files that some lines of a share name, and lets the requester fetch them. Comes
+     * before these lines are {@linkplain #written written}.
+     *
+     * @throws IOException if the disk fails
+     */
+    default void offerFiles(Assignment assignment, Content lines) throws IOException {}
 
     /** The handler reports how far it is. */
     void progressed(Assignment assignment, Progress progress);

@@ -105,6 +105,11 @@ public final class Spool {
     this.freeBytes = freeBytes;
   }
 
+  /** The folder of the files. Since they have no names, it may hold other files too. */
+  public Path folder() {
+    return folder;
+  }
+
   /** Opens a scope whose files live until it is closed. */
   public Scope open() {
     return new Scope(null, null);

@@ -24,6 +24,11 @@ public interface BatchPlan {
     return "";
   }
 
+  /** Whether a submitted item needs a share for itself, however short the other items are. */
+  default boolean isAlone(String item) {
+    return false;
+  }
+
   /** How far the batch may grow. The methods below matter only if it may. */
   default Growth growth() {
     return Growth.NONE;

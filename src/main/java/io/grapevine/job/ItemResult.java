@@ -10,8 +10,10 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * The result of one item of a batch, as a line of JSON without its line break. The forms are
@@ -188,6 +190,30 @@ public record ItemResult(int item, Kind kind, Bytes text) {
     } catch (IllegalArgumentException malformed) {
       return 0;
     }
+  }
+
+  /** The numbers of the items that have one of these lines; empty if a line is malformed. */
+  public static Set<Integer> items(Bytes lines) {
+    try {
+      return ShareFormat.lines(ShareFormat.result(lines)).stream()
+          .map(line -> Integer.valueOf(head(line).group(1)))
+          .collect(Collectors.toSet());
+    } catch (IllegalArgumentException malformed) {
+      return Set.of();
+    }
+  }
+
+  /** Whether the item has a result that reports a failure. */
+  public boolean hasFailedResult() {
+    return kind == Kind.FAILED
+        && FailureCode.FAILED_RESULT
+            .name()
+            .equals(head(text.slice(0, Math.min(text.size(), HEAD_MAX)).array()).group(4));
+  }
+
+  /** Whether the worker has not begun the item, and another one may begin it at once. */
+  public boolean isGivenBack() {
+    return kind == Kind.DEFERRED && retryAfter().isZero();
   }
 
   /** The failure of an item that is tried again, with the beginning of its detail. */

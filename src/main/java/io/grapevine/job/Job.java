@@ -105,7 +105,7 @@ public record Job(
         boolean waits = isRetried && all.stream().allMatch(attempt -> attempt.end() != null);
         yield with(waits ? JobStatus.QUEUED : status, all);
       }
-      case JobEvent.StopRequested _ -> this;
+      case JobEvent.StopRequested _, JobEvent.Narrowed _ -> this;
       case JobEvent.Concluded(var _, Instant at, Outcome end) ->
           new Job(spec, requester, submittedAt, end.status(), refusals, attempts, end, at);
     };

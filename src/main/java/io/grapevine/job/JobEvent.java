@@ -110,6 +110,24 @@ public sealed interface JobEvent {
   record StopRequested(JobId job, Instant at, StopSignal signal, boolean isExpired, String reason)
       implements JobEvent {}
 
+  /**
+   * A share of a long-running type goes on with one item, and its other items return to the batch.
+   *
+   * @param item the number of the item that stays
+   * @param worker that had the share
+   * @param lines the {@link ItemResult} of each other item that has one; at most {@link
+   *     #LINES_SIZE_MAX} bytes
+   */
+  record Narrowed(JobId job, Instant at, int item, PeerId worker, Bytes lines) implements JobEvent {
+    /** Twice the size of the lines at which a worker begins no further item. */
+    public static final int LINES_SIZE_MAX = ShareFormat.RESULT_SIZE_MAX / 4;
+
+    /** Whether this is the item that stays. */
+    public boolean keeps(BatchItem other) {
+      return other.number() == item;
+    }
+  }
+
   /** The job is over. */
   record Concluded(JobId job, Instant at, Outcome outcome) implements JobEvent {}
 }

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -35,6 +36,12 @@ public final class ShareFormat {
   /** Most bytes of a line besides the item's payload. */
   public static final int OVERHEAD_MAX = 64;
 
+  /** No item of a share begins after this time, so that results arrive soon and work is spread. */
+  public static final Duration SLICE = Duration.ofMillis(500);
+
+  /** The item that is under way when its share has run for this time counts as long. */
+  public static final Duration LONG_ITEM = Duration.ofMillis(750);
+
   private static final Pattern HEAD =
       Pattern.compile("\\{\"item\":([0-9]{1,9}),\"attempt\":([0-9]{1,9}),\"payload\":");
 
@@ -56,11 +63,26 @@ public final class ShareFormat {
 
   /** The number of items of a share, at least 1. */
   public static int count(Content payload) {
+    return Math.max(1, lineBreaks(payload.bytes()));
+  }
+
+  /** The number of line breaks in these bytes. */
+  public static int lineBreaks(Bytes bytes) {
     int count = 0;
-    for (byte one : payload.bytes().array()) {
+    for (byte one : bytes.array()) {
       count += one == '\n' ? 1 : 0;
     }
-    return Math.max(1, count);
+    return count;
+  }
+
+  /** As many whole lines from the beginning as fit into a size, on the heap. */
+  public static Bytes wholeLines(Bytes lines, int sizeMax) {
+    byte[] first = lines.slice(0, Math.min(lines.size(), sizeMax)).array();
+    int end = first.length;
+    while (end > 0 && first[end - 1] != '\n') {
+      end--;
+    }
+    return Bytes.wrap(Arrays.copyOf(first, end));
   }
 
   /** Writes the items of a share. */
@@ -68,8 +90,7 @@ public final class ShareFormat {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (BatchItem item : items) {
       out.writeBytes(
-          "{\"item\":%d,\"attempt\":%d,\"payload\":"
-              .formatted(item.number(), item.attempt())
+          ("{\"item\":" + item.number() + ",\"attempt\":" + item.attempt() + ",\"payload\":")
               .getBytes(US_ASCII));
       out.writeBytes(item.payload().array());
       out.write('}');

@@ -349,11 +349,17 @@ final class IncomingAttempt {
    *
    * @throws IOException if the attempt is over, or the earlier pieces went on another channel
    */
-  void sendOutput(String mediaType, long position, Bytes piece)
+  void sendOutput(String mediaType, long position, Bytes written)
       throws IOException, InterruptedException {
-    if (!confirmed || position != digest.size()) {
+    if (!confirmed || position > digest.size()) {
       throw new IOException("the output began on another stream");
     }
+    // After a reconnect a share begins with its first line again, which may have come here already.
+    long known = Math.min(digest.size() - position, written.size());
+    if (known > 0 && known == written.size()) {
+      return;
+    }
+    Bytes piece = known == 0 ? written : written.slice(known, written.size());
     channel.sendOutput(
         new WorkMessage.Output(mediaType, piece, isLive() ? null : receiptAfter(piece)));
     digest.add(piece);

@@ -100,6 +100,9 @@ final class OutgoingAttempt {
   private final KeyedDigest digest = new KeyedDigest(digestKey);
   private @Nullable ShareOutput lines;
 
+  /** The size of the first lines of a share, whose files are on the disk of this peer. */
+  private long fetched;
+
   // Guarded by this: one thread opens the channel while another may end the attempt.
   private @Nullable WorkChannel channel;
   private WorkChannel.@Nullable Outbound payload;
@@ -326,11 +329,30 @@ final class OutgoingAttempt {
     Digest expected = digest.peek(output.piece()).orElse(null);
     digest.add(output.piece());
     Bytes all = lines.add(output.piece().array()).orElse(null);
-    if (all != null) {
+    if (all != null && fetchFilesAhead(all)) {
       Supplier<Optional<Receipt>> receipt =
           signed == null || expected == null ? null : () -> open(signed, expected, all.size());
       report(new AttemptEvent.LinesReceived(award.attempt(), all, receipt));
     }
+  }
+
+  /** Lines count only when their files are here. After a failure, later pieces try again. */
+  private boolean fetchFilesAhead(Bytes all) throws IOException {
+    try {
+      fetchFiles(ShareFormat.result(all.slice(fetched, all.size())));
+      fetched = all.size();
+      return true;
+    } catch (IOException failed) {
+      LOG.debug("The files of the first lines of {} cannot be fetched", award.attempt(), failed);
+      return false;
+    } catch (InterruptedException stopping) {
+      throw Sockets.interrupted(stopping);
+    }
+  }
+
+  private void fetchFiles(Content result) throws IOException, InterruptedException {
+    Runnable onProgress = () -> renewLease(leasePart(), null);
+    context.events().fetchFiles(job, result, award.worker(), until(this::isOver, onProgress));
   }
 
   /** The receipt for the first lines of a share; empty if it is forged or for other bytes. */
@@ -371,7 +393,10 @@ final class OutgoingAttempt {
           receipt.usage().resultSize() == digest.size() && receipt.result().equals(digest.finish()),
           "the result is not the one in the receipt");
       try {
-        context.events().fetchFiles(job, content, award.worker(), until(this::isOver, onProgress));
+        fetchFiles(
+            fetched > 0 && content.mediaType().equals(ShareFormat.RESULT_MEDIA_TYPE)
+                ? ShareFormat.result(whole.slice(fetched, whole.size()))
+                : content);
       } catch (NoSuchFileException missing) {
         throw new MalformedException("the worker does not have the files of its result", missing);
       }

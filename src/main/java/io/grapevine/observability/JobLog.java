@@ -62,6 +62,7 @@ public final class JobLog implements CoordinationListener {
           JobEvent.BidRefused _,
           JobEvent.AttemptStarted _,
           JobEvent.StopRequested _,
+          JobEvent.Narrowed _,
           JobEvent.ProgressReported _ -> {}
     }
   }

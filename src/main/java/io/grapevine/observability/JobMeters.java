@@ -168,6 +168,7 @@ public final class JobMeters implements CoordinationListener {
       case JobEvent.Resumed _,
           JobEvent.OfferAnnounced _,
           JobEvent.StopRequested _,
+          JobEvent.Narrowed _,
           JobEvent.ProgressReported _ -> {}
     }
   }

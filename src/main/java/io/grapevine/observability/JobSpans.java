@@ -45,6 +45,7 @@ final class JobSpans {
           JobEvent.OfferAnnounced _,
           JobEvent.BidRefused _,
           JobEvent.StopRequested _,
+          JobEvent.Narrowed _,
           JobEvent.ProgressReported _,
           JobEvent.Concluded _ -> {}
     }

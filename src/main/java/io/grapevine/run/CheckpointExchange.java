@@ -162,6 +162,9 @@ public final class CheckpointExchange implements Checkpoints, AutoCloseable {
             .filter(job -> job.liveAttempt().filter(it -> it.worker().equals(worker)).isPresent())
             .orElseThrow(() -> new IOException("the worker does not have this job"))
             .spec();
+    if (spec.batch() != null && ShareFormat.count(spec.payload()) > 1) {
+      throw new IOException("a share of several items has no checkpoint");
+    }
     return spec.batch() == null
         ? spec.id().toString()
         : spec.batch() + "." + ShareFormat.decode(spec.payload()).getFirst().number();

@@ -58,9 +58,11 @@ import org.jspecify.annotations.Nullable;
  * go out in new shares. An item that fails is retried after a pause, preferably at another worker,
  * and {@link ItemTally} isolates an item that may be what kills workers.
  *
- * <p>An item of a long-running type is too costly for that, and is treated like a single job. It
- * has a share for itself, with the attempts that the item has left. So its worker keeps it through
- * a gap in the network or a restart, until another worker has begun it.
+ * <p>Items of a long-running type, such as commands, travel in the same shares. But they are too
+ * costly to repeat lightly, so their worker keeps the share through a gap in the network or a
+ * restart, until another worker has begun it. For that, the share has the attempts that its items
+ * have left. If one item turns out long, or the worker is replaced, the share returns the others
+ * early and goes on as a job of that item alone: see {@link ShareItems}.
  *
  * <p>The batch itself stores only its submission and its outcome. After a restart it rebuilds its
  * state by replaying its shares from the journal. A batch may also grow while it runs, when its
@@ -136,6 +138,11 @@ final class ActiveBatch extends ActiveJob {
 
     this.frontier = new Frontier(plan, ShareFormat.items(spec.payload()));
     this.tally = new ItemTally(spec, frontier.items().size());
+    for (int item = 1; item <= tally.items(); item++) {
+      if (plan.isAlone(frontier.items().get(item - 1).text())) {
+        tally.keepAlone(item);
+      }
+    }
     this.queue = new ItemQueue(frontier.items(), frontier::group, tally);
     report();
   }
@@ -212,9 +219,9 @@ final class ActiveBatch extends ActiveJob {
    */
   JobSpec cut(JobId shareId, PeerId worker, int slots, int itemsMax) {
     Instant now = effects.now();
-    List<BatchItem> items =
-        queue.cut(slots, isLongRunning ? 1 : itemsMax, item -> hasFailedAt(item, worker));
+    List<BatchItem> items = queue.cut(slots, itemsMax, item -> hasFailedAt(item, worker));
     items.forEach(item -> failedAt.remove(item.number()));
+    Duration limit = spec.options().attemptTimeout();
     JobSpec share =
         new JobSpec(
             shareId,
@@ -222,6 +229,9 @@ final class ActiveBatch extends ActiveJob {
             ShareFormat.encode(items),
             spec.options().toBuilder()
                 .timeout(Duration.between(now, deadline))
+                // The last item to begin still has its whole time.
+                .attemptTimeout(
+                    limit == null || items.size() == 1 ? limit : limit.plus(ShareFormat.SLICE))
                 .maxAttempts(isLongRunning ? tally.attemptsLeft(items.getFirst().number()) : 1)
                 .callback(null) // Only the end of the whole batch is reported.
                 .build(),
@@ -257,10 +267,18 @@ final class ActiveBatch extends ActiveJob {
     if (share == null && restoring) {
       restore(read.ended(), read.open(), read.found());
     } else if (open.containsKey(share)) {
-      settle(read.ended().getFirst());
+      read.ended().stream().filter(this::isNew).forEach(this::settle);
+      if (open.containsKey(share)) {
+        readFailed(read.request());
+      }
       follow(read.found());
       advance();
     }
+  }
+
+  /** The part of a narrowed share comes with each read, and leaves one item once it is counted. */
+  private boolean isNew(ShareResult result) {
+    return !result.isPart() || open.getOrDefault(result.share(), List.of()).size() > 1;
   }
 
   /** Rebuilds the state by replaying the shares in the journal. */
@@ -430,8 +448,19 @@ final class ActiveBatch extends ActiveJob {
 
   /** Counts the results of a share. */
   private void settle(ShareResult result) {
-    open.remove(result.share());
     result.settle(tally);
+    if (result.isPart()) {
+      Set<Integer> returned =
+          result.items().stream().map(BatchItem::number).collect(Collectors.toSet());
+      open.computeIfPresent(
+          result.share(),
+          (_, all) -> all.stream().filter(item -> !returned.contains(item.number())).toList());
+      // The next items may be long too, and each would hold back the rest of its share.
+      queue.learn(1, ShareFormat.LONG_ITEM);
+    } else {
+      open.remove(result.share());
+      finishedShares++;
+    }
     if (result.runTime() != null && result.done() > 0) {
       // This is the worker's own run time: network latency does not grow with the number of items.
       queue.learn(result.done(), result.runTime());
@@ -439,8 +468,8 @@ final class ActiveBatch extends ActiveJob {
     if (result.worker() != null) {
       workers.add(result.worker());
     }
-    finishedShares++;
-    effects.add(new SchedulerEffect.ShareFinished(spec.id(), result.share(), restoring));
+    effects.add(
+        new SchedulerEffect.ShareFinished(spec.id(), result.share(), restoring, result.isPart()));
     if (ending == null) {
       giveBack(result);
     }
@@ -465,6 +494,10 @@ final class ActiveBatch extends ActiveJob {
                 ? RetryPause.after(item.attempt(), timeLeft)
                 : Duration.ZERO;
         queue.giveBack(item, result.endedAt().plus(max(asked, usual)));
+        if (isLongRunning) {
+          // A share has the attempts of its first item, so all its items must have as many.
+          tally.keepAlone(item.number());
+        }
         if (result.worker() != null) {
           failedAt.put(item.number(), result.worker());
         }

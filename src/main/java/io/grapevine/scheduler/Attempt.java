@@ -4,6 +4,7 @@ import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Receipt;
 import io.grapevine.libp2p.peer.PeerId;
@@ -21,6 +22,9 @@ final class Attempt {
   final Slot slot;
   final ProgressThrottle progress = new ProgressThrottle();
   Phase phase = Phase.DIALING;
+
+  /** What the worker gets. It stays the same if a share is narrowed during the attempt. */
+  final Content payload;
 
   /** Whether the payload is sent before the worker confirms, so that it may begin unheard. */
   boolean isEarly;
@@ -68,7 +72,8 @@ final class Attempt {
     OVER
   }
 
-  Attempt(AttemptId id, PeerId worker, Slot slot) {
+  Attempt(AttemptId id, PeerId worker, Slot slot, Content payload) {
+    this.payload = payload;
     this.id = id;
     this.worker = worker;
     this.slot = slot;

@@ -105,7 +105,7 @@ final class FailureDetector {
     outbox.dial(
         attempt,
         new SchedulerEffect.Dial(
-            spec,
+            spec.withPayload(attempt.payload),
             attempt.id,
             attempt.worker,
             attempt.slot.reservation(),

@@ -5,7 +5,6 @@ import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Delivery;
@@ -18,7 +17,6 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
-import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ScoredBid;
@@ -32,10 +30,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +58,8 @@ import org.jspecify.annotations.Nullable;
  * keeps the job.
  *
  * <p>A long-running job that is cancelled or expires does not end at once: see {@link
- * GracefulStop}.
+ * GracefulStop}. A share of such a type is started again with one item only: see {@link
+ * ShareItems}.
  *
  * <p>Every change is recorded through the {@link Outbox}, and {@link #resume} rebuilds the state
  * from those entries after a restart. Workers that may have the job are then dialled before any
@@ -101,14 +98,10 @@ final class JobAttempts extends ActiveJob {
   /** Whether output has left for the client of a live job. */
   private boolean hasOutput;
 
-  /**
-   * The NDJSON lines of the items that a share has finished. If its worker is lost, they are kept
-   * as a partial result.
-   */
-  private @Nullable Bytes lines;
+  private final ShareItems items;
 
-  /** The worker's receipt for these lines, with which the ledger counts them. */
-  private Supplier<Optional<Receipt>> linesReceipt = Optional::empty;
+  /** Tells the batch of a share that the journal has its {@link JobEvent.Narrowed} entry. */
+  private Runnable narrowed = () -> {};
 
   /**
    * A job without attempts.
@@ -132,6 +125,7 @@ final class JobAttempts extends ActiveJob {
     this.detector =
         new FailureDetector(spec, config, attempts, pool, outbox, effects::now, () -> deadline);
     this.mayRunTwice = mayRunTwice(spec);
+    this.items = new ShareItems(spec);
   }
 
   private static boolean mayRunTwice(JobSpec job) {
@@ -144,6 +138,11 @@ final class JobAttempts extends ActiveJob {
    */
   void shareOf(JobSpec batch) {
     mayRunTwice = mayRunTwice(batch);
+  }
+
+  /** Sets what happens when a share has been narrowed durably. See {@link ShareItems}. */
+  void onNarrowed(Runnable action) {
+    narrowed = action;
   }
 
   // State
@@ -410,13 +409,12 @@ final class JobAttempts extends ActiveJob {
   }
 
   private void end(Outcome outcome, @Nullable Content result) {
-    if (result != null || lines == null) {
+    Content partial = result == null ? items.partialResult() : null;
+    if (partial == null) {
       outbox.conclude(outcome, result);
-      return;
+    } else {
+      outbox.conclude(items.withReceipt(outcome), partial);
     }
-    Optional<Receipt> part =
-        linesReceipt.get().filter(it -> Objects.equals(it.worker(), outcome.worker()));
-    outbox.conclude(part.map(outcome::withReceipt).orElse(outcome), ShareFormat.result(lines));
   }
 
   // Time
@@ -446,13 +444,15 @@ final class JobAttempts extends ActiveJob {
    * @param waiting other jobs for which this worker could hold more slots
    */
   void award(KnownWorker worker, List<ScoredBid> bids, int waiting) {
+    if (!narrowForRestart()) {
+      return;
+    }
     isOffered = null;
     lastChance = Instant.MAX;
     AttemptId id = new AttemptId(spec.id(), attempts.all().size() + 1);
-    Attempt attempt = new Attempt(id, worker.id(), worker.useSlot());
+    Attempt attempt = new Attempt(id, worker.id(), worker.useSlot(), items.payload());
     pool.started(attempt, now());
-    pool.throttle()
-        .started(attempt, spec.batch() == null ? 1 : ShareFormat.count(spec.payload()), now());
+    pool.throttle().started(attempt, items.count(), now());
     attempts.all().add(attempt);
     outbox.record(
         new JobEvent.Awarded(
@@ -529,18 +529,45 @@ final class JobAttempts extends ActiveJob {
           .ifPresent(
               next ->
                   outbox.record(new JobEvent.ProgressReported(spec.id(), now(), attempt.id, next)));
+      narrowIfLong(attempt);
     }
   }
 
   private void linesReceived(Attempt attempt, AttemptEvent.LinesReceived event) {
-    // A new stream begins with the first line again.
-    if (lines == null || event.lines().size() > lines.size()) {
-      lines = event.lines();
-      Supplier<Optional<Receipt>> receipt = event.receipt();
-      if (receipt != null) {
-        linesReceipt = () -> receipt.get().filter(it -> attempt.isProvenBy(it, config.self()));
-      }
+    items.received(event, attempt, config.self());
+    narrowIfLong(attempt);
+  }
+
+  /** Every share waits for its last item, so one item without a line is long only after a while. */
+  private void narrowIfLong(Attempt attempt) {
+    if (isLongRunning
+        && items.isOneLeft()
+        && isPast(attempt.start(now()).plus(ShareFormat.LONG_ITEM))
+        && !narrow(attempt)) {
+      items.forgetLines(); // They are not what a worker should send.
     }
+  }
+
+  /**
+   * Narrows a share of several items that a worker has begun, before another one gets it.
+   *
+   * @return false if the share has ended instead, because each item has a line
+   */
+  private boolean narrowForRestart() {
+    Attempt begun = attempts.first(each -> each.startedAt != null).orElse(null);
+    if (begun != null && items.count() > 1 && !narrow(begun)) {
+      endAll(AttemptEnd.CONNECTION_LOST, "it was lost after its last item");
+      end(outcomes.usedUp(), null);
+      return false;
+    }
+    items.forgetLines();
+    return true;
+  }
+
+  private boolean narrow(Attempt attempt) {
+    Optional<JobEvent.Narrowed> entry = items.narrow(attempt.worker, now());
+    entry.ifPresent(it -> outbox.record(it, narrowed));
+    return entry.isPresent();
   }
 
   /** The handler failed, or was stopped, or will not start. */
@@ -614,6 +641,11 @@ final class JobAttempts extends ActiveJob {
               met ->
                   pool.throttle().refused(attempt, ItemResult.begun(event.result()), met, now()));
     }
+    boolean hasForgotten =
+        isLongRunning && attempt.reconnects > 0 && items.areLinesMissingIn(event.result());
+    if (hasForgotten && !narrowForRestart()) {
+      return;
+    }
     pool.worker(attempt.worker).works(now());
     endOthers(attempt, "delivered first");
     attempt.failure = null;
@@ -635,7 +667,7 @@ final class JobAttempts extends ActiveJob {
 
   private void invalidResult(Attempt attempt, String detail) {
     if (attempt.isLive()) {
-      lines = null;
+      items.forgetLines();
       failOver(attempt, AttemptEnd.INVALID_RESULT, detail, attempt.mayHaveBegun());
     }
   }
@@ -691,7 +723,7 @@ final class JobAttempts extends ActiveJob {
       end(outcomes.usedUp(), null);
     } else if (backoff.isPausing(now()) && !retryAt.isBefore(deadline)) {
       endTooLate(retryAt);
-    } else if (!retryAt.isBefore(deadline)) {
+    } else if (narrowForRestart() && !retryAt.isBefore(deadline)) {
       lastChance = now().plus(LAST_CHANCE);
     }
   }
@@ -766,7 +798,10 @@ final class JobAttempts extends ActiveJob {
         case JobEvent.Awarded award -> {
           Attempt attempt =
               new Attempt(
-                  award.attempt(), award.worker(), new Slot(award.reservation(), award.slot()));
+                  award.attempt(),
+                  award.worker(),
+                  new Slot(award.reservation(), award.slot()),
+                  items.payload());
           attempt.phase = Phase.LOST;
           attempts.all().add(attempt);
           if (!requester.equals(config.self())) {
@@ -779,6 +814,7 @@ final class JobAttempts extends ActiveJob {
             attempts.get(ended.attempt()).phase = Phase.LOST;
         case JobEvent.AttemptEnded ended -> endedLast = Optional.of(restore(ended));
         case JobEvent.StopRequested request -> noteStop(request);
+        case JobEvent.Narrowed entry -> items.narrowed(entry);
         default -> {}
       }
     }

@@ -116,6 +116,13 @@ final class Outbox {
     }
   }
 
+  /** Writes an entry, and runs an action when it is durable. */
+  void record(JobEvent event, Runnable whenDurable) {
+    if (!isWithdrawn) {
+      afterCommit(write(event, null), whenDurable);
+    }
+  }
+
   void dial(Attempt attempt, SchedulerEffect.Dial award) {
     inOrder(() -> sendIfLive(attempt, award));
   }
@@ -124,7 +131,7 @@ final class Outbox {
     afterAwards(
         () -> {
           attempt.isPayloadSent |= attempt.isLive();
-          sendIfLive(attempt, new SchedulerEffect.SendPayload(attempt.id, spec.payload()));
+          sendIfLive(attempt, new SchedulerEffect.SendPayload(attempt.id, attempt.payload));
         });
   }
 

@@ -297,6 +297,7 @@ public final class Scheduler {
   private JobAttempts addJob(JobSpec spec, Instant submittedAt) {
     JobAttempts job =
         new JobAttempts(spec, submittedAt, config, dispatcher, effects, () -> concluded(spec));
+    job.onNarrowed(() -> stepBatch(spec.batch(), batch -> batch.readShare(spec.id())));
     jobs.put(spec.id(), job);
     return job;
   }

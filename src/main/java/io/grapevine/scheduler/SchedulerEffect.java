@@ -136,8 +136,10 @@ public sealed interface SchedulerEffect {
    * The results of a share can be read. Comes in the order in which shares end.
    *
    * @param again whether they could be read before a restart, perhaps in another order
+   * @param isPart whether these are only the results with which the share was narrowed
    */
-  record ShareFinished(JobId batch, JobId share, boolean again) implements SchedulerEffect {}
+  record ShareFinished(JobId batch, JobId share, boolean again, boolean isPart)
+      implements SchedulerEffect {}
 
   /** No more shares of this batch will finish here. */
   record BatchClosed(JobId batch) implements SchedulerEffect {}

@@ -92,8 +92,8 @@ public sealed interface SchedulerEvent {
    * The answer to {@link SchedulerEffect.ReadShares}.
    *
    * @param ended shares that are over, without the contents of their results, in the order in which
-   *     they were begun
-   * @param open shares without an outcome
+   *     they were begun. The part of a share that was narrowed comes before its end
+   * @param open shares without an outcome, with the items that they still have
    * @param found further items in the contents of the results
    */
   record SharesRead(

@@ -60,9 +60,9 @@ public interface WorkHandler {
 
   /**
    * Whether jobs may run for hours, so that it is better to wait for a silent worker than to begin
-   * again. They have no timeout by default, and each item of a batch runs alone. Their worker may
-   * be silent for a tenth of the time that it has worked, 30 s to 1 h. A restart of its peer does
-   * not end them: see {@link JobContext#isResumed}.
+   * again. They have no timeout by default, and no item of a batch is stopped for the sake of
+   * others. Their worker may be silent for a tenth of the time that it has worked, 30 s to 1 h. A
+   * restart of its peer does not end them: see {@link JobContext#isResumed}.
    */
   default boolean isLongRunning() {
     return false;

@@ -1,7 +1,9 @@
 package io.grapevine.network;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.job.Bytes;
@@ -27,17 +29,19 @@ import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A worker on loopback is cut off in the middle of a share. */
+/** A worker on loopback is cut off in the middle of a share, or meets a long item there. */
 class LostShareTest {
   private static final int ITEMS = 400;
   private static final Progress AFTER_THE_LINES = new Progress(1, "after the lines");
@@ -75,6 +79,45 @@ class LostShareTest {
                   assertThat(count)
                       .as("runs of item %d", item)
                       .isLessThanOrEqualTo(1 + stops.getOrDefault(item, 0)));
+    }
+  }
+
+  @Test
+  void longItemOfALongRunningTypeRunsOnceAndHoldsBackNoOtherResult() throws Exception {
+    CountDownLatch end = new CountDownLatch(1);
+    AtomicBoolean isChosen = new AtomicBoolean();
+    ScriptedEcho.Work work =
+        item -> {
+          WorkResult result = count(item);
+          if (begun.merge(item.share().orElseThrow(), 1, Integer::sum) == 3
+              && !isChosen.getAndSet(true)) {
+            end.await();
+          }
+          return result;
+        };
+    ScriptedEcho handler = new ScriptedEcho(new EchoHandler(2), work, true);
+    HandlerCatalog catalog = new HandlerCatalog(List.of(handler));
+    try (TestPeer requester = TestPeer.of(Networks.OWN, setup -> setup.catalog(catalog));
+        TestPeer worker = BatchClient.worker(handler, 2)) {
+      BatchClient client = new BatchClient(requester);
+      requester.connect(worker);
+      JobId batch = client.submit(ITEMS, Delivery.AT_LEAST_ONCE, String::valueOf);
+
+      BatchResults results = requester.coordination.batches().results(batch, 0).orElseThrow();
+      StringBuilder early = new StringBuilder();
+      Awaitility.await()
+          .atMost(BatchClient.PATIENCE)
+          .pollInterval(Duration.ofMillis(5))
+          .until(
+              () -> {
+                results.next().ifPresent(lines -> early.append(new String(lines, UTF_8)));
+                return early.toString().lines().count() >= ITEMS - 1;
+              });
+      end.countDown();
+
+      assertThat(client.finished(batch).status()).isEqualTo(JobStatus.SUCCEEDED);
+      assertThat(client.results(batch)).hasSize(ITEMS);
+      assertThat(runs).hasSize(ITEMS).allSatisfy((_, count) -> assertThat(count).isOne());
     }
   }
 

@@ -8,7 +8,11 @@ import io.grapevine.work.WorkResult;
 import io.grapevine.work.echo.EchoHandler;
 
 /** Takes the jobs of {@code echo}, and does with them what a test wants. */
-record ScriptedEcho(EchoHandler echo, Work work) implements WorkHandler {
+record ScriptedEcho(EchoHandler echo, Work work, boolean isLongRunning) implements WorkHandler {
+  ScriptedEcho(EchoHandler echo, Work work) {
+    this(echo, work, false);
+  }
+
   /** Runs one job or item. */
   interface Work {
     WorkResult run(JobContext job) throws WorkException, InterruptedException;

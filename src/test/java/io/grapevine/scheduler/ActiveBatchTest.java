@@ -233,6 +233,42 @@ class ActiveBatchTest {
     assertThat(later).containsExactly(item(2), item(3));
   }
 
+  @Test
+  void narrowedShareReturnsItsOtherItemsOnceAndWithoutCostAlsoAfterARestart() {
+    ActiveBatch batch = batch("1\n2\n3\n4");
+    batch.resume(List.of());
+    List<ItemResult> lines = List.of(ItemResult.succeeded(1, content("x")));
+    ShareResult part = ShareResult.part(job(2), List.of(item(1), item(3)), lines, peer(1), START);
+    restore(batch, List.of(part), List.of(share(2, item(2))));
+
+    assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1, 100))).containsExactly(item(3));
+    read(batch, part);
+
+    assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1, 100))).containsExactly(item(4));
+    assertThat(batch.slotsWanted()).isZero();
+  }
+
+  @Test
+  void itemsThatThePlanKeepsAloneShareNoSlot() {
+    BatchPlan alone =
+        new BatchPlan() {
+          @Override
+          public boolean isAlone(String item) {
+            return true;
+          }
+        };
+    ActiveBatch batch = batch("1\n2\n3\n4", alone);
+    batch.start();
+    JobSpec first = batch.cut(job(shares++), peer(1), 1, 100);
+    List<ItemResult> lines = delivered(first).results();
+    Duration quick = Duration.ofMillis(1);
+    read(
+        batch,
+        new ShareResult(first.id(), itemsOf(first), lines, null, peer(1), null, START, quick));
+
+    assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1, 100))).containsExactly(item(2));
+  }
+
   private static ShareResult ended(int share, ItemResult line) {
     return new ShareResult(
         job(share),

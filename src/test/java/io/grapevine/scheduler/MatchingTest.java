@@ -1,6 +1,7 @@
 package io.grapevine.scheduler;
 
 import static io.grapevine.testing.JobSamples.START;
+import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -304,7 +305,10 @@ class MatchingTest {
   private Attempt award(int worker) {
     Attempt attempt =
         new Attempt(
-            new AttemptId(job(++attempts), 1), peer(worker), pool.worker(peer(worker)).useSlot());
+            new AttemptId(job(++attempts), 1),
+            peer(worker),
+            pool.worker(peer(worker)).useSlot(),
+            content("x"));
     pool.started(attempt, now);
     return attempt;
   }

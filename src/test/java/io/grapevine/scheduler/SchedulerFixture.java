@@ -409,8 +409,8 @@ final class SchedulerFixture {
             (int)
                 Math.max(
                     0,
-                    history.stream().filter(JobEvent.AttemptStarted.class::isInstance).count()
-                        - 1));
+                    history.stream().filter(JobEvent.AttemptStarted.class::isInstance).count() - 1),
+            false);
     handle(
         new SchedulerEvent.SharesRead(
             request, List.of(result), List.of(), new FoundItems(request.plan())));

@@ -497,13 +497,15 @@ final class Simulation {
     ShareResultReader reader = new ShareResultReader(journal);
     Set<Integer> done = new LinkedHashSet<>();
     for (JobId share : reader.sharesOf(batch)) {
-      for (BatchItem item : reader.read(share).map(ShareResult::items).orElse(List.of())) {
-        require(!done.contains(item.number()), "a finished item is in no later share", share, item);
+      for (ShareResult result : reader.read(share)) {
+        for (BatchItem item : result.items()) {
+          require(
+              !done.contains(item.number()), "a finished item is in no later share", share, item);
+        }
+        ShareResult.byItem(result.items(), result.results()).values().stream()
+            .filter(line -> line.kind() == ItemResult.Kind.SUCCEEDED)
+            .forEach(line -> done.add(line.item()));
       }
-      journal.result(share).map(ShareFormat::lines).orElse(List.of()).stream()
-          .map(ItemResult::parse)
-          .filter(line -> line.kind() == ItemResult.Kind.SUCCEEDED)
-          .forEach(line -> done.add(line.item()));
     }
     require(done.equals(succeeded), "readers get each success, also of lost shares", batch, done);
   }

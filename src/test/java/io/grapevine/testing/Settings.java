@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 
 /** Settings that fit most tests. */
 public final class Settings {
@@ -39,6 +40,11 @@ public final class Settings {
   /** Its files have no names, so tests can share it. */
   public static Spool spool() {
     return new Spool(Path.of(System.getProperty("java.io.tmpdir")));
+  }
+
+  /** A new folder for the logs of shares. It does not exist until a runner needs it. */
+  public static Path shareLogs() {
+    return Path.of("target", "share-logs", UUID.randomUUID().toString());
   }
 
   public static CoordinationConfig coordination() {

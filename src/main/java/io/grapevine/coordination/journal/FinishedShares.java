@@ -11,9 +11,13 @@ import java.util.concurrent.TimeUnit;
  * The finished shares of a batch, in the order in which they ended. Safe for use by many threads.
  */
 public final class FinishedShares {
-  private final List<JobId> shares = new ArrayList<>();
+  private final List<Entry> shares = new ArrayList<>();
+  private int ended;
   private int reordered;
   private boolean complete;
+
+  /** The end of a share, or the part with which it was narrowed. */
+  record Entry(JobId share, boolean isPart) {}
 
   /**
    * A share has finished.
@@ -21,7 +25,17 @@ public final class FinishedShares {
    * @param again whether it was known before, and perhaps read in another order
    */
   public synchronized void add(JobId share, boolean again) {
-    shares.add(share);
+    ended++;
+    add(new Entry(share, false), again);
+  }
+
+  /** A share was narrowed, so that the results of its first items can be read. */
+  public void addPart(JobId share, boolean again) {
+    add(new Entry(share, true), again);
+  }
+
+  private synchronized void add(Entry entry, boolean again) {
+    shares.add(entry);
     reordered = again ? shares.size() : reordered;
     notifyAll();
   }
@@ -43,12 +57,17 @@ public final class FinishedShares {
   }
 
   /** How many shares have finished. */
-  public synchronized int count() {
+  public synchronized int ended() {
+    return ended;
+  }
+
+  /** How many shares and parts there are. */
+  synchronized int count() {
     return shares.size();
   }
 
   /** The share at this place, from 0; empty if none is there yet. */
-  synchronized Optional<JobId> at(int place) {
+  synchronized Optional<Entry> at(int place) {
     return place < shares.size() ? Optional.of(shares.get(place)) : Optional.empty();
   }
 

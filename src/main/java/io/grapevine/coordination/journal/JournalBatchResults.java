@@ -52,6 +52,7 @@ public final class JournalBatchResults implements BatchResults {
   /** The lines of the items whose latest result is damaged. */
   private final Map<Integer, ItemResult> damaged = new HashMap<>();
 
+  private final Set<JobId> partsRead = new HashSet<>();
   private final int submitted;
 
   private final BatchPlan plan;
@@ -92,14 +93,10 @@ public final class JournalBatchResults implements BatchResults {
     if (over) {
       return Optional.empty();
     }
-    Optional<JobId> share = shares.at(place);
+    Optional<FinishedShares.Entry> share = shares.at(place);
     if (share.isPresent()) {
       place++;
-      return Optional.of(
-          new ShareResultReader(journal)
-              .read(share.get())
-              .map(this::settled)
-              .orElseGet(() -> new byte[0]));
+      return Optional.of(linesOf(share.get()));
     }
     if (!shares.isComplete() || shares.count() > place) {
       if (after > 0 && shares.count() <= place) {
@@ -119,6 +116,17 @@ public final class JournalBatchResults implements BatchResults {
     return last;
   }
 
+  /** The end of a share includes its part, unless that had a place of its own. */
+  private byte[] linesOf(FinishedShares.Entry entry) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    for (ShareResult result : new ShareResultReader(journal).read(entry.share())) {
+      if (result.isPart() ? partsRead.add(entry.share()) : !entry.isPart()) {
+        out.writeBytes(settled(result));
+      }
+    }
+    return out.toByteArray();
+  }
+
   /** The lines of the items for which no share has a final result. */
   private List<ItemResult> unsettled(Outcome outcome) {
     return tally.abandon(reason(outcome)).stream()
@@ -132,6 +140,7 @@ public final class JournalBatchResults implements BatchResults {
     place = 0;
     over = false;
     keys.clear();
+    partsRead.clear();
     delivered.clear();
     tally = new ItemTally(batch.spec(), items);
   }

@@ -11,6 +11,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
@@ -26,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Reads the results of the shares of batches from the journal. Waits for the journal. */
 public final class ShareResultReader {
@@ -47,52 +49,104 @@ public final class ShareResultReader {
     this.journal = journal;
   }
 
-  /** How a share ended; empty if it is not over, or not in the journal any more. */
-  public Optional<ShareResult> read(JobId share) {
+  /**
+   * What a share has returned to its batch so far: the part with which it was narrowed, if it was,
+   * and its end, if it is over. Empty if it is not in the journal any more.
+   */
+  public List<ShareResult> read(JobId share) {
+    return stored(share).map(this::read).orElse(List.of());
+  }
+
+  /**
+   * @param job the share
+   * @param items all that it was cut with
+   */
+  private record Stored(Job job, List<BatchItem> items, Optional<JobEvent.Narrowed> narrowed) {
+    List<BatchItem> ownItems() {
+      return narrowed.map(entry -> items.stream().filter(entry::keeps).toList()).orElse(items);
+    }
+  }
+
+  private Optional<Stored> stored(JobId share) {
     Job job = journal.find(share).orElse(null);
-    Outcome outcome = job == null ? null : job.outcome();
-    Instant endedAt = job == null ? null : job.finishedAt();
-    Content payload = outcome == null ? null : journal.payload(share).orElse(null);
-    if (job == null || outcome == null || endedAt == null || payload == null) {
+    Content payload = job == null ? null : journal.payload(share).orElse(null);
+    if (job == null || payload == null) {
       return Optional.empty();
     }
     List<BatchItem> items = ShareFormat.decode(payload);
+    // Only shares of long-running types are narrowed, and only they have several attempts.
+    boolean mayBeNarrowed = items.size() > 1 && job.spec().maxAttempts() > 1;
+    List<JobEvent> history = mayBeNarrowed ? journal.history(share) : List.of();
+    return Optional.of(
+        new Stored(
+            job,
+            items,
+            history.stream()
+                .filter(JobEvent.Narrowed.class::isInstance)
+                .map(JobEvent.Narrowed.class::cast)
+                .findFirst()));
+  }
+
+  private List<ShareResult> read(Stored share) {
+    List<ShareResult> results = new ArrayList<>();
+    share.narrowed().ifPresent(entry -> results.add(part(entry, share.items())));
+    end(share.job(), share.ownItems()).ifPresent(results::add);
+    return results;
+  }
+
+  private static ShareResult part(JobEvent.Narrowed entry, List<BatchItem> all) {
+    List<BatchItem> others = all.stream().filter(Predicate.not(entry::keeps)).toList();
+    List<ItemResult> lines = results(ShareFormat.result(entry.lines()), others);
+    return ShareResult.part(entry.job(), others, lines, entry.worker(), entry.at());
+  }
+
+  private Optional<ShareResult> end(Job job, List<BatchItem> items) {
+    Outcome outcome = job.outcome();
+    Instant endedAt = job.finishedAt();
+    if (outcome == null || endedAt == null) {
+      return Optional.empty();
+    }
     boolean delivered = outcome.hasResult();
     List<AttemptEnd> starts = endsOfStarted(job);
     return Optional.of(
         new ShareResult(
-            share,
+            job.id(),
             items,
-            journal.result(share).map(result -> results(result, items)).orElse(List.of()),
+            journal.result(job.id()).map(result -> results(result, items)).orElse(List.of()),
             delivered ? null : outcome.failure(),
             delivered ? outcome.worker() : null,
             starts.isEmpty() ? null : starts.getLast(),
             endedAt,
             outcome.receipt() == null ? null : outcome.receipt().usage().runTime(),
-            Math.max(0, starts.size() - 1)));
+            Math.max(0, starts.size() - 1),
+            false));
   }
 
-  /** The answer to {@link SchedulerEffect.ReadShares}. */
+  /**
+   * The answer to {@link SchedulerEffect.ReadShares}. Of the contents of the results, only the
+   * further items are kept.
+   */
   public SchedulerEvent answer(SchedulerEffect.ReadShares request) {
     FoundItems found = new FoundItems(request.plan());
     List<ShareResult> ended = new ArrayList<>();
     List<JobSpec> open = new ArrayList<>();
     JobId only = request.share();
-    for (JobId share : only == null ? sharesOf(request.batch()) : List.of(only)) {
-      read(share, found).ifPresentOrElse(ended::add, () -> spec(share).ifPresent(open::add));
+    for (JobId id : only == null ? sharesOf(request.batch()) : List.of(only)) {
+      Stored share = stored(id).orElse(null);
+      if (share == null) {
+        continue;
+      }
+      for (ShareResult result : read(share)) {
+        found.add(result.items(), result.results());
+        ended.add(result.withoutContents());
+      }
+      if (share.job().outcome() == null) {
+        open.add(share.job().spec().withPayload(ShareFormat.encode(share.ownItems())));
+      }
     }
     return only != null && ended.isEmpty()
         ? new SchedulerEvent.ReadFailed(request)
         : new SchedulerEvent.SharesRead(request, ended, open, found);
-  }
-
-  /**
-   * Reads a share without the contents of its results, of which only the further items are kept.
-   */
-  private Optional<ShareResult> read(JobId share, FoundItems found) {
-    Optional<ShareResult> result = read(share);
-    result.ifPresent(ended -> found.add(ended.items(), ended.results()));
-    return result.map(ShareResult::withoutContents);
   }
 
   /** The shares of a batch in the order in which they were started. */
@@ -105,11 +159,6 @@ public final class ShareResultReader {
       before = page.next();
     } while (before != null);
     return shares.reversed();
-  }
-
-  private Optional<JobSpec> spec(JobId share) {
-    Optional<JobSpec> spec = journal.find(share).map(Job::spec);
-    return journal.payload(share).flatMap(items -> spec.map(bare -> bare.withPayload(items)));
   }
 
   private static List<AttemptEnd> endsOfStarted(Job job) {

@@ -15,6 +15,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.limits.BoundedMap;
+import io.grapevine.scheduler.SchedulerEffect;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -63,10 +64,12 @@ final class BatchRegistry implements BatchService {
     return active.values().stream().mapToInt(one -> Math.max(0, one.progress().queued() - 1)).sum();
   }
 
-  void shareFinished(JobId batch, JobId share, boolean again) {
-    Active known = active.get(batch);
-    if (known != null) {
-      known.shares().add(share, again);
+  void shareFinished(SchedulerEffect.ShareFinished finished) {
+    Active known = active.get(finished.batch());
+    if (known != null && finished.isPart()) {
+      known.shares().addPart(finished.share(), finished.again());
+    } else if (known != null) {
+      known.shares().add(finished.share(), finished.again());
     }
   }
 
@@ -104,7 +107,7 @@ final class BatchRegistry implements BatchService {
   private FinishedShares finishedShares(JobId id) {
     List<JobId> shares = new ShareResultReader(journal).sharesOf(id);
     FinishedShares kept = closed.get(id);
-    if (kept != null && kept.count() == shares.size()) {
+    if (kept != null && kept.ended() == shares.size()) {
       return kept;
     }
     // The batch ended long ago, or at another requester.

@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -279,12 +280,13 @@ public final class JobFiles {
 
   /**
    * Syncs the trees of a new result, keeps them through a restart, and shares them until {@link
-   * #release(Assignment)}.
+   * #release(Assignment)}. A share offers its lines as they come, and each tree is synced once.
    *
    * @throws IOException if the disk fails; the result must not be delivered then
    */
   void offer(Assignment attempt, WorkType type, Content result) throws IOException {
-    Set<BlobId> trees = trees(type, result).keySet();
+    Set<BlobId> trees = new HashSet<>(trees(type, result).keySet());
+    trees.removeAll(results.getOrDefault(attempt, Set.of()));
     if (trees.isEmpty()) {
       return;
     }
@@ -320,7 +322,7 @@ public final class JobFiles {
   }
 
   private void share(Assignment attempt, Set<BlobId> trees) {
-    results.put(attempt, trees);
+    results.computeIfAbsent(attempt, _ -> ConcurrentHashMap.newKeySet()).addAll(trees);
     trees.forEach(tree -> exchange.shareTree(attempt, tree));
     exchange.allow(attempt, attempt.requester());
   }

@@ -363,8 +363,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
       case SchedulerEffect.ReadShares request -> read(request, () -> shares(request));
       case SchedulerEffect.BatchProgressed(JobId batch, var progress) ->
           batches.progressed(batch, progress);
-      case SchedulerEffect.ShareFinished(JobId batch, JobId share, boolean again) ->
-          batches.shareFinished(batch, share, again);
+      case SchedulerEffect.ShareFinished finished -> batches.shareFinished(finished);
       case SchedulerEffect.BatchClosed(JobId batch) -> batches.closed(batch);
     }
   }

@@ -249,23 +249,29 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   }
 
   @Override
-  public void completed(
-      Assignment assignment, Content result, Usage usage, @Nullable Failure failure) {
+  public void offerFiles(Assignment assignment, Content result) throws IOException {
     WorkType type = runs.get(assignment);
     if (type != null) {
-      try {
-        files.offer(assignment, type, result);
-      } catch (IOException lost) {
-        String detail = "the worker cannot store the files of the result. " + lost.getMessage();
-        failed(assignment, Failure.transientFailure(FailureCode.WORK_FAILED, detail));
-        return;
-      }
+      files.offer(assignment, type, result);
+    }
+  }
+
+  @Override
+  public void completed(
+      Assignment assignment, Content result, Usage usage, @Nullable Failure failure) {
+    try {
+      offerFiles(assignment, result);
+    } catch (IOException lost) {
+      String detail = "the worker cannot store the files of the result. " + lost.getMessage();
+      failed(assignment, Failure.transientFailure(FailureCode.WORK_FAILED, detail));
+      return;
     }
     ended(assignment, new WorkerEvent.RunCompleted(assignment, result, usage, failure));
   }
 
   @Override
   public void failed(Assignment assignment, Failure failure) {
+    files.release(assignment);
     ended(assignment, new WorkerEvent.RunFailed(assignment, failure));
   }
 
@@ -284,6 +290,10 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
         case WorkerEffect.SendBid bid -> {
           network.send(bid);
           listeners.notifyEach(CoordinationListener::bidSent);
+        }
+        case WorkerEffect.ConfirmAward again when !again.needsPayload() -> {
+          network.send(again);
+          runner.reconnected(again.assignment());
         }
         case WorkerEffect.ToRequester message -> network.send(message);
         case WorkerEffect.StartRun start -> start(start, false);

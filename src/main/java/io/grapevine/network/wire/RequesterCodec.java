@@ -220,8 +220,11 @@ public final class RequesterCodec {
     WireFields.between(job.getHistoryCount(), 1, ENTRIES_MAX, "entries");
     List<JobEvent> history = new ArrayList<>();
     for (String entry : job.getHistoryList()) {
-      require(entry.length() <= ENTRY_LENGTH_MAX, "an entry is too long");
+      require(entry.length() <= 2 * JobEvent.Narrowed.LINES_SIZE_MAX, "an entry is too long");
       JobEvent event = EventCodec.decode(entry);
+      require(
+          entry.length() <= ENTRY_LENGTH_MAX || event instanceof JobEvent.Narrowed,
+          "an entry is too long");
       require(
           history.isEmpty() == (event instanceof JobEvent.Submitted),
           "the submission is not the first entry");

@@ -7,6 +7,7 @@ import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Attributes;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -219,6 +220,11 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   @Override
   public boolean isOncePerMachine() {
     return true;
+  }
+
+  @Override
+  public BatchPlan plan(Content items) {
+    return new SweepPlan();
   }
 
   @Override

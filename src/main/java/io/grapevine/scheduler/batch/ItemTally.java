@@ -12,7 +12,6 @@ import io.grapevine.job.JobSpec;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -27,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * a share for itself. After the second it is a suspect, and runs while no other item of its batch
  * does. Only then can a loss end it.
  *
- * <p>The share of a long-running item replaces lost workers itself. Each of its starts uses up an
- * attempt, as with a single job.
+ * <p>A share of a long-running type replaces lost workers itself, but only after it has been
+ * narrowed to one item. Each of its starts uses up an attempt of that item, as with a single job.
  */
 public final class ItemTally {
   private static final Failure LEFT_OUT =
@@ -55,6 +54,9 @@ public final class ItemTally {
    * Items whose share has replaced a worker itself. For them a loss is a failure like any other.
    */
   private final BitSet restarted = new BitSet();
+
+  /** Items that get a share for themselves, in their usual turn. */
+  private final BitSet alone = new BitSet();
 
   private int[] losses = new int[0];
   private int[] attempts = new int[0];
@@ -101,18 +103,19 @@ public final class ItemTally {
    * @return the final results
    */
   public List<ItemResult> delivered(List<BatchItem> share, List<ItemResult> lines) {
-    List<ItemResult> last = new ArrayList<>();
-    Collection<ItemResult> own = ShareResult.byItem(share, lines).values();
-    if (own.stream().allMatch(ItemTally::isGivenBack)) {
-      share.forEach(item -> settle(ItemResult.failed(item.number(), LEFT_OUT), last));
-    } else {
-      own.forEach(line -> count(line, share, last));
+    if (!ShareResult.byItem(share, lines).values().stream().allMatch(ItemResult::isGivenBack)) {
+      return returned(share, lines);
     }
+    List<ItemResult> last = new ArrayList<>();
+    share.forEach(item -> settle(ItemResult.failed(item.number(), LEFT_OUT), last));
     return last;
   }
 
-  private static boolean isGivenBack(ItemResult line) {
-    return line.kind() == ItemResult.Kind.DEFERRED && line.retryAfter().isZero();
+  /** Counts the lines of these items, and returns the final ones. The other items cost nothing. */
+  List<ItemResult> returned(List<BatchItem> items, List<ItemResult> lines) {
+    List<ItemResult> last = new ArrayList<>();
+    ShareResult.byItem(items, lines).values().forEach(line -> count(line, items, last));
+    return last;
   }
 
   private void count(ItemResult line, List<BatchItem> share, List<ItemResult> last) {
@@ -133,9 +136,8 @@ public final class ItemTally {
       List<BatchItem> share, List<ItemResult> lines, Failure failure, @Nullable AttemptEnd end) {
     boolean isOwn =
         share.size() == 1 && (end == AttemptEnd.TIMED_OUT || end == AttemptEnd.WORK_FAILED);
-    List<ItemResult> last = new ArrayList<>();
+    List<ItemResult> last = returned(share, lines);
     Map<Integer, ItemResult> own = ShareResult.byItem(share, lines);
-    own.values().forEach(line -> count(line, share, last));
     List<Integer> rest =
         share.stream().map(BatchItem::number).filter(not(own::containsKey)).toList();
     for (int number : rest) {
@@ -194,9 +196,14 @@ public final class ItemTally {
     restarted.set(item);
   }
 
+  /** Gives this item a share for itself from now on. */
+  public void keepAlone(int item) {
+    alone.set(item);
+  }
+
   /** Whether the item needs a share for itself. */
   boolean isAlone(int item) {
-    return attemptsMax == 1 || losses[item] > 0 || isolated.get(item);
+    return attemptsMax == 1 || losses[item] > 0 || isolated.get(item) || alone.get(item);
   }
 
   /** Whether the item may be what ends its workers, so that no other item may run beside it. */

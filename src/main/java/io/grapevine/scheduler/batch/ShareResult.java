@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a share of a batch ended.
+ * How a share of a batch ended, or the part of its items that it returned when it was narrowed.
  *
  * @param items of the share
  * @param results of the worker, also those that it sent before the share failed; empty if they
@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  *     none
  * @param runTime how long the handler ran; absent if it is not known
  * @param restarts how often it was started again, which only the share of a long-running item is
+ * @param isPart whether the share goes on with another item
  */
 public record ShareResult(
     JobId share,
@@ -36,7 +37,8 @@ public record ShareResult(
     @Nullable AttemptEnd end,
     Instant endedAt,
     @Nullable Duration runTime,
-    int restarts) {
+    int restarts,
+    boolean isPart) {
 
   /** A share that was started once at most. */
   public ShareResult(
@@ -48,7 +50,13 @@ public record ShareResult(
       @Nullable AttemptEnd end,
       Instant endedAt,
       @Nullable Duration runTime) {
-    this(share, items, results, failure, worker, end, endedAt, runTime, 0);
+    this(share, items, results, failure, worker, end, endedAt, runTime, 0, false);
+  }
+
+  /** The items that a share has returned when it was narrowed, with the lines that they had. */
+  public static ShareResult part(
+      JobId share, List<BatchItem> items, List<ItemResult> results, PeerId worker, Instant at) {
+    return new ShareResult(share, items, results, null, worker, null, at, null, 0, true);
   }
 
   /** The lines that count: the first one of each of its own items. */
@@ -61,6 +69,9 @@ public record ShareResult(
 
   /** Counts this share's results, and returns those that are final. */
   public List<ItemResult> settle(ItemTally tally) {
+    if (isPart) {
+      return tally.returned(items, results);
+    }
     if (restarts > 0) {
       items.forEach(item -> tally.restarted(item.number(), restarts));
     }
@@ -72,11 +83,15 @@ public record ShareResult(
   /** The same without the contents of the results, which may be large. */
   public ShareResult withoutContents() {
     List<ItemResult> bare = results.stream().map(ItemResult::withoutContent).toList();
-    return new ShareResult(share, items, bare, failure, worker, end, endedAt, runTime, restarts);
+    return new ShareResult(
+        share, items, bare, failure, worker, end, endedAt, runTime, restarts, isPart);
   }
 
   /** How many items the worker had time for. */
   public int done() {
-    return (int) results.stream().filter(one -> one.kind() != ItemResult.Kind.DEFERRED).count();
+    return (int)
+        byItem(items, results).values().stream()
+            .filter(one -> one.kind() != ItemResult.Kind.DEFERRED)
+            .count();
   }
 }

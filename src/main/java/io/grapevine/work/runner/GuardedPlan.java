@@ -34,6 +34,11 @@ final class GuardedPlan implements BatchPlan {
   }
 
   @Override
+  public boolean isAlone(String item) {
+    return guarded(() -> plan.isAlone(item), true);
+  }
+
+  @Override
   public Growth growth() {
     return growth;
   }

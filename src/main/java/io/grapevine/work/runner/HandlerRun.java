@@ -48,6 +48,7 @@ final class HandlerRun {
   private final SharedResources resources = new SharedResources();
   private final AtomicLong sent = new AtomicLong();
   private volatile Optional<TraceParent> trace = Optional.empty();
+  private volatile Runnable onReconnect = () -> {};
 
   private final List<Future<?>> scheduled = new ArrayList<>();
   private @Nullable Thread working;
@@ -133,6 +134,21 @@ final class HandlerRun {
   void send(String mediaType, long position, byte[] piece)
       throws IOException, InterruptedException {
     listener.written(assignment, mediaType, position, Bytes.wrap(piece));
+  }
+
+  /** Lets the requester fetch the files that these lines of a share name. Waits for the disk. */
+  void offerFiles(Content lines) throws IOException {
+    listener.offerFiles(assignment, lines);
+  }
+
+  /** Sets the action for {@link #reconnected}. It must not block. */
+  void onReconnect(Runnable action) {
+    onReconnect = action;
+  }
+
+  /** The requester has presented the award again, on a new stream. */
+  void reconnected() {
+    onReconnect.run();
   }
 
   /** Bytes of live output that have left. */

@@ -34,6 +34,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +58,9 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
       Failure.transientFailure(FailureCode.CANCELLED, "the run was cancelled");
   private static final Failure SHUTTING_DOWN =
       Failure.transientFailure(FailureCode.WORK_FAILED, "the worker is shutting down");
+
+  /** A run that is not resumed this long after the start never will be. */
+  private static final Duration RESUME_TIME = Duration.ofMinutes(10);
 
   private final HandlerCatalog catalog;
   private final Set<WorkType> enabled;
@@ -88,6 +92,13 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
     this.config = config;
     this.availability = availability;
     this.tracing = tracing;
+    if (catalog.longRunning().stream().anyMatch(enabled::contains)) {
+      var _ =
+          timer.schedule(
+              () -> ShareLog.deleteOthers(config.shareLogs(), runs.keySet()),
+              RESUME_TIME.toSeconds(),
+              TimeUnit.SECONDS);
+    }
   }
 
   private static ScheduledExecutorService timer() {
@@ -242,9 +253,10 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
         new ShareRunner(
             run,
             config,
+            handler.isLongRunning(),
             item -> guarded(run, () -> result(item, handler)),
             lines -> stop(run, guarded(run, lines)));
-    return guarded(run, () -> share.work(!handler.files().isEmpty()));
+    return guarded(run, share::work);
   }
 
   private WorkResult result(RunContext job, WorkHandler handler)
@@ -304,6 +316,14 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
     HandlerRun run = runs.get(assignment);
     if (run != null) {
       stop(run, new RunResult.Failed(CANCELLED));
+    }
+  }
+
+  @Override
+  public void reconnected(Assignment assignment) {
+    HandlerRun run = runs.get(assignment);
+    if (run != null) {
+      run.reconnected();
     }
   }
 

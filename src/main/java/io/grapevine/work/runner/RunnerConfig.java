@@ -2,12 +2,15 @@ package io.grapevine.work.runner;
 
 import io.grapevine.coordination.Spool;
 import io.grapevine.job.ShareFormat;
+import java.nio.file.Path;
 import java.time.Duration;
 
 /**
  * Limits of the runner.
  *
  * @param spool takes large results
+ * @param shareLogs a folder of this peer alone, for the progress of long-running shares; it is made
+ *     when it is needed
  * @param shareSizeMax bytes of the results of a share; an item with more is a permanent failure
  * @param stopGrace how long an interrupted handler may take to return before its thread is
  *     abandoned
@@ -16,14 +19,20 @@ import java.time.Duration;
  */
 public record RunnerConfig(
     Spool spool,
+    Path shareLogs,
     int shareSizeMax,
     Duration stopGrace,
     Duration progressInterval,
     int abandonedMax) {
 
   /** 5 s of grace, progress 4 times a second, 16 abandoned threads. */
-  public static RunnerConfig of(Spool spool) {
+  public static RunnerConfig of(Spool spool, Path shareLogs) {
     return new RunnerConfig(
-        spool, ShareFormat.RESULT_SIZE_MAX, Duration.ofSeconds(5), Duration.ofMillis(250), 16);
+        spool,
+        shareLogs,
+        ShareFormat.RESULT_SIZE_MAX,
+        Duration.ofSeconds(5),
+        Duration.ofMillis(250),
+        16);
   }
 }

@@ -1,6 +1,5 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.coordination.Spool;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
@@ -13,34 +12,36 @@ import io.grapevine.limits.HeapBudget;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
 import java.io.IOException;
-import java.io.InputStream;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the handler for each item of a share (a part of a batch), one after the other in one slot. A
  * failed item does not end the share. Items that do not fit into the time or size of a share get no
- * line, and neither do those after one that met a limit for all.
+ * line, and neither do those after a signal, or after an item that met a limit for all. The lines
+ * of finished items go ahead of the result: see {@link ShareLines}.
  *
- * <p>The lines of finished items are sent ahead of the result, so that they survive this worker.
+ * <p>An item that takes unexpectedly long must not hold up those behind it. An ordinary item is
+ * cheap to repeat, so it is stopped, and its batch runs it alone after the others. An item of a
+ * long-running type goes on, and the items behind it are given back.
+ *
+ * <p>A share of a long-running type survives a restart of the peer. The next process reads its
+ * {@link ShareLog}, resumes the item that was under way, and begins no other.
  */
 final class ShareRunner {
-  /** No item starts after this time, so that results arrive soon and work is spread. */
-  static final Duration SLICE = Duration.ofMillis(500);
-
   /** No item starts when one of so many parts of the room is used. The rest is for one result. */
   private static final int PARTS = 8;
 
-  /** After this time a share of several items ends, so that one that hangs holds up no other. */
+  /** After this time an ordinary share of several items ends, also if one of them hangs. */
   static final Duration OVERDUE = Duration.ofSeconds(2);
-
-  /** Lines gather for this time, so that short items cost no message each. */
-  private static final Duration GATHER = Duration.ofMillis(10);
 
   /** The bytes of a result, its characters, its text, and its line. */
   private static final int COPIES = 6;
@@ -50,21 +51,23 @@ final class ShareRunner {
           FailureCode.DEADLINE_EXCEEDED, "the item was stopped, since others waited for it");
 
   private final HandlerRun run;
-  private final Spool spool;
+  private final RunnerConfig config;
   private final int roomMax;
+  private final boolean isLongRunning;
   private final Function<RunContext, RunResult> step;
   private final Consumer<Callable<WorkResult>> stop;
-  private final List<ItemResult> lines = new ArrayList<>();
-  private long size;
+  private final ShareLines lines;
+
+  // Guarded by this, since a timer acts while an item runs.
+  private final Deque<BatchItem> waiting = new ArrayDeque<>();
+  private @Nullable BatchItem current;
+  private @Nullable ShareLog log;
 
   /** Whether the result of an item reports a failure. Then that of the share does, too. */
-  private volatile boolean hasFailedResult;
+  private boolean hasFailedResult;
 
   /** Whether the result is made. Later lines would be sent ahead, and not be in it. */
   private boolean isClosed;
-
-  /** Held while lines are sent ahead, and for good once the items are over. */
-  private final Semaphore sending = new Semaphore(1);
 
   /**
    * @param step runs the handler for one item, as if it were a job
@@ -73,128 +76,141 @@ final class ShareRunner {
   ShareRunner(
       HandlerRun run,
       RunnerConfig config,
+      boolean isLongRunning,
       Function<RunContext, RunResult> step,
       Consumer<Callable<WorkResult>> stop) {
     this.run = run;
-    this.spool = config.spool();
+    this.config = config;
     this.roomMax = config.shareSizeMax();
+    this.isLongRunning = isLongRunning;
     this.step = step;
     this.stop = stop;
+    this.lines = new ShareLines(run, files());
   }
 
   /**
    * Runs all items.
    *
-   * @param namesFiles whether results name files, which can be fetched only at the end
    * @throws WorkException if the payload is no share
    * @throws InterruptedException if the run is stopped meanwhile
    */
-  WorkResult work(boolean namesFiles) throws WorkException, InterruptedException, IOException {
+  WorkResult work() throws WorkException, InterruptedException, IOException {
     List<BatchItem> items = items();
-    Thread sender = Thread.ofVirtual().name("grapevine-share-lines").unstarted(this::sendAhead);
-    if (items.size() > 1) {
-      run.schedule(() -> stop.accept(() -> overdue(items)), OVERDUE);
-      if (!namesFiles) {
-        run.schedule(sender::start, GATHER);
-      }
-    }
     try {
-      runEach(items);
+      BatchItem item = first(items);
+      if (items.size() > 1) {
+        run.schedule(lines::startSending, ShareLines.GATHER);
+        if (isLongRunning) {
+          run.schedule(this::giveBackWaiting, ShareFormat.LONG_ITEM);
+        } else {
+          run.schedule(() -> stop.accept(this::overdue), OVERDUE);
+        }
+      }
+      for (int done = 1; item != null; done++) {
+        ItemResult line = runItem(item);
+        run.progress(100 * done / items.size(), done + " of " + items.size() + " items");
+        item = next(line);
+      }
       return close();
     } finally {
-      // No piece may follow the result. A join would wait for a processor for the sender.
-      sender.interrupt();
-      sending.acquireUninterruptibly();
+      lines.stopSending();
+      closeLog();
     }
   }
 
-  private void runEach(List<BatchItem> items) throws InterruptedException, IOException {
-    int done = 0;
-    for (BatchItem item : items) {
-      ItemResult line = outcomeOf(item);
-      if (Thread.interrupted() || run.isCancelled()) {
-        throw new InterruptedException("the share was stopped");
+  /** The item to begin with; absent if the peer was restarted between two items. */
+  private synchronized @Nullable BatchItem first(List<BatchItem> items) {
+    waiting.addAll(items);
+    if (isLongRunning && items.size() > 1) {
+      ShareLog opened = new ShareLog(config.shareLogs(), run.assignment());
+      if (run.isResumed()) {
+        ShareLog.Earlier earlier = opened.read();
+        earlier.lines().forEach(this::add);
+        Set<Integer> over =
+            earlier.lines().stream().map(ItemResult::item).collect(Collectors.toSet());
+        waiting.removeIf(item -> !earlier.isUnderWay() || over.contains(item.number()));
       }
-      boolean hasRoom = add(line);
-      done++;
-      run.progress(100 * done / items.size(), done + " of " + items.size() + " items");
-      if (!hasRoom || run.elapsed().compareTo(SLICE) > 0) {
-        return;
-      }
+      log = opened;
     }
+    current = waiting.poll();
+    return current;
   }
 
-  /** Returns whether another item may follow. */
-  private synchronized boolean add(ItemResult line) {
+  private ItemResult runItem(BatchItem item) throws InterruptedException, IOException {
+    ItemResult line = outcomeOf(item);
+    boolean isStopped = Thread.interrupted() || run.isCancelled();
+    // An item may finish just as the peer stops, and must not run again then.
+    if (!isStopped || line.kind() == ItemResult.Kind.SUCCEEDED || line.hasFailedResult()) {
+      finish(line);
+    }
+    if (isStopped) {
+      throw new InterruptedException("the share was stopped");
+    }
+    return line;
+  }
+
+  private synchronized void finish(ItemResult line) {
+    current = null;
+    add(line);
+  }
+
+  /** The item that begins after this line; absent if the share is over. */
+  private synchronized @Nullable BatchItem next(ItemResult last) {
+    // A long-running handler fails like this if its machine is unfit, and so would the next items.
+    boolean isWorkerAtFault =
+        (isLongRunning && last.kind() == ItemResult.Kind.RETRYABLE)
+            || last.failure().filter(one -> one.code() == FailureCode.THROTTLED).isPresent();
+    boolean mayBegin =
+        !waiting.isEmpty()
+            && !isClosed
+            && !isWorkerAtFault
+            && !run.isResumed()
+            && !run.isCancelled()
+            && run.signal().isEmpty()
+            && lines.size() <= roomMax / PARTS
+            && run.elapsed().compareTo(ShareFormat.SLICE) <= 0;
+    current = mayBegin && (log == null || log.begin()) ? waiting.remove() : null;
+    return current;
+  }
+
+  private synchronized void add(ItemResult line) {
     if (!isClosed) {
+      if (log != null) {
+        log.add(line);
+      }
       lines.add(line);
-      size += line.text().size() + 1;
+      hasFailedResult |= line.hasFailedResult();
     }
-    boolean isThrottled =
-        line.failure().filter(one -> one.code() == FailureCode.THROTTLED).isPresent();
-    return !isClosed && !isThrottled && size <= roomMax / PARTS;
   }
 
-  private synchronized WorkResult overdue(List<BatchItem> items) throws IOException {
-    if (lines.size() < items.size()) {
-      add(ItemResult.failed(items.get(lines.size()).number(), STOPPED));
+  /** Lets other slots have the items behind a long one. */
+  private synchronized void giveBackWaiting() {
+    while (current != null && !waiting.isEmpty()) {
+      add(ItemResult.deferred(waiting.remove().number(), Duration.ZERO));
+    }
+  }
+
+  private synchronized WorkResult overdue() throws IOException {
+    if (current != null) {
+      add(ItemResult.failed(current.number(), STOPPED));
     }
     return close();
   }
 
   private synchronized WorkResult close() throws IOException {
     isClosed = true;
-    WorkResult result = new WorkResult(ShareFormat.result(joined(lines)));
+    WorkResult result = new WorkResult(ShareFormat.result(lines.from(0)));
     return hasFailedResult ? result.asFailure("The result of an item reports a failure.") : result;
   }
 
-  /** Has a thread of its own, since an item may hang and the requester may read slowly. */
-  private void sendAhead() {
-    try {
-      long position = 0;
-      for (int sent = 0; !run.isCancelled() && sending.tryAcquire(); Thread.sleep(GATHER)) {
-        try {
-          List<ItemResult> next = linesFrom(sent);
-          sent += next.size();
-          position = send(joined(next), position);
-        } finally {
-          sending.release();
-        }
-      }
-    } catch (IOException | InterruptedException _) {
-      // The result has all lines.
-    }
-  }
-
-  /** Returns the position after these bytes. */
-  private long send(Bytes bytes, long position) throws IOException, InterruptedException {
-    InputStream in = bytes.stream();
-    for (long done = 0; done < bytes.size(); done += RunListener.PIECE_MAX) {
-      run.send(
-          ShareFormat.RESULT_MEDIA_TYPE, position + done, in.readNBytes(RunListener.PIECE_MAX));
-    }
-    return position + bytes.size();
-  }
-
-  private synchronized List<ItemResult> linesFrom(int first) {
-    return List.copyOf(lines.subList(first, lines.size()));
-  }
-
-  private Bytes joined(List<ItemResult> some) throws IOException {
-    Spool.Writer out = files().writer();
-    try {
-      for (ItemResult line : some) {
-        line.text().stream().transferTo(out);
-        out.write('\n');
-      }
-      return out.finish();
-    } finally {
-      out.discard();
+  private synchronized void closeLog() {
+    if (log != null) {
+      log.close(run.isSuspended());
     }
   }
 
   private Spool.Scope files() {
-    return spool.of(run.assignment().attempt().job());
+    return config.spool().of(run.assignment().attempt().job());
   }
 
   private List<BatchItem> items() throws WorkException {
@@ -206,7 +222,7 @@ final class ShareRunner {
   }
 
   private ItemResult outcomeOf(BatchItem item) throws InterruptedException, IOException {
-    RunContext context = new RunContext(run, item, spool);
+    RunContext context = new RunContext(run, item, config.spool());
     Duration start = run.elapsed();
     RunResult ending = step.apply(context);
     Duration runTime = run.elapsed().minus(start);
@@ -235,9 +251,6 @@ final class ShareRunner {
                 : ItemResult.failed(item.number(), failure, result);
         Bytes text = line.withRunTime(runTime).text();
         if (text.size() <= room) {
-          if (failure != null) {
-            hasFailedResult = true;
-          }
           return new ItemResult(line.item(), line.kind(), files().read(text.stream(), room));
         }
       }

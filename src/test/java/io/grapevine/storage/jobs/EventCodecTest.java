@@ -120,6 +120,7 @@ class EventCodecTest {
             job(7), START, new Refusal(2, peer(4), RefusalReason.UNSUITABLE, "too \"small\"")));
     all.add(
         new JobEvent.ProgressReported(job(7), START, ATTEMPT, new Progress(40, "half – almost")));
+    all.add(new JobEvent.Narrowed(job(7), START, 3, peer(4), Bytes.wrap(new byte[] {1, 10})));
     all.add(new JobEvent.StopRequested(job(7), START, StopSignal.INTERRUPT, false, "enough"));
     all.add(
         new JobEvent.AttemptEnded(job(7), START, ATTEMPT, AttemptEnd.TIMED_OUT, "after 2 s", null));

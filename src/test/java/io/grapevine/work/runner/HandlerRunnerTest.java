@@ -74,7 +74,13 @@ class HandlerRunnerTest {
         Runners.of(
             new HandlerCatalog(List.of(handler)),
             Map.of(TestHandler.TYPE, 2),
-            new RunnerConfig(Settings.spool(), RESULT_SIZE_MAX, GRACE, progressInterval, 2));
+            new RunnerConfig(
+                Settings.spool(),
+                Settings.shareLogs(),
+                RESULT_SIZE_MAX,
+                GRACE,
+                progressInterval,
+                2));
     made.set(runner);
     return runner;
   }
@@ -554,7 +560,7 @@ class HandlerRunnerTest {
         new HandlerRunner(
             new HandlerCatalog(List.of(TestHandler.of(_ -> WorkResult.json(1)))),
             Map.of(TestHandler.TYPE, 2),
-            RunnerConfig.of(Settings.spool()),
+            RunnerConfig.of(Settings.spool(), Settings.shareLogs()),
             new Availability(later, false, Clock.systemUTC(), () -> 0),
             JobTracing.NONE);
     made.set(runner);

@@ -69,7 +69,12 @@ class ShareRunnerTest {
             new HandlerCatalog(List.of(handler)),
             Map.of(TestHandler.TYPE, 2),
             new RunnerConfig(
-                Settings.spool(), RESULT_SIZE_MAX, Duration.ofSeconds(2), Duration.ofNanos(1), 2));
+                Settings.spool(),
+                Settings.shareLogs(),
+                RESULT_SIZE_MAX,
+                Duration.ofSeconds(2),
+                Duration.ofNanos(1),
+                2));
     made.set(runner);
     runner.start(
         new StartRun(

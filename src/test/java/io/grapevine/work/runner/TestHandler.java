@@ -7,13 +7,33 @@ import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 
 /** A handler that is one lambda. */
-record TestHandler(WorkType type, String payloadSchema, String example, int concurrency, Work work)
+record TestHandler(
+    WorkType type,
+    String payloadSchema,
+    String example,
+    int concurrency,
+    Work work,
+    boolean isLongRunning)
     implements WorkHandler {
   static final WorkType TYPE = new WorkType("test");
 
   /** What the handler does. */
   interface Work {
     WorkResult run(JobContext job) throws WorkException, InterruptedException;
+  }
+
+  TestHandler(WorkType type, String payloadSchema, String example, int concurrency, Work work) {
+    this(type, payloadSchema, example, concurrency, work, false);
+  }
+
+  /** A long-running handler that handles signals, as that of commands. */
+  static TestHandler longRunning(Work work) {
+    return new TestHandler(TYPE, "{}", "{}", 2, work, true);
+  }
+
+  @Override
+  public boolean handlesSignals() {
+    return isLongRunning;
   }
 
   static TestHandler of(Work work) {

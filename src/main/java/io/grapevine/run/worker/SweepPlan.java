@@ -1,0 +1,16 @@
+package io.grapevine.run.worker;
+
+import io.grapevine.job.BatchPlan;
+import java.util.regex.Pattern;
+
+/** The plan of a batch of commands. */
+final class SweepPlan implements BatchPlan {
+  /** The member {@code keep} with a path. Within a JSON string, its quotes would be escaped. */
+  private static final Pattern KEEP = Pattern.compile("\"keep\"\\s*+:\\s*+\\[\\s*+\"");
+
+  /** A worker names a checkpoint by the share, so an item that has checkpoints needs its own. */
+  @Override
+  public boolean isAlone(String item) {
+    return item.contains("\"keep\"") && KEEP.matcher(item).find();
+  }
+}

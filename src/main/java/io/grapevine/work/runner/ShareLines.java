@@ -1,0 +1,168 @@
+package io.grapevine.work.runner;
+
+import io.grapevine.coordination.JobRunner.RunListener;
+import io.grapevine.coordination.Spool;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.ItemResult;
+import io.grapevine.job.ShareFormat;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of a share while it grows. Its lines are sent ahead, so that they survive this worker.
+ * The sender has a thread of its own, since an item may run for hours and the requester may read
+ * slowly. If the stream breaks, it begins with the first line again on the next one. Thread-safe.
+ */
+final class ShareLines {
+  /** Lines gather for this time, so that short items cost no message each. */
+  static final Duration GATHER = Duration.ofMillis(10);
+
+  private final HandlerRun run;
+  private final Spool.Scope spool;
+  private final List<ItemResult> lines = new ArrayList<>();
+  private long size;
+
+  /** How often the requester has presented the award again, each time on a new stream. */
+  private int reconnects;
+
+  private boolean isStopped;
+
+  /** The sender, while it may be interrupted. It must not be while it syncs files. */
+  private @Nullable Thread writing;
+
+  /** Held while lines are sent ahead, and for good once the items are over. */
+  private final Semaphore sending = new Semaphore(1);
+
+  ShareLines(HandlerRun run, Spool.Scope spool) {
+    this.run = run;
+    this.spool = spool;
+  }
+
+  synchronized void add(ItemResult line) {
+    lines.add(line);
+    size += line.text().size() + 1;
+    notifyAll();
+  }
+
+  /** The bytes of all lines. */
+  synchronized long size() {
+    return size;
+  }
+
+  /** The lines from the one with this index on, each with its line break. */
+  synchronized Bytes from(int first) throws IOException {
+    Spool.Writer out = spool.writer();
+    try {
+      for (ItemResult line : lines.subList(first, lines.size())) {
+        line.text().stream().transferTo(out);
+        out.write('\n');
+      }
+      return out.finish();
+    } finally {
+      out.discard();
+    }
+  }
+
+  /** Begins to send lines ahead. */
+  void startSending() {
+    run.onReconnect(this::reconnected);
+    Thread.ofVirtual().name("grapevine-share-lines").start(this::sendAhead);
+  }
+
+  private synchronized void reconnected() {
+    reconnects++;
+    notifyAll();
+  }
+
+  /** Returns when no piece can leave any more, since none may follow the result. Call it once. */
+  void stopSending() {
+    synchronized (this) {
+      isStopped = true;
+      notifyAll();
+      if (writing != null) {
+        writing.interrupt();
+      }
+    }
+    // A join would wait for a processor for the sender.
+    sending.acquireUninterruptibly();
+  }
+
+  private void sendAhead() {
+    try {
+      while (true) {
+        int stream = stream();
+        try {
+          sendOn(stream);
+        } catch (IOException broken) {
+          awaitLine(Integer.MAX_VALUE, stream);
+        }
+      }
+    } catch (InterruptedException _) {
+      // The result has all lines.
+    }
+  }
+
+  private synchronized int stream() {
+    return reconnects;
+  }
+
+  /** Sends all lines, from the first on, until there is another stream. */
+  private void sendOn(int stream) throws IOException, InterruptedException {
+    long position = 0;
+    for (int sent = 0; awaitLine(sent, stream); Thread.sleep(GATHER)) {
+      if (run.isCancelled() || !sending.tryAcquire()) {
+        throw new InterruptedException("the share is over");
+      }
+      try {
+        Bytes next;
+        synchronized (this) {
+          next = from(sent);
+          sent = lines.size();
+        }
+        run.offerFiles(ShareFormat.result(next));
+        write(next, position);
+        position += next.size();
+      } finally {
+        sending.release();
+      }
+    }
+  }
+
+  /** Waits for the line with this index. Returns false if another stream has come instead. */
+  private synchronized boolean awaitLine(int index, int stream) throws InterruptedException {
+    while (!isStopped && reconnects == stream && lines.size() <= index) {
+      wait();
+    }
+    requireRunning();
+    return reconnects == stream;
+  }
+
+  private synchronized void requireRunning() throws InterruptedException {
+    if (isStopped) {
+      throw new InterruptedException("the share is over");
+    }
+  }
+
+  private void write(Bytes bytes, long position) throws IOException, InterruptedException {
+    synchronized (this) {
+      requireRunning();
+      writing = Thread.currentThread();
+    }
+    try {
+      InputStream in = bytes.stream();
+      for (long done = 0; done < bytes.size(); done += RunListener.PIECE_MAX) {
+        run.send(
+            ShareFormat.RESULT_MEDIA_TYPE, position + done, in.readNBytes(RunListener.PIECE_MAX));
+      }
+    } finally {
+      synchronized (this) {
+        writing = null;
+      }
+    }
+  }
+}
