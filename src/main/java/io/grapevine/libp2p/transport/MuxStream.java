@@ -8,8 +8,11 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A blocking stream over a {@link MuxConnection}. One thread may read while another writes. All
@@ -31,6 +34,15 @@ public final class MuxStream {
 
   private volatile Runnable onEnd = () -> {};
   private boolean ended;
+
+  /**
+   * The timer that wakes a waiting reader; completing it with false stops it. See {@link
+   * #awaitInput}.
+   */
+  private @Nullable CompletableFuture<Boolean> readTimer;
+
+  /** When that timer expires, in nanoseconds of the monotonic clock. */
+  private long readTimerDeadline;
 
   /**
    * When the remote must have ended its direction, in nanoseconds of the monotonic clock; set by
@@ -91,6 +103,7 @@ public final class MuxStream {
   /** Records that both directions have ended; called with the lock held. */
   void markEnded() {
     ended = true;
+    stopReadTimer();
     wakeReader();
     wakeWriter();
   }
@@ -162,7 +175,7 @@ public final class MuxStream {
         // The remote may wait for what was written before it answers.
         yamux.flush();
         connection.wakeWriter();
-        left = await(readable, left, "read");
+        left = awaitInput(left);
       }
     } finally {
       connection.release();
@@ -185,7 +198,7 @@ public final class MuxStream {
         if (position < end) {
           connection.wakeWriter();
           left = count > 0 ? writeTimeoutNanos : left;
-          left = await(writeable, left, "write");
+          left = awaitRoom(left);
         }
       }
     } finally {
@@ -193,14 +206,67 @@ public final class MuxStream {
     }
   }
 
-  // The callers loop.
-  @SuppressWarnings("WaitNotInLoop")
-  private static long await(Condition condition, long nanos, String what) throws IOException {
+  /**
+   * Waits for input, and returns the nanoseconds that are left. It may return early.
+   *
+   * <p>A timed wait of a virtual thread wakes the JDK's timer thread twice, to schedule the timeout
+   * and to cancel it. Almost no read times out, so the stream keeps one timer across its reads
+   * instead, and replaces it only if a read has an earlier deadline.
+   */
+  @SuppressWarnings("WaitNotInLoop") // the caller loops
+  private long awaitInput(long nanos) throws IOException {
     if (nanos <= 0) {
-      throw new SocketTimeoutException(what + " timed out");
+      throw new SocketTimeoutException("read timed out");
+    }
+    long now = System.nanoTime();
+    CompletableFuture<Boolean> timer = readTimer;
+    if (timer == null || timer.isDone() || readTimerDeadline - now > nanos) {
+      timer = startReadTimer(now, nanos);
     }
     try {
-      return condition.awaitNanos(nanos);
+      // A timer that expires after this check needs the lock to signal, so the signal is not lost.
+      if (!timer.isDone()) {
+        readable.await();
+      }
+    } catch (InterruptedException e) {
+      throw Sockets.interrupted(e);
+    }
+    return nanos - (System.nanoTime() - now);
+  }
+
+  private CompletableFuture<Boolean> startReadTimer(long now, long nanos) {
+    stopReadTimer();
+    CompletableFuture<Boolean> timer = new CompletableFuture<>();
+    var _ = timer.thenAccept(this::readTimerEnded);
+    readTimer = timer.completeOnTimeout(true, nanos, TimeUnit.NANOSECONDS);
+    readTimerDeadline = now + nanos;
+    return timer;
+  }
+
+  private void stopReadTimer() {
+    if (readTimer != null) {
+      readTimer.complete(false);
+    }
+  }
+
+  private void readTimerEnded(boolean hasExpired) {
+    if (hasExpired) {
+      lock.lock();
+      try {
+        wakeReader();
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  @SuppressWarnings("WaitNotInLoop") // the caller loops
+  private long awaitRoom(long nanos) throws IOException {
+    if (nanos <= 0) {
+      throw new SocketTimeoutException("write timed out");
+    }
+    try {
+      return writeable.awaitNanos(nanos);
     } catch (InterruptedException e) {
       throw Sockets.interrupted(e);
     }

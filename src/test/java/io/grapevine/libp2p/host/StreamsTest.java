@@ -18,6 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -210,6 +212,27 @@ class StreamsTest {
   }
 
   @Test
+  void readTimesOutByItsOwnLimitAfterAReadWithALongerOne() throws Exception {
+    try (Stream stream = open(ECHO)) {
+      stream.readTimeout(Duration.ofDays(1));
+      FutureTask<Integer> reads =
+          new FutureTask<>(
+              () -> {
+                int _ = stream.input().read();
+                stream.readTimeout(Duration.ofMillis(50));
+                return stream.input().read();
+              });
+      Thread reader = Thread.ofVirtual().start(reads);
+      await().atMost(Duration.ofSeconds(60)).until(() -> reader.getState() == Thread.State.WAITING);
+      stream.output().write(5);
+      stream.output().flush();
+
+      assertThatThrownBy(() -> reads.get(60, TimeUnit.SECONDS))
+          .hasCauseInstanceOf(SocketTimeoutException.class);
+    }
+  }
+
+  @Test
   void hostTimesOutReadsAndStaysUsable() throws IOException {
     try (Stream stream = open(ECHO)) {
       stream.output().flush();
@@ -236,7 +259,7 @@ class StreamsTest {
                     outcome.complete(e.getClass());
                   }
                 });
-    await().until(() -> reader.getState() == Thread.State.TIMED_WAITING);
+    await().until(() -> reader.getState() == Thread.State.WAITING);
     reader.interrupt();
 
     assertThat(outcome.get()).isEqualTo(InterruptedIOException.class);
