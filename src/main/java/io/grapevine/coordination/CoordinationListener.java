@@ -14,6 +14,15 @@ import java.util.List;
  */
 public interface CoordinationListener {
   /**
+   * Whether this listener must hear of an award before its payload leaves, as a tracer must, whose
+   * span travels with the payload. Listeners hear only of durable events, so then no job starts
+   * speculatively.
+   */
+  default boolean needsAwardBeforePayload() {
+    return false;
+  }
+
+  /**
    * A client submits a job. Called on the thread of the request, before the job's first {@link
    * #jobEvent}. {@link #jobRejected} follows if the job is not accepted.
    */

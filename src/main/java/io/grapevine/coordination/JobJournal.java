@@ -41,12 +41,22 @@ public interface JobJournal extends JournalReader, AutoCloseable {
    * of this job that are appended before the future is completed are written after it, or fail.
    *
    * @param key absent if the client gave none
-   * @param isFollowed whether the award follows at once: then both can become durable together
+   * @param award the second entry of the history, which is stored atomically with the first; absent
+   *     if the job has to wait for a slot
    * @return accepted when the job is durable and can be read; repeated or a conflict if the key is
    *     known; failed with {@link JournalException} when it cannot be kept
    */
   CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, @Nullable Key key, boolean isFollowed);
+      JobEvent.Submitted event, @Nullable Key key, @Nullable FirstAward award);
+
+  /**
+   * The award of a job that got a slot the moment it was submitted.
+   *
+   * @param isSpeculative whether the worker has the payload already, and the client waits for the
+   *     outcome. Then the journal may delay the commit for a few milliseconds, so that a short job
+   *     is stored in one transaction with its outcome
+   */
+  record FirstAward(JobEvent.Awarded event, boolean isSpeculative) {}
 
   /** The answer of {@link #admit} for a request with this key, if the key was used before. */
   Optional<Submission> recall(Key key);

@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * @param idempotencyKey chosen by the client: the same key with the same request gives the same
  *     job; 1 to 255 characters
  * @param isStrict whether the request is refused while a peer that may have its key is off
+ * @param isAwaited whether the client waits for the outcome. Then a short job without a key may
+ *     start before it is durable, and its acceptance may come a few milliseconds later
  * @param defaultWorkers for options that name none. A repeated request may have others
  */
 public record JobRequest(
@@ -37,21 +39,30 @@ public record JobRequest(
     String client,
     @Nullable String idempotencyKey,
     boolean isStrict,
+    boolean isAwaited,
     Set<PeerId> defaultWorkers) {
-  /** A request that is not strict. */
+  /** A request that is neither strict nor awaited. */
   public JobRequest(
       WorkType type, Content payload, JobOptions options, String client, @Nullable String key) {
-    this(type, payload, options, client, key, false, Set.of());
+    this(type, payload, options, client, key, false, false, Set.of());
   }
 
   /** The same request, but strict. */
   public JobRequest strict() {
-    return new JobRequest(type, payload, options, client, idempotencyKey, true, defaultWorkers);
+    return new JobRequest(
+        type, payload, options, client, idempotencyKey, true, isAwaited, defaultWorkers);
+  }
+
+  /** The same request, from a client that waits for the outcome. */
+  public JobRequest awaited() {
+    return new JobRequest(
+        type, payload, options, client, idempotencyKey, isStrict, true, defaultWorkers);
   }
 
   /** The same request, for these workers unless it names some. */
   public JobRequest withDefault(Set<PeerId> workers) {
-    return new JobRequest(type, payload, options, client, idempotencyKey, isStrict, workers);
+    return new JobRequest(
+        type, payload, options, client, idempotencyKey, isStrict, isAwaited, workers);
   }
 
   /** Whether the request is for a batch: its payload has one item per line. */

@@ -454,15 +454,6 @@ final class JobAttempts extends ActiveJob {
     pool.started(attempt, now());
     pool.throttle().started(attempt, items.count(), now());
     attempts.all().add(attempt);
-    outbox.record(
-        new JobEvent.Awarded(
-            spec.id(),
-            now(),
-            id,
-            attempt.worker,
-            attempt.slot.reservation(),
-            attempt.slot.origin(),
-            bids));
     // Sending a small payload ahead of the confirmation saves a round trip. But if the dial then
     // times out, the worker may run the job without that being counted as an attempt. So this is
     // done only if the job may run twice, until a dial has failed, and not for long-running work.
@@ -471,6 +462,16 @@ final class JobAttempts extends ActiveJob {
             && !isLongRunning
             && !attempts.has(each -> each.end == AttemptEnd.DIAL_FAILED)
             && spec.payload().size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
+    outbox.recordAward(
+        new JobEvent.Awarded(
+            spec.id(),
+            now(),
+            id,
+            attempt.worker,
+            attempt.slot.reservation(),
+            attempt.slot.origin(),
+            bids),
+        attempt.isEarly);
     detector.dial(attempt, waiting);
     if (attempt.isEarly) {
       outbox.sendPayload(attempt);

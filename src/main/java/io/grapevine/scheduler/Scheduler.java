@@ -59,7 +59,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The offer and the dial overlap with the fsync, because they do no harm if the job is lost. The
- * payload and the acknowledgement wait for it; {@link Outbox} has these rules.
+ * acknowledgement waits for it, and so does the payload of most jobs; {@link Outbox} has these
+ * rules.
  *
  * <p>The journal is the truth, and the state in memory is a cache of it. A write has no timeout:
  * its job waits for the answer, however slow the disk is. If a write fails, or this peer's lease on
@@ -138,7 +139,7 @@ public final class Scheduler {
   public List<SchedulerEffect> handle(SchedulerEvent event, Instant now) {
     effects.begin(now);
     switch (event) {
-      case SchedulerEvent.Submitted(var entry, var client) -> submit(entry, client);
+      case SchedulerEvent.Submitted submission -> submit(submission);
       case SchedulerEvent.Stored(var job, var write) -> stored(job, write);
       case SchedulerEvent.StoreFailed(var job, var write) -> storeFailed(job, write);
       case SchedulerEvent.Duplicate(var job) -> duplicate(job);
@@ -236,22 +237,25 @@ public final class Scheduler {
     return !draining || !config.durable();
   }
 
-  private void submit(JobEvent.Submitted entry, String client) {
-    JobSpec spec = entry.spec();
+  private void submit(SchedulerEvent.Submitted submission) {
+    JobSpec spec = submission.entry().spec();
     if (draining) {
       reject(spec, Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN);
     } else if (needsStore(spec) && (effects.isBehind() || recovery.isFull() || !owned)) {
       reject(spec, Rejection.STORE_UNAVAILABLE, JobQueueLimits.RETRY_AFTER_MIN);
     } else {
       Instant now = effects.now();
-      ClientQuotas.Account account = quotas.of(client, now);
+      ClientQuotas.Account account = quotas.of(submission.client(), now);
       if (account.open >= config.clients().openMax()) {
         reject(spec, Rejection.CLIENT_HAS_TOO_MANY, queue.retryAfter(now));
       } else if (!account.rate.tryUse(now)) {
         reject(spec, Rejection.CLIENT_IS_TOO_FAST, account.rate.untilNext(now));
       } else if (queue.enter(spec, account.name)) {
         account.open++;
-        write(entry);
+        write(submission.entry());
+        if (submission.maySpeculate()) {
+          effects.allowSpeculation(spec.id());
+        }
       } else {
         reject(spec, Rejection.QUEUE_FULL, queue.retryAfter(now));
       }
@@ -375,6 +379,10 @@ public final class Scheduler {
       return Optional.empty();
     }
     if (jobs.get(id) instanceof JobAttempts job) {
+      if (job.isOver()) {
+        // Its worker waits for an acknowledgement that will never come.
+        effects.add(new SchedulerEffect.Detach(id));
+      }
       job.outbox.withdraw();
       job.cancel("", null);
     }

@@ -16,6 +16,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -28,12 +29,31 @@ public sealed interface SchedulerEffect {
   /**
    * Add an entry to the history of a job; answered by {@link SchedulerEvent.Stored}, {@link
    * SchedulerEvent.StoreFailed} or, for a submission, {@link SchedulerEvent.Duplicate}. Entries of
-   * one job are written in the order of their numbers.
+   * one job are written in the order of their numbers. A submission and its {@linkplain #awardAmong
+   * first award} are written atomically.
    *
    * @param write numbers the entries of all jobs, from 1
    * @param result comes with the entry that concludes a job
    */
-  record Write(long write, JobEvent event, @Nullable Content result) implements SchedulerEffect {}
+  record Write(long write, JobEvent event, @Nullable Content result) implements SchedulerEffect {
+    /**
+     * The write of the award that a new job got while its submission was handled. The worker may
+     * have the payload already, so the journal must never hold the submission without this award: a
+     * restarted requester would give the job to a second worker.
+     *
+     * @param effects all effects of one event, of which this is the write of a submission
+     */
+    public Optional<Write> awardAmong(List<SchedulerEffect> effects) {
+      for (SchedulerEffect effect : effects) {
+        if (effect instanceof Write next
+            && next.write > write
+            && next.event.job().equals(event.job())) {
+          return Optional.of(next).filter(it -> it.event instanceof JobEvent.Awarded);
+        }
+      }
+      return Optional.empty();
+    }
+  }
 
   /** An entry is durable: notify watchers and meters. */
   record Notify(JobEvent event) implements SchedulerEffect {}

@@ -93,7 +93,7 @@ public final class StoreBenchmark {
 
   private void job(JobJournal journal) {
     JobHistory history = new JobHistory(numbers.incrementAndGet(), content);
-    journal.admit(history.submitted(), null, false).join();
+    journal.admit(history.submitted(), null, null).join();
     List<CompletableFuture<Void>> behind = new ArrayList<>();
     for (JobEvent event : history.later()) {
       boolean ends = event instanceof JobEvent.Concluded;

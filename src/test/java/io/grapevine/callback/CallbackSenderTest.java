@@ -74,7 +74,7 @@ class CallbackSenderTest {
   @Test
   void callbackIsSignedAndCarriesTheOutcomeButNoResult() {
     var submission = withCallback(submitted(1, Map.of("order", "ö7")), receiver.url());
-    journal.admit(submission, null, false).join();
+    journal.admit(submission, null, null).join();
     assertThat(status(1)).isEqualTo(CallbackStatus.WAITING);
     for (JobEvent event : StoredJobs.success(1, content("confidential"))) {
       journal
@@ -98,7 +98,7 @@ class CallbackSenderTest {
 
   @Test
   void jobWithoutACallbackLeavesNothingInTheOutbox() {
-    journal.admit(submitted(1), null, false).join();
+    journal.admit(submitted(1), null, null).join();
     journal.append(refused(1), null).join();
 
     assertThat(journal.callbacks().pendingByClient()).isEmpty();
@@ -274,7 +274,7 @@ class CallbackSenderTest {
   }
 
   private CompletableFuture<Void> finishLater(int number, String url) {
-    var _ = journal.admit(withCallback(submitted(number), url), null, false);
+    var _ = journal.admit(withCallback(submitted(number), url), null, null);
     return journal.append(refused(number), null);
   }
 

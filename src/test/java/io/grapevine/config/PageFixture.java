@@ -154,7 +154,7 @@ public abstract class PageFixture {
         new Outcome(id, spec.type(), JobStatus.SUCCEEDED, peer.peerId(), worker, 1, null, receipt);
     JobJournal journal = peer.journal();
     return CompletableFuture.allOf(
-            journal.admit(new JobEvent.Submitted(id, at, spec, peer.peerId()), null, true),
+            journal.admit(new JobEvent.Submitted(id, at, spec, peer.peerId()), null, null),
             journal.append(new JobEvent.Concluded(id, at.plusSeconds(1), outcome), result))
         .thenApply(_ -> id);
   }

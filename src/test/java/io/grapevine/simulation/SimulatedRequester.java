@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
@@ -76,7 +77,9 @@ final class SimulatedRequester {
     if (peer.isAlive()) {
       safety.submitted(peer, spec);
       JobEvent.Submitted entry = new JobEvent.Submitted(spec.id(), peer.clock(), spec, peer.id());
-      handle(new SchedulerEvent.Submitted(entry, "client " + world.random().nextInt(2)));
+      // The second client waits for its outcomes, and has no idempotency keys.
+      int client = world.random().nextInt(2);
+      handle(new SchedulerEvent.Submitted(entry, "client " + client, client == 1));
     }
   }
 
@@ -102,9 +105,17 @@ final class SimulatedRequester {
     peer.log(() -> "scheduler " + event);
     List<SchedulerEffect> effects = scheduler.handle(event, peer.clock());
     safety.schedulerStepped(peer, event, effects);
+    Set<SchedulerEffect> firstAwards = new LinkedHashSet<>();
     for (SchedulerEffect effect : effects) {
       peer.log(() -> "  " + effect);
-      carryOut(effect);
+      if (effect instanceof SchedulerEffect.Write write
+          && write.event() instanceof JobEvent.Submitted) {
+        Optional<SchedulerEffect.Write> award = write.awardAmong(effects);
+        award.ifPresent(firstAwards::add);
+        store.write(peer, write, award.orElse(null));
+      } else if (!firstAwards.remove(effect)) {
+        carryOut(effect);
+      }
     }
     Scheduler current = scheduler;
     peer.arm(
@@ -118,7 +129,7 @@ final class SimulatedRequester {
 
   private void carryOut(SchedulerEffect effect) {
     switch (effect) {
-      case SchedulerEffect.Write write -> store.write(peer, write);
+      case SchedulerEffect.Write write -> store.write(peer, write, null);
       case SchedulerEffect.PublishOffer(Offer offer) -> publish(offer);
       case SchedulerEffect.Dial dial -> dial(dial);
       case SchedulerEffect.SendPayload(AttemptId attempt, Content payload) ->

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The store of one requester, or of several. It keeps entries in order and in groups. It can
@@ -50,7 +51,12 @@ final class SimulatedStore {
    */
   private final Map<SimulatedPeer, Integer> epochs = new LinkedHashMap<>();
 
-  private record Write(SimulatedPeer writer, int epoch, SchedulerEffect.Write entry) {
+  /** An entry, and the award that is stored atomically with it if it is a submission. */
+  private record Write(
+      SimulatedPeer writer,
+      int epoch,
+      SchedulerEffect.Write entry,
+      SchedulerEffect.@Nullable Write award) {
     JobId job() {
       return entry.event().job();
     }
@@ -91,8 +97,9 @@ final class SimulatedStore {
     frozenUntil = Instant.MIN;
   }
 
-  void write(SimulatedPeer writer, SchedulerEffect.Write entry) {
-    unwritten.add(new Write(writer, epochs.getOrDefault(writer, 0), entry));
+  void write(
+      SimulatedPeer writer, SchedulerEffect.Write entry, SchedulerEffect.@Nullable Write award) {
+    unwritten.add(new Write(writer, epochs.getOrDefault(writer, 0), entry, award));
     if (!committing) {
       committing = true;
       afterFreeze(world.upTo(world.faults().commitMillis()), this::commit);
@@ -231,7 +238,18 @@ final class SimulatedStore {
     unwritten.clear();
     List<SchedulerEvent> answers = group.stream().map(this::answered).toList();
     for (int i = 0; i < group.size(); i++) {
-      group.get(i).writer().requester().handle(answers.get(i));
+      Write write = group.get(i);
+      write.writer().requester().handle(answers.get(i));
+      SchedulerEffect.Write award = write.award();
+      if (award != null) {
+        write
+            .writer()
+            .requester()
+            .handle(
+                answers.get(i) instanceof SchedulerEvent.Stored
+                    ? new SchedulerEvent.Stored(write.job(), award.write())
+                    : new SchedulerEvent.StoreFailed(write.job(), award.write()));
+      }
     }
   }
 
@@ -285,12 +303,15 @@ final class SimulatedStore {
   private void store(Write write) {
     JobEvent event = write.entry().event();
     if (event instanceof JobEvent.Submitted submitted) {
-      kept.admit(submitted, null, false).join();
+      kept.admit(submitted, null, null).join();
       owners.put(write.job(), write.writer());
     } else {
       kept.append(event, write.entry().result()).join();
     }
     safety.written(write.writer(), event);
+    if (write.award() != null) {
+      store(new Write(write.writer(), write.epoch(), write.award(), null));
+    }
   }
 
   private static boolean isOver(List<JobEvent> history) {

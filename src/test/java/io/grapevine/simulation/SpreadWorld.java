@@ -283,7 +283,7 @@ final class SpreadWorld {
       unwritten.clear();
       for (SchedulerEffect.Write write : group) {
         if (write.event() instanceof JobEvent.Submitted entry) {
-          journal.admit(entry, null, false).join();
+          journal.admit(entry, null, null).join();
         } else {
           journal.append(write.event(), write.result()).join();
         }

@@ -54,15 +54,24 @@ public final class JournalWriter {
   }
 
   /**
-   * Adds a job.
+   * Adds a job, in one atomic write with its award if it has one.
    *
    * @param key absent if the client gave none
-   * @param isFollowed whether the award is written next
+   * @param award the write of its {@link JobEvent.Awarded}; absent if it has none yet
+   * @param isSpeculative see {@link JobJournal.FirstAward}
    * @return the journal's answer, which the scheduler gets first
    */
   public CompletableFuture<Submission> admit(
-      long write, JobEvent.Submitted entry, JobJournal.@Nullable Key key, boolean isFollowed) {
-    CompletableFuture<Submission> written = attempt(() -> journal.admit(entry, key, isFollowed));
+      long write,
+      JobEvent.Submitted entry,
+      JobJournal.@Nullable Key key,
+      SchedulerEffect.@Nullable Write award,
+      boolean isSpeculative) {
+    JobJournal.FirstAward first =
+        award == null
+            ? null
+            : new JobJournal.FirstAward((JobEvent.Awarded) award.event(), isSpeculative);
+    CompletableFuture<Submission> written = attempt(() -> journal.admit(entry, key, first));
     Consumer<SchedulerEvent> receiver = receiver(written);
     return written.whenComplete(
         (admission, failure) -> {
@@ -72,6 +81,12 @@ public final class JournalWriter {
             receiver.accept(new SchedulerEvent.Stored(entry.job(), write));
           } else {
             receiver.accept(new SchedulerEvent.Duplicate(entry.job()));
+          }
+          if (award != null) {
+            receiver.accept(
+                admission instanceof Submission.Accepted
+                    ? new SchedulerEvent.Stored(entry.job(), award.write())
+                    : new SchedulerEvent.StoreFailed(entry.job(), award.write()));
           }
         });
   }

@@ -56,13 +56,16 @@ public final class LiveJobJournal implements JobJournal {
 
   @Override
   public CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, @Nullable Key key, boolean isFollowed) {
+      JobEvent.Submitted event, @Nullable Key key, @Nullable FirstAward award) {
     if (!event.spec().isLive()) {
-      return lasting.admit(event, key, isFollowed);
+      return lasting.admit(event, key, award);
     }
     JobInMemory job = new JobInMemory(event);
+    if (award != null) {
+      job.append(award.event(), null);
+    }
     live.put(event.job(), job);
-    return CompletableFuture.completedFuture(new Submission.Accepted(job.job()));
+    return CompletableFuture.completedFuture(new Submission.Accepted(Job.submitted(event)));
   }
 
   @Override

@@ -225,7 +225,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     var entry = new JobEvent.Submitted(id, clock.instant(), spec, components.network().self());
     live.submitted(entry);
     listeners.notifyEach(each -> each.jobSubmitted(entry));
-    Submission answer = scheduler.submit(entry, request.client(), key);
+    Submission answer = scheduler.submit(entry, request, key);
     if (!(answer instanceof Submission.Accepted)) {
       live.rejected(id);
       listeners.notifyEach(each -> each.jobRejected(id));

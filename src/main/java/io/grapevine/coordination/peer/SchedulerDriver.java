@@ -5,6 +5,7 @@ import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.CoordinationListener.Dropped;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobNetwork;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.Submission;
@@ -31,6 +32,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -93,6 +95,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private final Listeners listeners;
   private final InstantSource clock;
   private final EventLoop loop;
+  private final boolean allowsSpeculation;
 
   /** Submissions of clients that wait for the journal. */
   private final Map<JobId, Pending> submissions = new ConcurrentHashMap<>();
@@ -111,8 +114,11 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
 
   private boolean running;
 
-  /** Whether the effects of the current event have an award. */
-  private boolean awarding;
+  /** The effects of the current event. */
+  private List<SchedulerEffect> effects = List.of();
+
+  /** The numbers of the writes among them that went to the journal with their submissions. */
+  private final Set<Long> firstAwards = new HashSet<>();
 
   private volatile SchedulerLoad load;
 
@@ -159,6 +165,8 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     this.batches = batches;
     this.listeners = listeners;
     this.loop = loop;
+    this.allowsSpeculation =
+        components.listeners().stream().noneMatch(CoordinationListener::needsAwardBeforePayload);
     this.load = scheduler.load();
   }
 
@@ -188,11 +196,18 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
    * Submits a job, and waits until it is in the journal or is rejected, or until the client has
    * waited long enough. Its files are shared until it is over, or certainly not in the journal.
    */
-  Submission submit(JobEvent.Submitted entry, String client, JobJournal.@Nullable Key key) {
+  Submission submit(JobEvent.Submitted entry, JobRequest request, JobJournal.@Nullable Key key) {
     CompletableFuture<Submission> answer = new CompletableFuture<>();
     files.share(entry.spec());
     submissions.put(entry.job(), new Pending(key, answer));
-    if (!post(new SchedulerEvent.Submitted(entry, client))) {
+    // While the store is known to fail, a speculative job would run only to be refused.
+    boolean maySpeculate =
+        allowsSpeculation
+            && request.isAwaited()
+            && !entry.spec().isLive()
+            && request.idempotencyKey() == null
+            && journal.health().works();
+    if (!post(new SchedulerEvent.Submitted(entry, request.client(), maySpeculate))) {
       reject(entry.job(), SchedulerEffect.Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN);
     }
     return answer
@@ -271,12 +286,12 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     try {
       SchedulerEvent current;
       while ((current = next.poll()) != null) {
-        List<SchedulerEffect> effects = scheduler.handle(current, clock.instant());
-        awarding = effects.stream().anyMatch(SchedulerDriver::isAward);
+        effects = scheduler.handle(current, clock.instant());
         effects.forEach(this::carryOut);
       }
     } finally {
       running = false;
+      effects = List.of();
       load = scheduler.load();
     }
   }
@@ -368,19 +383,32 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     }
   }
 
-  private static boolean isAward(SchedulerEffect effect) {
-    return effect instanceof SchedulerEffect.Write write
-        && write.event() instanceof JobEvent.Awarded;
+  /** Whether the current event sends the payload of this job. */
+  private boolean sendsPayload(JobId job) {
+    return effects.stream()
+        .anyMatch(
+            effect ->
+                effect instanceof SchedulerEffect.SendPayload sent
+                    && sent.attempt().job().equals(job));
   }
 
   private void write(SchedulerEffect.Write write) {
     if (!(write.event() instanceof JobEvent.Submitted entry)) {
-      writer.write(write);
+      if (!firstAwards.remove(write.write())) {
+        writer.write(write);
+      }
       return;
     }
     Pending client = submissions.remove(entry.job());
+    Optional<SchedulerEffect.Write> award = write.awardAmong(effects);
+    award.ifPresent(first -> firstAwards.add(first.write()));
     var written =
-        writer.admit(write.write(), entry, client == null ? null : client.key(), awarding);
+        writer.admit(
+            write.write(),
+            entry,
+            client == null ? null : client.key(),
+            award.orElse(null),
+            sendsPayload(entry.job()));
     if (client != null) {
       var _ =
           written

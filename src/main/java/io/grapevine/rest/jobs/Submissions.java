@@ -95,7 +95,9 @@ public final class Submissions {
     String prefer = Parameters.header(call, "Prefer");
     Optional<Duration> wait = WaitPreference.parse(prefer, waitMax);
     boolean isStrict = prefer != null && STRICT.matcher(prefer).find();
-    Submission answer = answer(isStrict ? request.strict() : request);
+    JobRequest preferred =
+        wait.filter(Duration::isPositive).isPresent() ? request.awaited() : request;
+    Submission answer = answer(isStrict ? preferred.strict() : preferred);
     if (answer instanceof Submission.Elsewhere(JobId id)) {
       @SuppressWarnings("unchecked") // The body is the JSON of such a view.
       ResponseEntity<V> relayed =

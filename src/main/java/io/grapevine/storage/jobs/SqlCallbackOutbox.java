@@ -142,7 +142,7 @@ final class SqlCallbackOutbox implements CallbackOutbox {
 
   @Override
   public Optional<Job> job(JobId id) {
-    return Optional.ofNullable(SqlJobJournal.read(() -> tables.histories(List.of(id))).get(id))
+    return Optional.ofNullable(JournalFailures.read(() -> tables.histories(List.of(id))).get(id))
         .flatMap(UnfinishedJob::foldIfSound);
   }
 
@@ -159,7 +159,7 @@ final class SqlCallbackOutbox implements CallbackOutbox {
 
   private <T> List<T> query(String columns, WhereClause where, String end, RowMapper<T> mapper) {
     String sql = "SELECT " + columns + " FROM callbacks" + where + end;
-    return SqlJobJournal.read(
+    return JournalFailures.read(
         () -> database.reads().sql(sql).params(where.values()).query(mapper).list());
   }
 
@@ -167,7 +167,7 @@ final class SqlCallbackOutbox implements CallbackOutbox {
     try {
       database.writer().submit(write).join();
     } catch (CompletionException failed) {
-      throw SqlJobJournal.journalException(failed);
+      throw JournalFailures.journalException(failed);
     }
   }
 

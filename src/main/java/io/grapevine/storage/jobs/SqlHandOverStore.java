@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import static io.grapevine.storage.jobs.SqlJobJournal.journalException;
+import static io.grapevine.storage.jobs.JournalFailures.journalException;
 
 import io.grapevine.coordination.HandOverStore;
 import io.grapevine.coordination.JobJournal;
@@ -282,8 +282,9 @@ final class SqlHandOverStore implements HandOverStore {
   @Override
   public Optional<WholeJob> read(JobId job) {
     try {
-      List<JobEvent> history = SqlJobJournal.read(() -> tables.fullHistory(job));
-      Content result = SqlJobJournal.read(() -> tables.content(job, JobTables.RESULT)).orElse(null);
+      List<JobEvent> history = JournalFailures.read(() -> tables.fullHistory(job));
+      Content result =
+          JournalFailures.read(() -> tables.content(job, JobTables.RESULT)).orElse(null);
       JobJournal.Key key =
           keys("job = ?", (Object) Columns.id(job)).stream().findFirst().orElse(null);
       CallbackStatus callback = callbacks.status(job).orElse(null);
@@ -399,7 +400,7 @@ final class SqlHandOverStore implements HandOverStore {
   }
 
   private List<List<JobEvent>> load(List<JobId> jobs) {
-    return SqlJobJournal.read(
+    return JournalFailures.read(
         () -> jobs.stream().map(journal::load).filter(history -> !history.isEmpty()).toList());
   }
 
@@ -510,7 +511,7 @@ final class SqlHandOverStore implements HandOverStore {
   }
 
   private <T> List<T> query(String sql, RowMapper<T> mapper, Object... values) {
-    return SqlJobJournal.read(() -> reads.sql(sql).params(values).query(mapper).list());
+    return JournalFailures.read(() -> reads.sql(sql).params(values).query(mapper).list());
   }
 
   private void write(Write write) {

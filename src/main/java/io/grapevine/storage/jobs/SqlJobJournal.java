@@ -1,5 +1,9 @@
 package io.grapevine.storage.jobs;
 
+import static io.grapevine.storage.jobs.JournalFailures.cause;
+import static io.grapevine.storage.jobs.JournalFailures.journalException;
+import static io.grapevine.storage.jobs.JournalFailures.read;
+
 import io.grapevine.coordination.CallbackOutbox;
 import io.grapevine.coordination.HandOverStore;
 import io.grapevine.coordination.JobJournal;
@@ -27,7 +31,6 @@ import io.grapevine.storage.sql.LargeContents;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
-import java.io.UncheckedIOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -42,13 +45,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.dao.DataAccessException;
 
 /**
  * The journal in SQL: an append-only history of events for each job, with a write-through cache.
@@ -95,6 +95,7 @@ public final class SqlJobJournal implements JobJournal {
   private final SqlCallbackOutbox callbacks;
   private final SqlHandOverStore handOvers;
   private final DamagedJobs damagedJobs;
+  private final SpeculativeJobs speculative;
   private final InstantSource clock;
 
   /** Includes jobs whose submission is still queued. Admission control bounds its size. */
@@ -124,6 +125,7 @@ public final class SqlJobJournal implements JobJournal {
     this.callbacks = new SqlCallbackOutbox(self, database, tables);
     this.handOvers = new SqlHandOverStore(self, database, this, tables, callbacks, lease, clock);
     this.damagedJobs = new DamagedJobs(self, writer, tables, callbacks, lease);
+    this.speculative = new SpeculativeJobs(writer);
     this.clock = clock;
   }
 
@@ -157,10 +159,9 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, @Nullable Key key, boolean isFollowed) {
-    String encoded = EventCodec.encode(event);
+      JobEvent.Submitted event, @Nullable Key key, @Nullable FirstAward award) {
     if (key == null) {
-      return insert(event, encoded, null, isFollowed);
+      return insert(event, null, award);
     }
     CompletableFuture<Void> done = new CompletableFuture<>();
     CompletableFuture<Void> earlier = keys.putIfAbsent(key.value(), done);
@@ -169,7 +170,7 @@ public final class SqlJobJournal implements JobJournal {
     CompletableFuture<Submission> admission =
         earlier != null
             ? earlier.thenCompose(_ -> CompletableFuture.failedFuture(new KeyTakenException()))
-            : insert(event, encoded, key, isFollowed)
+            : insert(event, key, award)
                 .whenComplete(
                     (_, _) -> {
                       claim.ifPresent(own -> claims.remove(own.tag()));
@@ -196,14 +197,20 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   private CompletableFuture<Submission> insert(
-      JobEvent.Submitted event, String encoded, @Nullable Key key, boolean isFollowed) {
+      JobEvent.Submitted event, @Nullable Key key, @Nullable FirstAward award) {
+    String encoded = EventCodec.encode(event);
     UnfinishedJob job = UnfinishedJob.submitted(event);
+    Entry awarded = award == null ? null : job.next(award.event());
 
     // Entries that are appended from now on are queued behind this write.
     synchronized (job) {
       if (unfinished.putIfAbsent(event.job(), job) != null) {
         return CompletableFuture.failedFuture(
             new IllegalStateException("job " + event.job() + " is in the journal already"));
+      }
+      boolean isSpeculative = award != null && award.isSpeculative();
+      if (isSpeculative) {
+        speculative.add(event.job());
       }
       return job.inTurn(
               contents.write(event.spec().payload(), () -> true),
@@ -212,12 +219,16 @@ public final class SqlJobJournal implements JobJournal {
                       batch -> {
                         checkWritable(event.job(), job, batch);
                         tables.insert(batch, event, payload, encoded, key);
+                        if (awarded != null) {
+                          addEntry(batch, job, awarded, null);
+                        }
                       },
                       encoded.length() + (long) payload.bytes().heapSize(),
-                      !isFollowed),
-              () -> job.written(event))
+                      isSpeculative ? SpeculativeJobs.COMMIT_DELAY : Duration.ZERO),
+              () -> job.written(event, awarded))
           .handle(
               (_, failure) -> {
+                speculative.remove(event.job());
                 if (failure != null) {
                   unfinished.remove(event.job(), job);
                   throw journalException(failure);
@@ -258,22 +269,29 @@ public final class SqlJobJournal implements JobJournal {
 
   private CompletableFuture<Void> submit(UnfinishedJob job, Entry entry, @Nullable Content result) {
     JobEvent event = entry.event();
-    long resultSize = result == null ? 0 : result.size();
     Write write =
         batch -> {
           checkWritable(event.job(), job, batch);
-          JobTables.insertEvent(batch, event.job(), entry.seq(), EventCodec.encode(event));
-          if (result != null) {
-            tables.insertContent(batch, event.job(), JobTables.RESULT, result);
-          }
-          tables.update(batch, entry.before(), entry.after(), job.payload().size() + resultSize);
-          if (entry.triggersCallback()) {
-            callbacks.insert(batch, entry.after().spec(), CallbackStatus.dueAt(clock.instant()));
-          }
+          addEntry(batch, job, entry, result);
         };
     long bytes = ENTRY_BYTES + (result == null ? 0L : result.bytes().heapSize());
-    boolean isAwaited = event instanceof JobEvent.Awarded || event instanceof JobEvent.Concluded;
-    return isAwaited ? writer.submit(write, bytes) : writer.submitLazily(write, bytes);
+    Duration lazy =
+        speculative.contains(event.job()) ? SpeculativeJobs.COMMIT_DELAY : GroupWriter.LAZY;
+    return writer.submit(write, bytes, entry.isAwaited() ? Duration.ZERO : lazy);
+  }
+
+  private void addEntry(WriteBatch batch, UnfinishedJob job, Entry entry, @Nullable Content result)
+      throws SQLException {
+    JobId id = entry.event().job();
+    JobTables.insertEvent(batch, id, entry.seq(), EventCodec.encode(entry.event()));
+    if (result != null) {
+      tables.insertContent(batch, id, JobTables.RESULT, result);
+    }
+    long contentSize = job.payload().size() + (result == null ? 0 : result.size());
+    tables.update(batch, entry.before(), entry.after(), contentSize);
+    if (entry.triggersCallback()) {
+      callbacks.insert(batch, entry.after().spec(), CallbackStatus.dueAt(clock.instant()));
+    }
   }
 
   private void checkWritable(JobId id, UnfinishedJob job, WriteBatch batch) throws SQLException {
@@ -326,24 +344,6 @@ public final class SqlJobJournal implements JobJournal {
     }
   }
 
-  private static Throwable cause(Throwable failure) {
-    Throwable cause = failure.getCause();
-    return failure instanceof CompletionException && cause != null ? cause : failure;
-  }
-
-  static RuntimeException journalException(Throwable failure) {
-    return switch (cause(failure)) {
-      case KeyTakenException taken -> taken;
-      case JournalException own -> own;
-      case IllegalStateException misuse -> misuse;
-      case TimeoutException late ->
-          new JournalException(StoreTrouble.SLOW, "the store does not answer", late);
-      case StoreException failed ->
-          new JournalException(failed.trouble(), String.valueOf(failed.getMessage()), failed);
-      case Throwable other -> new JournalException(String.valueOf(other.getMessage()), other);
-    };
-  }
-
   @Override
   public Optional<Submission> recall(Key key) {
     Optional<KeyUse> use = read(() -> tables.keyUse(key.value()));
@@ -358,6 +358,7 @@ public final class SqlJobJournal implements JobJournal {
 
   /** An unfinished job that the database has. */
   private Optional<UnfinishedJob> stored(JobId id) {
+    speculative.flush(id);
     return Optional.ofNullable(unfinished.get(id)).filter(UnfinishedJob::isStored);
   }
 
@@ -420,6 +421,7 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public JobPage list(JobQuery query) {
+    speculative.flushAll();
     return read(
         () -> {
           List<JobId> ids = tables.page(query);
@@ -561,17 +563,5 @@ public final class SqlJobJournal implements JobJournal {
   public void close() {
     retention.close();
     lease.close();
-  }
-
-  static <T> T read(Supplier<T> query) {
-    try {
-      return query.get();
-    } catch (UncheckedIOException unreadable) {
-      throw new JournalException(String.valueOf(unreadable.getMessage()), unreadable);
-    } catch (DataAccessException unreachable) {
-      throw new JournalException(
-          "the store cannot be read: " + unreachable.getMostSpecificCause().getMessage(),
-          unreachable);
-    }
   }
 }

@@ -3,6 +3,7 @@ package io.grapevine.storage.jobs;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
@@ -114,9 +115,12 @@ final class UnfinishedJob {
     }
   }
 
-  /** The submission is durable. */
-  synchronized void written(JobEvent.Submitted event) {
+  /** The submission is durable, and so is the award that was written with it, if there was one. */
+  synchronized void written(JobEvent.Submitted event, @Nullable Entry award) {
     history.add(event);
+    if (award != null) {
+      written(award);
+    }
   }
 
   /** An entry is durable. */
@@ -166,6 +170,16 @@ final class UnfinishedJob {
    */
   record Entry(JobEvent event, Job before, Job after, int seq) {
     static final int NOT_KEPT = -1;
+
+    /** Whether a worker or a client waits until this entry is durable. */
+    boolean isAwaited() {
+      return switch (event) {
+        case JobEvent.Awarded _, JobEvent.StopRequested _, JobEvent.Concluded _ -> true;
+        case JobEvent.AttemptStarted _ ->
+            after.spec().options().delivery() == Delivery.AT_MOST_ONCE;
+        default -> false;
+      };
+    }
 
     /** Whether this entry ends a job that has a callback. */
     boolean triggersCallback() {

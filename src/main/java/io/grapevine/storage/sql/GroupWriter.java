@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  * completes their futures after the commit. The writes that arrive meanwhile form the next group.
  * For example, if 100 jobs are submitted within one fsync, the first is committed alone and the
  * other 99 together: two fsyncs and not 100. A single write on an idle store waits for nothing.
- * Under load the writer lingers for a millisecond so that groups grow, and a {@linkplain
- * #submitLazily lazy} write waits a few milliseconds for company.
+ * Under load the writer lingers for a millisecond so that groups grow, and a write with a
+ * {@linkplain #submit(Write, long, Duration) delay} waits that long for company.
  *
  * <p>Sharing a transaction must not mean sharing its failures. There are two kinds:
  *
@@ -49,6 +49,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class GroupWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupWriter.class);
+
+  /** The delay of a write for which nothing waits. */
+  public static final Duration LAZY = Duration.ofMillis(5);
+
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
   private static final Duration ERASURE_DELAY = Duration.ofSeconds(3);
 
@@ -122,29 +126,30 @@ public final class GroupWriter implements AutoCloseable {
    * @param bytes that the write carries, approximately
    */
   public CompletableFuture<Void> submit(Write write, long bytes) {
-    return submit(write, bytes, 1, true);
+    return submit(write, bytes, Duration.ZERO);
   }
 
   /**
-   * Submits a write for which nothing waits. It goes with the next write that is awaited, or alone
-   * after a few milliseconds.
+   * Submits a write that belongs to running work.
+   *
+   * @param delay after which it is committed, unless another write has taken it along before
    */
-  public CompletableFuture<Void> submitLazily(Write write, long bytes) {
-    return submit(write, bytes, 1, false);
+  public CompletableFuture<Void> submit(Write write, long bytes, Duration delay) {
+    return submit(write, bytes, 1, delay);
   }
 
   /**
    * Submits a write that starts new work. It may fill only part of the queue.
    *
-   * @param isAwaited false if it goes with the next write, as in {@link #submitLazily}
+   * @param delay as in {@link #submit(Write, long, Duration)}
    */
-  public CompletableFuture<Void> submitNew(Write write, long bytes, boolean isAwaited) {
-    return submit(write, bytes, SHARE_OF_NEW_WORK, isAwaited);
+  public CompletableFuture<Void> submitNew(Write write, long bytes, Duration delay) {
+    return submit(write, bytes, SHARE_OF_NEW_WORK, delay);
   }
 
-  private CompletableFuture<Void> submit(Write write, long bytes, double share, boolean isAwaited) {
+  private CompletableFuture<Void> submit(Write write, long bytes, double share, Duration delay) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    if (!queue.offer(new Waiting(write, OVERHEAD_BYTES + bytes, isAwaited, done), share)) {
+    if (!queue.offer(new Waiting(write, OVERHEAD_BYTES + bytes, delay, done), share)) {
       failed.increment();
       done.completeExceptionally(
           queue.isClosed()
@@ -162,7 +167,7 @@ public final class GroupWriter implements AutoCloseable {
    * log, which still holds the pages with the secret.
    */
   public CompletableFuture<Void> submitErasure(Write write, long bytes) {
-    return submitLazily(write, bytes)
+    return submit(write, bytes, LAZY)
         .thenRun(
             () -> {
               if (dialect == Dialect.SQLITE && isErasing.compareAndSet(false, true)) {

@@ -1,5 +1,6 @@
 package io.grapevine.storage.sql;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,9 +23,6 @@ final class WriteQueue {
   /** That moment, a fraction of the time that a job takes under load. */
   private static final long GATHER_NANOS = 1_000_000;
 
-  /** How long writes for which nothing waits are held back for one that is awaited. */
-  private static final long LAZY_NANOS = 5_000_000;
-
   private final int writesMax;
   private final long bytesMax;
   private final ReentrantLock lock = new ReentrantLock();
@@ -32,7 +30,10 @@ final class WriteQueue {
   private final Condition gathered = lock.newCondition();
   private final Queue<Waiting> queue = new ArrayDeque<>();
   private long bytes;
-  private int awaited;
+
+  /** The earliest time by {@link System#nanoTime} at which the delay of a waiting write ends. */
+  private long dueAt;
+
   private volatile boolean closed;
 
   WriteQueue(int writesMax, long bytesMax) {
@@ -55,11 +56,15 @@ final class WriteQueue {
       if (closed || full) {
         return false;
       }
+      long due = System.nanoTime() + waiting.delay().toNanos();
+      boolean isSooner = queue.isEmpty() || due - dueAt < 0;
+      if (isSooner) {
+        dueAt = due;
+      }
       queue.add(waiting);
       bytes += waiting.size();
-      awaited += waiting.isAwaited() ? 1 : 0;
       filled.signal();
-      if (queue.size() == GROUP_MAX || (waiting.isAwaited() && awaited == 1)) {
+      if (queue.size() == GROUP_MAX || isSooner) {
         gathered.signal();
       }
       return true;
@@ -69,8 +74,8 @@ final class WriteQueue {
   }
 
   /**
-   * Waits for the next group. It is returned at once if it has an awaited write, and else after a
-   * few milliseconds. Empty when the queue is closed and empty.
+   * Waits for the next group. It is returned as soon as the delay of one of its writes is over.
+   * Empty when the queue is closed and empty.
    *
    * @param underLoad whether the last group was large, so that this one may gather
    */
@@ -80,9 +85,14 @@ final class WriteQueue {
       while (queue.isEmpty() && !closed) {
         filled.await();
       }
-      long left = underLoad ? GATHER_NANOS : LAZY_NANOS;
-      while (left > 0 && (underLoad || awaited == 0) && queue.size() < GROUP_MAX && !closed) {
-        left = gathered.awaitNanos(left);
+      long earliest = System.nanoTime() + (underLoad ? GATHER_NANOS : 0);
+      while (queue.size() < GROUP_MAX && !closed) {
+        long now = System.nanoTime();
+        long left = Math.max(earliest - now, dueAt - now);
+        if (left <= 0) {
+          break;
+        }
+        var _ = gathered.awaitNanos(left);
       }
       List<Waiting> group = new ArrayList<>();
       long taken = 0;
@@ -90,7 +100,6 @@ final class WriteQueue {
         Waiting waiting = queue.remove();
         bytes -= waiting.size();
         taken += waiting.size();
-        awaited -= waiting.isAwaited() ? 1 : 0;
         group.add(waiting);
       }
       return group;
@@ -127,8 +136,8 @@ final class WriteQueue {
   /**
    * A write in the queue.
    *
-   * @param isAwaited whether something waits until the write is durable
-   * @param done completed when it is
+   * @param delay how long it may wait for other writes to share its commit
+   * @param done completed when it is durable
    */
-  record Waiting(Write write, long size, boolean isAwaited, CompletableFuture<Void> done) {}
+  record Waiting(Write write, long size, Duration delay, CompletableFuture<Void> done) {}
 }

@@ -32,7 +32,7 @@ public final class InMemoryJobJournal implements JobJournal {
 
   @Override
   public CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, @Nullable Key key, boolean isFollowed) {
+      JobEvent.Submitted event, @Nullable Key key, @Nullable FirstAward award) {
     lock.lock();
     try {
       Optional<Submission> earlier = key == null ? Optional.empty() : recall(key);
@@ -48,7 +48,10 @@ public final class InMemoryJobJournal implements JobJournal {
         keys.put(key.value(), new KeyUse(key, event.job()));
       }
 
-      return CompletableFuture.completedFuture(new Submission.Accepted(file.job()));
+      if (award != null) {
+        file.append(award.event(), null);
+      }
+      return CompletableFuture.completedFuture(new Submission.Accepted(Job.submitted(event)));
     } finally {
       lock.unlock();
     }

@@ -23,7 +23,7 @@ class InMemoryJobJournalTest extends JobJournalContract {
   @Test
   void longHistoryHasNoFurtherProgressButTheOutcome() {
     InMemoryJobJournal journal = new InMemoryJobJournal();
-    journal.admit(submitted(1), null, false).join();
+    journal.admit(submitted(1), null, null).join();
     for (int i = 0; i < 2 * JobJournal.HISTORY_MAX; i++) {
       journal
           .append(

@@ -64,11 +64,22 @@ public abstract class JobJournalContract {
 
   @Test
   void admittedJobIsFound() {
-    assertThat(journal.admit(submitted(1), null, false).join())
+    assertThat(journal.admit(submitted(1), null, null).join())
         .isEqualTo(new Submission.Accepted(Job.submitted(submitted(1))));
     assertThat(journal.find(job(1))).contains(Job.submitted(submitted(1)));
     assertThat(journal.history(job(1))).containsExactly(submitted(1));
     assertThat(journal.result(job(1))).isEmpty();
+  }
+
+  @Test
+  void firstAwardIsStoredWithItsSubmission() {
+    List<JobEvent> later = historyOfASuccess(content("done"));
+    var award = new JobJournal.FirstAward((JobEvent.Awarded) later.getFirst(), false);
+
+    journal.admit(submitted(1), null, award).join();
+
+    assertThat(journal.history(job(1))).hasSize(2).endsWith(award.event());
+    assertThat(journal.find(job(1)).orElseThrow().worker()).isEqualTo(peer(1));
   }
 
   @Test
@@ -85,7 +96,7 @@ public abstract class JobJournalContract {
   void entryThatIsAppendedDuringTheAdmissionIsWrittenAfterIt() {
     List<CompletableFuture<Void>> entries = new ArrayList<>();
     for (int i = 1; i <= 50; i++) {
-      var admission = journal.admit(submitted(i), null, false);
+      var admission = journal.admit(submitted(i), null, null);
       var entry = journal.append(concluded(refused(job(i), SELF)), null);
       entries.add(entry.thenRun(() -> assertThat(admission).isCompleted()));
     }
@@ -98,7 +109,7 @@ public abstract class JobJournalContract {
 
   @Test
   void jobHasTheStateAfterItsHistory() {
-    journal.admit(submitted(1), null, false).join();
+    journal.admit(submitted(1), null, null).join();
     Content result = content("done");
     List<JobEvent> later = historyOfASuccess(result);
     later.forEach(
@@ -115,20 +126,20 @@ public abstract class JobJournalContract {
   @Test
   void sameKeyAndRequestGiveTheSameJob() {
     assertThat(journal.recall(KEY)).isEmpty();
-    journal.admit(submitted(1), KEY, false).join();
+    journal.admit(submitted(1), KEY, null).join();
     Job first = journal.find(job(1)).orElseThrow();
     assertThat(journal.recall(KEY)).contains(new Submission.Repeated(first));
-    assertThat(journal.admit(submitted(2), KEY, false).join())
+    assertThat(journal.admit(submitted(2), KEY, null).join())
         .isEqualTo(new Submission.Repeated(first));
     assertThat(journal.find(job(2))).isEmpty();
   }
 
   @Test
   void sameKeyWithAnotherRequestIsAConflict() {
-    journal.admit(submitted(1), KEY, false).join();
+    journal.admit(submitted(1), KEY, null).join();
     JobJournal.Key other = new JobJournal.Key(KEY.value(), Digest.of(new byte[] {2}));
     assertThat(journal.recall(other)).contains(new Submission.KeyConflict(job(1)));
-    assertThat(journal.admit(submitted(2), other, false).join())
+    assertThat(journal.admit(submitted(2), other, null).join())
         .isEqualTo(new Submission.KeyConflict(job(1)));
     assertThat(journal.find(job(2))).isEmpty();
   }
@@ -138,7 +149,7 @@ public abstract class JobJournalContract {
     List<Callable<Submission>> racers = new ArrayList<>();
     for (int i = 0; i < 16; i++) {
       int number = i;
-      racers.add(() -> journal.admit(submitted(number), KEY, false).join());
+      racers.add(() -> journal.admit(submitted(number), KEY, null).join());
     }
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Submission> answers = new ArrayList<>();
@@ -153,7 +164,7 @@ public abstract class JobJournalContract {
   @Test
   void pagesHaveTheNewestJobsFirst() {
     for (int i = 1; i <= 5; i++) {
-      journal.admit(submitted(i), null, false).join();
+      journal.admit(submitted(i), null, null).join();
     }
     JobPage first = journal.list(query(Map.of(), null, null, 2));
     assertThat(ids(first)).containsExactly(job(5), job(4));
@@ -166,15 +177,15 @@ public abstract class JobJournalContract {
 
   @Test
   void fullLastPageHasNoNextPage() {
-    journal.admit(submitted(1), null, false).join();
+    journal.admit(submitted(1), null, null).join();
     assertThat(journal.list(query(Map.of(), null, null, 1)).next()).isNull();
   }
 
   @Test
   void listFiltersByLabelAndStatus() {
-    journal.admit(submitted(1, Map.of("team", "a", "env", "test")), null, false).join();
-    journal.admit(submitted(2, Map.of("team", "b")), null, false).join();
-    journal.admit(submitted(3, Map.of("team", "a")), null, false).join();
+    journal.admit(submitted(1, Map.of("team", "a", "env", "test")), null, null).join();
+    journal.admit(submitted(2, Map.of("team", "b")), null, null).join();
+    journal.admit(submitted(3, Map.of("team", "a")), null, null).join();
     journal.append(concluded(refused(job(3), SELF)), null).join();
     assertThat(ids(journal.list(query(Map.of("team", "a"), null, null, 10))))
         .containsExactly(job(3), job(1));
@@ -184,10 +195,10 @@ public abstract class JobJournalContract {
 
   @Test
   void pageOfAClientIsFullOfItsOwnJobsAndThoseThatNameIt() {
-    journal.admit(submittedBy(1, "ada"), null, false).join();
-    journal.admit(submittedBy(2, "ben", Client.local("ada")), null, false).join();
-    journal.admit(submittedBy(3, "ben", new Client("ada", peer(7))), null, false).join();
-    journal.admit(submittedBy(4, "ben"), null, false).join();
+    journal.admit(submittedBy(1, "ada"), null, null).join();
+    journal.admit(submittedBy(2, "ben", Client.local("ada")), null, null).join();
+    journal.admit(submittedBy(3, "ben", new Client("ada", peer(7))), null, null).join();
+    journal.admit(submittedBy(4, "ben"), null, null).join();
 
     assertThat(ids(journal.list(ofClient("ada")))).containsExactly(job(2), job(1));
   }
@@ -206,11 +217,11 @@ public abstract class JobJournalContract {
 
   @Test
   void pageHasEitherJobsOrBatchesOrShares() {
-    journal.admit(submitted(1), null, false).join();
-    journal.admit(CoordinationSamples.submittedIn(2, job(2)), null, false).join();
-    journal.admit(CoordinationSamples.submittedIn(3, job(2)), null, false).join();
-    journal.admit(CoordinationSamples.submittedIn(4, job(5)), null, false).join();
-    journal.admit(CoordinationSamples.submittedIn(5, job(5)), null, false).join();
+    journal.admit(submitted(1), null, null).join();
+    journal.admit(CoordinationSamples.submittedIn(2, job(2)), null, null).join();
+    journal.admit(CoordinationSamples.submittedIn(3, job(2)), null, null).join();
+    journal.admit(CoordinationSamples.submittedIn(4, job(5)), null, null).join();
+    journal.admit(CoordinationSamples.submittedIn(5, job(5)), null, null).join();
     assertThat(ids(journal.list(inScope(new JobQuery.Scope.Jobs())))).containsExactly(job(1));
     assertThat(ids(journal.list(inScope(new JobQuery.Scope.Batches()))))
         .containsExactly(job(5), job(2));

@@ -151,7 +151,7 @@ class JournalBatchResultsTest {
     JobSpec spec =
         new JobSpec(id, CoordinationSamples.ECHO, payload, JobSamples.OPTIONS, BATCH, "ada");
     JobEvent.Submitted submitted = new JobEvent.Submitted(id, T0, spec, CoordinationSamples.SELF);
-    return ((Submission.Accepted) journal.admit(submitted, null, false).join()).job();
+    return ((Submission.Accepted) journal.admit(submitted, null, null).join()).job();
   }
 
   private void conclude(Outcome outcome, @Nullable Content result) {

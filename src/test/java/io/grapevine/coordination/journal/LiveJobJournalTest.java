@@ -53,7 +53,7 @@ class LiveJobJournalTest {
         .admit(
             new JobEvent.Submitted(spec.id(), JobSamples.START, spec, JobSamples.peer(1)),
             null,
-            false)
+            null)
         .join();
     return spec.id();
   }

@@ -12,9 +12,11 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.Submission;
+import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Offer;
@@ -84,9 +86,58 @@ class DurabilityTest {
     assertThat(bench.peer.snapshot().activeJobs()).isZero();
   }
 
+  @Test
+  void awaitedJobWithoutAKeyStartsBeforeItIsDurableAndIsAcceptedAfterwards() throws Exception {
+    Future<Submission> answer = submitToAFreeSlot(request("second").awaited());
+    AttemptId attempt =
+        bench
+            .network
+            .sent(
+                SchedulerEffect.SendPayload.class, sent -> sent.payload().equals(content("second")))
+            .attempt();
+    assertThat(answer).isNotDone();
+    journal.admitting(HeldJournal.Admissions.KEEP);
+    assertThat(answer.get(60, TimeUnit.SECONDS)).isInstanceOf(Submission.Accepted.class);
+    assertThat(bench.peer.journal().history(attempt.job()))
+        .hasExactlyElementsOfTypes(JobEvent.Submitted.class, JobEvent.Awarded.class);
+  }
+
+  @Test
+  void awaitedJobWithAKeyStartsOnlyWhenItIsDurable() {
+    var _ = submitToAFreeSlot(request("second", "key").awaited());
+    JobId job =
+        bench
+            .network
+            .sent(
+                SchedulerEffect.Dial.class, dial -> dial.job().payload().equals(content("second")))
+            .job()
+            .id();
+    // The loop answers this after all effects of the submission.
+    assertThat(bench.peer.waitReason(job)).isEmpty();
+    assertThat(bench.network.all())
+        .filteredOn(SchedulerEffect.SendPayload.class::isInstance)
+        .hasSize(1);
+    journal.admitting(HeldJournal.Admissions.KEEP);
+  }
+
+  /** Submits a job while a worker holds a slot and the journal does not answer. */
+  private Future<Submission> submitToAFreeSlot(JobRequest request) {
+    SchedulerEffect.Dial first = bench.awardTo(peer(1), bench.submit("first"));
+    bench.tell(new AttemptEvent.AwardConfirmed(first.attempt()));
+    bench.network.sent(SchedulerEffect.SendPayload.class);
+    bench.deliver(first, RESULT, Duration.ofMinutes(1));
+    bench.network.sent(SchedulerEffect.AcknowledgeResult.class);
+    journal.admitting(HeldJournal.Admissions.WAIT);
+    return submitBeside(request);
+  }
+
   private Future<Submission> submitBeside() {
+    return submitBeside(request("hello"));
+  }
+
+  private Future<Submission> submitBeside(JobRequest request) {
     CompletableFuture<Submission> answer = new CompletableFuture<>();
-    Thread.ofVirtual().start(() -> answer.complete(bench.peer.submit(request("hello"))));
+    Thread.ofVirtual().start(() -> answer.complete(bench.peer.submit(request)));
     return answer;
   }
 

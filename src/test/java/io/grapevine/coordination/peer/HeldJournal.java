@@ -52,7 +52,7 @@ final class HeldJournal implements JobJournal {
 
   /** What a restarted requester finds. */
   synchronized HeldJournal finding(List<JobEvent> history) {
-    admit((JobEvent.Submitted) history.getFirst(), null, false).join();
+    admit((JobEvent.Submitted) history.getFirst(), null, null).join();
     for (JobEvent event : history.subList(1, history.size())) {
       var _ = kept.append(event, null);
     }
@@ -132,15 +132,15 @@ final class HeldJournal implements JobJournal {
 
   @Override
   public synchronized CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, @Nullable Key key, boolean isFollowed) {
+      JobEvent.Submitted event, @Nullable Key key, @Nullable FirstAward award) {
     if (admissions == Admissions.WAIT) {
-      return nextAdmissions().thenCompose(_ -> admit(event, key, isFollowed));
+      return nextAdmissions().thenCompose(_ -> admit(event, key, award));
     }
     if (admissions == Admissions.FAIL) {
       return CompletableFuture.failedFuture(new JournalException("the disk is full"));
     }
     admitted.add(event.job());
-    CompletableFuture<Submission> admission = kept.admit(event, key, isFollowed);
+    CompletableFuture<Submission> admission = kept.admit(event, key, award);
     return admissions == Admissions.FAIL_THOUGH_KEPT
         ? CompletableFuture.failedFuture(new JournalException("the database fell silent"))
         : admission;

@@ -162,7 +162,7 @@ class PeerCoordinationRequesterTest {
     JobJournal shared = new InMemoryJobJournal();
     bench.close();
     bench = new PeerFixture(PeerFixture.bounds(1, Duration.ZERO), setup -> setup.journal(shared));
-    shared.admit(CoordinationSamples.submitted(7), null, false).join();
+    shared.admit(CoordinationSamples.submitted(7), null, null).join();
     FutureTask<Optional<Job>> waiting =
         new FutureTask<>(() -> bench.peer.await(job(7), Duration.ofHours(1)));
     Thread thread = Thread.ofPlatform().daemon().start(waiting);

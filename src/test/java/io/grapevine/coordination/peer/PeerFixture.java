@@ -164,6 +164,10 @@ final class PeerFixture implements AutoCloseable {
 
   /** Lets the worker of an attempt deliver, and hold the slot for the next award. */
   void deliver(SchedulerEffect.Dial dial, Content result) {
+    deliver(dial, result, SLOT_FOR);
+  }
+
+  void deliver(SchedulerEffect.Dial dial, Content result, Duration slotFor) {
     AttemptId attempt = dial.attempt();
     Receipt receipt =
         new Receipt(
@@ -173,7 +177,7 @@ final class PeerFixture implements AutoCloseable {
             result.digest(),
             new Usage(Duration.ofMillis(1), 5, result.size()),
             Bytes.wrap(new byte[] {3}));
-    tell(new AttemptEvent.ResultReceived(attempt, result, receipt, SLOT_FOR));
+    tell(new AttemptEvent.ResultReceived(attempt, result, receipt, slotFor));
   }
 
   @Override

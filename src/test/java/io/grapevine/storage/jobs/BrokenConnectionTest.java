@@ -66,7 +66,7 @@ class BrokenConnectionTest {
       number++;
       JobJournal.Key key = new JobJournal.Key("k" + number, Digest.of(new byte[] {1}));
       unreliable.breakNext(fault, 1);
-      assertThat(journal.admit(submitted(number), key, false).join())
+      assertThat(journal.admit(submitted(number), key, null).join())
           .isInstanceOf(Submission.Accepted.class);
       List<JobEvent> expected = new ArrayList<>(List.of(submitted(number)));
       for (JobEvent event : StoredJobs.success(number, content("done"))) {
@@ -85,7 +85,7 @@ class BrokenConnectionTest {
 
   @Test
   void journalFailsDuringALongOutageAndRecoversFromTheStore() {
-    journal.admit(submitted(1), KEY, false).join();
+    journal.admit(submitted(1), KEY, null).join();
     List<JobEvent> later = StoredJobs.success(1, content("done"));
     journal.append(later.get(0), null).join();
     unreliable.breakNext(Fault.AFTER, Integer.MAX_VALUE);
@@ -93,13 +93,13 @@ class BrokenConnectionTest {
         .hasCauseInstanceOf(JournalException.class);
     assertThat(journal.health().works()).isFalse();
     assertThat(journal.health().detail()).isNotBlank();
-    assertThatThrownBy(() -> journal.admit(submitted(2), null, false).join())
+    assertThatThrownBy(() -> journal.admit(submitted(2), null, null).join())
         .hasCauseInstanceOf(JournalException.class);
     unreliable.mend();
     assertThatThrownBy(() -> journal.append(later.get(2), null).join())
         .as("nothing is kept behind a gap")
         .hasCauseInstanceOf(JournalException.class);
-    journal.admit(submitted(3), null, false).join();
+    journal.admit(submitted(3), null, null).join();
     assertThat(journal.health()).isEqualTo(JobJournal.Health.FINE);
     List<JobEvent> stored =
         journal.unfinished().stream()
@@ -116,7 +116,7 @@ class BrokenConnectionTest {
   @Test
   void admissionThatFailedBeforeTheCommitIsNotStored() {
     unreliable.breakNext(Fault.BEFORE, Integer.MAX_VALUE);
-    var admission = journal.admit(submitted(1), KEY, false);
+    var admission = journal.admit(submitted(1), KEY, null);
     var entry = journal.append(StoredJobs.refused(1), null);
     assertThatThrownBy(admission::join).hasCauseInstanceOf(JournalException.class);
     assertThatThrownBy(entry::join)
@@ -124,7 +124,7 @@ class BrokenConnectionTest {
         .hasCauseInstanceOf(JournalException.class);
     unreliable.mend();
     assertThat(journal.recall(KEY)).isEmpty();
-    assertThat(journal.admit(submitted(2), KEY, false).join())
+    assertThat(journal.admit(submitted(2), KEY, null).join())
         .isInstanceOf(Submission.Accepted.class);
     assertThat(journal.find(job(1))).isEmpty();
   }

@@ -34,7 +34,7 @@ final class CrashingWriter {
     Content result = JobSamples.content("done");
     while (true) {
       int number = numbers.incrementAndGet();
-      journal.admit(StoredJobs.submitted(number), null, false).join();
+      journal.admit(StoredJobs.submitted(number), null, null).join();
       say(ADMITTED, number);
       for (JobEvent event : StoredJobs.success(number, result)) {
         var durable = journal.append(event, event instanceof JobEvent.Concluded ? result : null);

@@ -56,7 +56,7 @@ class FullDiskTest {
     while (refusal == null && number < 1_000) {
       number++;
       try {
-        journal.admit(large(number), null, false).join();
+        journal.admit(large(number), null, null).join();
       } catch (CompletionException full) {
         refusal = full.getCause();
       }
@@ -71,10 +71,10 @@ class FullDiskTest {
     }
     assertThat(journal.find(job(number))).isEmpty();
     int refused = number;
-    assertThatThrownBy(() -> journal.admit(large(refused), null, false).join())
+    assertThatThrownBy(() -> journal.admit(large(refused), null, null).join())
         .hasCauseInstanceOf(JournalException.class);
     mayHavePages(100_000);
-    journal.admit(large(number), null, false).join();
+    journal.admit(large(number), null, null).join();
     assertThat(journal.health()).isEqualTo(JobJournal.Health.FINE);
     assertThat(journal.unfinished()).hasSize(number);
   }

@@ -41,7 +41,7 @@ class MemoryJobJournalTest extends JobJournalContract {
         CompletableFuture.runAsync(
             () -> {
               for (int number = 1; number <= 200; number++) {
-                opened.admit(CoordinationSamples.submitted(number), null, false).join();
+                opened.admit(CoordinationSamples.submitted(number), null, null).join();
               }
             },
             Thread::startVirtualThread);

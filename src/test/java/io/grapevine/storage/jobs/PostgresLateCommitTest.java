@@ -51,9 +51,9 @@ class PostgresLateCommitTest {
             SqlJobJournal.open(
                 database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system())) {
       cuts = true;
-      assertThatThrownBy(() -> journal.admit(submitted(1), null, false).join())
+      assertThatThrownBy(() -> journal.admit(submitted(1), null, null).join())
           .hasCauseInstanceOf(JournalException.class);
-      journal.admit(submitted(2), null, false).join();
+      journal.admit(submitted(2), null, null).join();
       assertThat(journal.health().works()).isTrue();
 
       CompletableFuture<List<List<JobEvent>>> unfinished =

@@ -36,10 +36,10 @@ class PostgresOutageTest {
         SqlJobJournal journal =
             SqlJobJournal.open(database, StoredJobs.SELF, bounds, InstantSource.system())) {
       journal.own(new Unconcerned());
-      journal.admit(submitted(1), null, false).join();
-      journal.admit(submitted(2), null, false).join();
+      journal.admit(submitted(1), null, null).join();
+      journal.admit(submitted(2), null, null).join();
       server.crash();
-      assertThatThrownBy(() -> journal.admit(submitted(3), null, false).join())
+      assertThatThrownBy(() -> journal.admit(submitted(3), null, null).join())
           .hasCauseInstanceOf(JournalException.class)
           .hasMessageContaining("store");
       assertThatThrownBy(() -> journal.append(StoredJobs.refused(1), null).join())
@@ -58,7 +58,7 @@ class PostgresOutageTest {
       assertThat(journal.unfinished())
           .containsExactly(List.of(submitted(1)), List.of(submitted(2)));
       journal.append(StoredJobs.refused(1), null).join();
-      journal.admit(submitted(3), null, false).join();
+      journal.admit(submitted(3), null, null).join();
       assertThat(journal.find(job(99))).isEmpty();
     } finally {
       server.close();

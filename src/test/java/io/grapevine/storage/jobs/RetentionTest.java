@@ -62,10 +62,10 @@ class RetentionTest {
   @Test
   void oldestJobsBeyondTheNumberAreDeletedWithAllTheirRows() {
     JobJournal.Key key = new JobJournal.Key("k", Digest.of(new byte[] {1}));
-    journal.admit(submitted(1, Map.of("a", "b")), key, false).join();
+    journal.admit(submitted(1, Map.of("a", "b")), key, null).join();
     journal.append(refused(1), null).join();
     finish(2, 250);
-    journal.admit(submitted(300), null, false).join();
+    journal.admit(submitted(300), null, null).join();
     assertThat(apply(new JournalConfig(LONG, 20, 1 << 20, LEASE))).hasSize(231).contains(job(1));
     assertThat(journal.recall(key)).isEmpty();
     assertThat(journal.find(job(1))).as("also not remembered in memory").isEmpty();
@@ -80,8 +80,8 @@ class RetentionTest {
 
   @Test
   void batchWithAPendingCallbackStaysWithItsSharesAndDisplacesNoOtherJob() {
-    journal.admit(StoredJobs.withCallback(StoredJobs.share(1, 1), "http://a/"), null, false).join();
-    journal.admit(StoredJobs.share(2, 1), null, false).join();
+    journal.admit(StoredJobs.withCallback(StoredJobs.share(1, 1), "http://a/"), null, null).join();
+    journal.admit(StoredJobs.share(2, 1), null, null).join();
     journal.append(refused(2), null).join();
     journal.append(refused(1), null).join();
     finish(3, 2);
@@ -129,9 +129,7 @@ class RetentionTest {
     JobEvent.Submitted plain = submitted(number);
     JobSpec spec = plain.spec();
     var own = new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), null, client);
-    journal
-        .admit(new JobEvent.Submitted(own.id(), START, own, StoredJobs.SELF), null, false)
-        .join();
+    journal.admit(new JobEvent.Submitted(own.id(), START, own, StoredJobs.SELF), null, null).join();
   }
 
   @Test
@@ -238,16 +236,16 @@ class RetentionTest {
 
   /** A batch under way, with so many finished shares. */
   private void batch(int number, int shares) {
-    journal.admit(StoredJobs.share(number, number), null, false).join();
+    journal.admit(StoredJobs.share(number, number), null, null).join();
     for (int share = number + 1; share <= number + shares; share++) {
-      journal.admit(StoredJobs.share(share, number), null, false).join();
+      journal.admit(StoredJobs.share(share, number), null, null).join();
       journal.append(refused(share), null).join();
     }
   }
 
   private void finish(int first, int jobs) {
     for (int i = first; i < first + jobs; i++) {
-      journal.admit(submitted(i), null, false).join();
+      journal.admit(submitted(i), null, null).join();
       journal.append(refused(i), null).join();
     }
   }

@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,7 +73,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   void largePayloadIsReadInPartsAfterARestart() {
     Content payload = large(1);
     SqlJobJournal first = reopened();
-    var admitted = first.admit(withPayload(payload), null, true);
+    var admitted = first.admit(withPayload(payload), null, null);
     // The entry must wait for the parts of the payload.
     first.append(StoredJobs.success(1, payload).getFirst(), null).join();
     admitted.join();
@@ -88,11 +89,45 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   }
 
   @Test
+  void speculativeJobIsRecoveredWithItsAward() {
+    JobJournal.FirstAward award = speculativeAward(1);
+    reopened().admit(submitted(1), null, award).join();
+
+    assertThat(reopened().unfinished().getFirst()).hasSize(2).endsWith(award.event());
+  }
+
+  @Test
+  void speculativeJobIsVisibleToReadersAtOnce() {
+    SqlJobJournal first = reopened();
+    // Readers wait for a limited time, so a machine that stalls gets further tries.
+    AtomicInteger numbers = new AtomicInteger();
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .pollInSameThread()
+        .untilAsserted(
+            () -> {
+              int found = numbers.incrementAndGet();
+              var _ = first.admit(submitted(found), null, speculativeAward(found));
+              assertThat(first.find(job(found))).isPresent();
+              int listed = numbers.incrementAndGet();
+              var _ = first.admit(submitted(listed), null, speculativeAward(listed));
+              assertThat(first.list(StoredJobs.query(new JobQuery.Scope.Jobs())).jobs())
+                  .extracting(Job::id)
+                  .contains(job(listed));
+            });
+  }
+
+  private static JobJournal.FirstAward speculativeAward(int number) {
+    JobEvent award = StoredJobs.success(number, content("done")).getFirst();
+    return new JobJournal.FirstAward((JobEvent.Awarded) award, true);
+  }
+
+  @Test
   void largeResultIsDeletedWithItsJobAndNotBefore() {
     Content result = large(2);
     SqlJobJournal first = reopened();
     Content unnamed = first.keep(large(3));
-    first.admit(submitted(1), null, false).join();
+    first.admit(submitted(1), null, null).join();
     for (JobEvent event : StoredJobs.success(1, result)) {
       first.append(event, event instanceof JobEvent.Concluded ? result : null).join();
     }
@@ -112,7 +147,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   void resultIsThereAsSoonAsTheSuccessShows() {
     SqlJobJournal journal = reopened();
     Content result = content("done");
-    journal.admit(submitted(1), null, false).join();
+    journal.admit(submitted(1), null, null).join();
 
     // The lock holds the job between its outcome and its place among the finished ones.
     synchronized (requireNonNull(ReflectionTestUtils.getField(journal, "finished"))) {
@@ -144,7 +179,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   void finishedJobIsCompleteAfterARestart() {
     JobJournal.Key key = new JobJournal.Key("k", Digest.of(new byte[] {1}));
     SqlJobJournal first = reopened();
-    first.admit(submitted(1), key, false).join();
+    first.admit(submitted(1), key, null).join();
     Content result = content("done");
     List<JobEvent> later = StoredJobs.success(1, result);
     for (JobEvent event : later) {
@@ -168,7 +203,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
         .admit(
             submitted(1, Map.of("a\0b", "\ud83d")),
             new JobJournal.Key("k\0", Digest.of(new byte[1])),
-            false)
+            null)
         .join();
     Content result = Content.of("text/plain\0", new byte[] {1});
     for (JobEvent event : StoredJobs.success(1, result)) {
@@ -182,9 +217,9 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   @Test
   void unfinishedJobsHaveTheirPayloadsAndAreOrderedByAge() {
     SqlJobJournal first = reopened();
-    first.admit(submitted(2), null, false).join();
-    first.admit(submitted(1), null, false).join();
-    first.admit(submitted(3), null, false).join();
+    first.admit(submitted(2), null, null).join();
+    first.admit(submitted(1), null, null).join();
+    first.admit(submitted(3), null, null).join();
     JobEvent award = StoredJobs.success(1, content("x")).getFirst();
     first.append(award, null).join();
     first.append(StoredJobs.refused(3), null).join();
@@ -200,7 +235,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   void listFiltersByEveryCondition() {
     SqlJobJournal journal = reopened();
     for (int i = 1; i <= 4; i++) {
-      journal.admit(submitted(i, Map.of("n", String.valueOf(i % 2))), null, false).join();
+      journal.admit(submitted(i, Map.of("n", String.valueOf(i % 2))), null, null).join();
     }
     Content result = content("done");
     StoredJobs.success(2, result)
@@ -232,11 +267,11 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   @Test
   void listSeparatesJobsBatchesAndShares() {
     SqlJobJournal journal = reopened();
-    journal.admit(submitted(1), null, false).join();
-    journal.admit(StoredJobs.share(2, 2), null, false).join();
-    journal.admit(StoredJobs.share(3, 2), null, false).join();
-    journal.admit(StoredJobs.share(4, 2), null, false).join();
-    journal.admit(StoredJobs.share(5, 5), null, false).join();
+    journal.admit(submitted(1), null, null).join();
+    journal.admit(StoredJobs.share(2, 2), null, null).join();
+    journal.admit(StoredJobs.share(3, 2), null, null).join();
+    journal.admit(StoredJobs.share(4, 2), null, null).join();
+    journal.admit(StoredJobs.share(5, 5), null, null).join();
     assertThat(ids(journal, new Scope.Jobs())).containsExactly(job(1));
     assertThat(ids(journal, new Scope.Batches())).containsExactly(job(5), job(2));
     assertThat(ids(journal, new Scope.SharesOf(job(2)))).containsExactly(job(4), job(3));
@@ -249,7 +284,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   @Test
   void entryWhosePlaceIsTakenFails() {
     SqlJobJournal journal = reopened();
-    journal.admit(submitted(1), null, false).join();
+    journal.admit(submitted(1), null, null).join();
     List<JobEvent> later = StoredJobs.success(1, content("done"));
     database
         .orElseThrow()
@@ -270,13 +305,13 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   @Test
   void jobWithAKnownIdIsRefused() {
     SqlJobJournal journal = reopened();
-    journal.admit(submitted(1), null, false).join();
-    assertThatThrownBy(() -> journal.admit(submitted(1), null, false).join())
+    journal.admit(submitted(1), null, null).join();
+    assertThatThrownBy(() -> journal.admit(submitted(1), null, null).join())
         .hasCauseInstanceOf(IllegalStateException.class);
     journal.append(StoredJobs.refused(1), null).join();
     JobEvent.Submitted later =
         new JobEvent.Submitted(job(1), submitted(1).at().plusSeconds(1), submitted(1).spec(), SELF);
-    assertThatThrownBy(() -> journal.admit(later, null, false).join())
+    assertThatThrownBy(() -> journal.admit(later, null, null).join())
         .hasCauseInstanceOf(IllegalStateException.class);
     assertThat(journal.find(job(1)).orElseThrow().status()).isEqualTo(JobStatus.REFUSED);
   }
@@ -300,7 +335,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   @Test
   void eventsOfANewerVersionAreRefused() {
     SqlJobJournal journal = reopened();
-    journal.admit(submitted(1), null, false).join();
+    journal.admit(submitted(1), null, null).join();
     journal.append(StoredJobs.refused(1), null).join();
     database
         .orElseThrow()
@@ -317,7 +352,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   void damagedJobIsSkippedAndTheOthersAreLoaded() {
     SqlJobJournal journal = reopened();
     for (int number = 1; number <= 6; number++) {
-      journal.admit(submitted(number), null, false).join();
+      journal.admit(submitted(number), null, null).join();
     }
     journal.append(StoredJobs.success(5, content("x")).getFirst(), null).join();
     change("UPDATE job_events SET event = '{}' WHERE job = ?", Columns.id(job(1)));
@@ -339,7 +374,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   @Test
   void unfinishedJobWithADamagedEventFailsForGood() {
     SqlJobJournal journal = reopened();
-    journal.admit(submitted(1), null, false).join();
+    journal.admit(submitted(1), null, null).join();
     List<JobEvent> events = StoredJobs.success(1, content("x"));
     events.subList(0, events.size() - 1).forEach(event -> journal.append(event, null).join());
     change("UPDATE job_events SET event = '{}' WHERE seq = 2 AND job = ?", Columns.id(job(1)));
@@ -357,7 +392,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
 
   @Test
   void jobWithADamagedSubmissionDoesNotCountAsUnfinished() {
-    reopened().admit(submitted(1), null, false).join();
+    reopened().admit(submitted(1), null, null).join();
     change("UPDATE job_events SET event = '{}' WHERE job = ?", Columns.id(job(1)));
 
     SqlJobJournal journal = reopened();
@@ -368,7 +403,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
 
   @Test
   void changedEventIsNotRead() {
-    reopened().admit(submitted(1), null, false).join();
+    reopened().admit(submitted(1), null, null).join();
     change(
         "UPDATE job_events SET event = replace(event, 'echo', 'ecxo') WHERE job = ?",
         Columns.id(job(1)));
@@ -409,7 +444,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
 
   private void finishWith(Content result) {
     SqlJobJournal journal = reopened();
-    journal.admit(submitted(1), null, false).join();
+    journal.admit(submitted(1), null, null).join();
     for (JobEvent event : StoredJobs.success(1, result)) {
       journal.append(event, event instanceof JobEvent.Concluded ? result : null).join();
     }

@@ -67,7 +67,7 @@ abstract class TakeOverContract {
     SqlJobJournal owner =
         SqlJobJournal.open(database(), peer(1), longLease, InstantSource.system());
     owner
-        .admit(StoredJobs.withCallback(submitted(1), "https://A.example:8/x?y"), null, false)
+        .admit(StoredJobs.withCallback(submitted(1), "https://A.example:8/x?y"), null, null)
         .join();
     owner.append(refused(1), null).join();
     CallbackOutbox one = requester(2).callbacks();
@@ -92,7 +92,7 @@ abstract class TakeOverContract {
   void jobOfADeadRequesterIsTakenOverOnce() {
     SqlJobJournal gone = requester(1);
     for (int i = 1; i <= 20; i++) {
-      gone.admit(submitted(i), null, false).join();
+      gone.admit(submitted(i), null, null).join();
     }
     JobEvent award = StoredJobs.success(5, content("x")).getFirst();
     gone.append(award, null).join();
@@ -116,7 +116,7 @@ abstract class TakeOverContract {
 
   @Test
   void claimedJobIsHandedOverAgainAfterAFault() {
-    requester(1).admit(submitted(1), null, false).join();
+    requester(1).admit(submitted(1), null, null).join();
     Successor successor =
         new Successor() {
           private boolean hasFailed;
@@ -137,7 +137,7 @@ abstract class TakeOverContract {
   @Test
   void fencedRequesterCannotWriteUntilItHasANewLease() {
     SqlJobJournal slow = requester(1);
-    slow.admit(submitted(1), null, false).join();
+    slow.admit(submitted(1), null, null).join();
     Successor successor = new Successor();
     SqlJobJournal quick = requester(2);
     quick.own(successor);
@@ -145,14 +145,14 @@ abstract class TakeOverContract {
     assertThatThrownBy(() -> slow.append(refused(1), null).join())
         .hasCauseInstanceOf(JournalException.class);
     assertThat(slow.health().works()).isFalse();
-    assertThatThrownBy(() -> slow.admit(submitted(2), null, false).join())
+    assertThatThrownBy(() -> slow.admit(submitted(2), null, null).join())
         .hasCauseInstanceOf(JournalException.class);
     Successor returned = new Successor();
     slow.own(returned);
     await().atMost(PATIENCE).until(() -> returned.regained.get() == 1);
     assertThat(returned.lost.get()).isEqualTo(1);
     assertThat(slow.unfinished()).isEmpty();
-    slow.admit(submitted(3), null, false).join();
+    slow.admit(submitted(3), null, null).join();
     assertThat(slow.health()).isEqualTo(JobJournal.Health.FINE);
     quick.append(refused(1), null).join();
     assertThat(slow.find(job(1)).orElseThrow().status()).isEqualTo(JobStatus.REFUSED);
@@ -161,7 +161,7 @@ abstract class TakeOverContract {
   @Test
   void jobThatWasSentToASuccessorStaysGivenUpAfterARestartUntilItIsTakenBack() {
     SqlJobJournal sender = requester(1);
-    sender.admit(submitted(1), null, false).join();
+    sender.admit(submitted(1), null, null).join();
     var transfer = new HandOverStore.Transfer(new UUID(0, 1), peer(9), List.of(job(1)));
     sender.handOvers().send(transfer);
     assertThatThrownBy(() -> sender.append(refused(1), null).join())
@@ -199,8 +199,8 @@ abstract class TakeOverContract {
     SqlJobJournal living = requester(1);
     Successor self = new Successor();
     living.own(self);
-    living.admit(submitted(1), null, false).join();
-    requester(3).admit(submitted(2), null, false).join();
+    living.admit(submitted(1), null, null).join();
+    requester(3).admit(submitted(2), null, null).join();
     Successor successor = new Successor();
     requester(2).own(successor);
     await().atMost(PATIENCE).until(() -> successor.jobs().size() + self.jobs().size() == 1);
@@ -211,7 +211,7 @@ abstract class TakeOverContract {
   @Test
   void restartedRequesterKeepsItsJobsAndFencesItsFormerProcess() {
     SqlJobJournal former = requester(1);
-    former.admit(submitted(1), null, false).join();
+    former.admit(submitted(1), null, null).join();
     SqlJobJournal restarted = requester(1);
     assertThat(restarted.unfinished()).containsExactly(List.of(submitted(1)));
     assertThatThrownBy(() -> former.append(refused(1), null).join())
@@ -221,7 +221,7 @@ abstract class TakeOverContract {
 
   @Test
   void peerThatRunsNoJobsTakesNoneOver() {
-    requester(1).admit(submitted(1), null, false).join();
+    requester(1).admit(submitted(1), null, null).join();
     Successor worker = new Successor(false);
     requester(2).own(worker);
     Successor requester = new Successor();
@@ -234,7 +234,7 @@ abstract class TakeOverContract {
   void leaseIsRenewedDuringALongTakeOver() {
     SqlJobJournal gone = requester(1);
     for (int i = 1; i <= 40; i++) {
-      gone.admit(submitted(i), null, false).join();
+      gone.admit(submitted(i), null, null).join();
     }
     Successor slow =
         new Successor() {

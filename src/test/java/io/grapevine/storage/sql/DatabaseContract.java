@@ -172,9 +172,10 @@ abstract class DatabaseContract {
       CompletableFuture<Void> first = holdUp(small, gathered);
       List<CompletableFuture<Void>> fitting = new ArrayList<>();
       for (int i = 0; i < 2; i++) {
-        fitting.add(small.writer().submitNew(key("new" + i), 0, true));
+        fitting.add(small.writer().submitNew(key("new" + i), 0, Duration.ZERO));
       }
-      assertThat(small.writer().submitNew(key("late"), 0, true)).isCompletedExceptionally();
+      assertThat(small.writer().submitNew(key("late"), 0, Duration.ZERO))
+          .isCompletedExceptionally();
       for (int i = 0; i < 2; i++) {
         fitting.add(small.writer().submit(key("more" + i)));
       }

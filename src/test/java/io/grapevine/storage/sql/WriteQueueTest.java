@@ -3,6 +3,7 @@ package io.grapevine.storage.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.storage.sql.WriteQueue.Waiting;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -57,6 +58,16 @@ class WriteQueueTest {
   }
 
   @Test
+  void shortestDelayDecidesWhenTheGroupLeaves() throws Exception {
+    Waiting before = new Waiting(_ -> {}, 1, Duration.ofDays(1), new CompletableFuture<>());
+    Waiting lazy = behind();
+    Waiting after = new Waiting(_ -> {}, 1, Duration.ofDays(1), new CompletableFuture<>());
+    offer(before, lazy, after);
+
+    assertThat(queue.next(false)).containsExactly(before, lazy, after);
+  }
+
+  @Test
   void closedQueueReturnsLazyWritesAtOnce() throws Exception {
     Waiting alone = behind();
     offer(alone);
@@ -73,10 +84,10 @@ class WriteQueueTest {
   }
 
   private static Waiting awaited() {
-    return new Waiting(_ -> {}, 1, true, new CompletableFuture<>());
+    return new Waiting(_ -> {}, 1, Duration.ZERO, new CompletableFuture<>());
   }
 
   private static Waiting behind() {
-    return new Waiting(_ -> {}, 1, false, new CompletableFuture<>());
+    return new Waiting(_ -> {}, 1, GroupWriter.LAZY, new CompletableFuture<>());
   }
 }

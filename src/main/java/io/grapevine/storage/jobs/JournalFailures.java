@@ -1,0 +1,46 @@
+package io.grapevine.storage.jobs;
+
+import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreTrouble;
+import io.grapevine.storage.jobs.JobTables.KeyTakenException;
+import io.grapevine.storage.sql.StoreException;
+import java.io.UncheckedIOException;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.springframework.dao.DataAccessException;
+
+/** Translates failures of the database into those that the port of the journal names. */
+final class JournalFailures {
+  private JournalFailures() {}
+
+  static Throwable cause(Throwable failure) {
+    Throwable cause = failure.getCause();
+    return failure instanceof CompletionException && cause != null ? cause : failure;
+  }
+
+  static RuntimeException journalException(Throwable failure) {
+    return switch (cause(failure)) {
+      case KeyTakenException taken -> taken;
+      case JournalException own -> own;
+      case IllegalStateException misuse -> misuse;
+      case TimeoutException late ->
+          new JournalException(StoreTrouble.SLOW, "the store does not answer", late);
+      case StoreException failed ->
+          new JournalException(failed.trouble(), String.valueOf(failed.getMessage()), failed);
+      case Throwable other -> new JournalException(String.valueOf(other.getMessage()), other);
+    };
+  }
+
+  static <T> T read(Supplier<T> query) {
+    try {
+      return query.get();
+    } catch (UncheckedIOException unreadable) {
+      throw new JournalException(String.valueOf(unreadable.getMessage()), unreadable);
+    } catch (DataAccessException unreachable) {
+      throw new JournalException(
+          "the store cannot be read: " + unreachable.getMostSpecificCause().getMessage(),
+          unreachable);
+    }
+  }
+}
