@@ -20,4 +20,10 @@ public interface BatchService {
    *     or the batch ended long ago.
    */
   Optional<BatchResults> results(JobId batch, int after);
+
+  /**
+   * Takes back a reader whose client has all lines so far, so that the client's next call can
+   * continue with it. The caller must not use it any more.
+   */
+  default void pause(BatchResults reader) {}
 }

@@ -62,6 +62,9 @@ public final class JournalBatchResults implements BatchResults {
   /** Lines are left out up to that of this item; 0 if none are. */
   private int after;
 
+  /** The item of the last line that was read or left out; 0 if other readers had another order. */
+  private int last;
+
   /**
    * Reads the shares from the first on, also those whose lines are left out.
    *
@@ -137,6 +140,7 @@ public final class JournalBatchResults implements BatchResults {
   /** The line after which to continue was not found: begins again with all lines. */
   private void readAll() {
     after = 0;
+    last = 0;
     place = 0;
     over = false;
     keys.clear();
@@ -150,6 +154,16 @@ public final class JournalBatchResults implements BatchResults {
     if (!over && after == 0) {
       shares.await(place, limit);
     }
+  }
+
+  /** The keys of a batch that grows take too much memory to wait for a client. */
+  boolean isWorthKeeping() {
+    return !over && after == 0 && last > 0 && !plan.growth().isAllowed();
+  }
+
+  /** Whether the next lines of this reader are those of these shares after the line of an item. */
+  boolean continues(FinishedShares of, int item) {
+    return shares.equals(of) && last == item;
   }
 
   @Override
@@ -199,6 +213,7 @@ public final class JournalBatchResults implements BatchResults {
     for (ItemResult line : lines) {
       String key = keys.remove(line.item());
       boolean isDuplicate = key != null && isDuplicate(line, key);
+      last = sameOrder ? line.item() : 0;
       if (after > 0) {
         after = sameOrder && line.item() == after ? 0 : after;
         continue;

@@ -7,6 +7,7 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.journal.FinishedShares;
 import io.grapevine.coordination.journal.JournalBatchResults;
+import io.grapevine.coordination.journal.PausedReaders;
 import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.BatchProgress;
@@ -38,6 +39,8 @@ final class BatchRegistry implements BatchService {
   /** The shares of batches that were closed last, for clients that continue to read. */
   private final Map<JobId, FinishedShares> closed =
       Collections.synchronizedMap(new BoundedMap<>(CLOSED_MAX));
+
+  private final PausedReaders paused = new PausedReaders();
 
   private record Active(BatchProgress progress, FinishedShares shares) {}
 
@@ -91,17 +94,23 @@ final class BatchRegistry implements BatchService {
   @Override
   public Optional<BatchResults> results(JobId id, int after) {
     Active known = active.get(id);
-    return batch(id)
-        .map(
-            job ->
-                new JournalBatchResults(
-                    journal,
-                    names,
-                    job,
-                    plan(job),
-                    items(job),
-                    known == null ? finishedShares(id) : known.shares(),
-                    after));
+    Job job = batch(id).orElse(null);
+    if (job == null) {
+      return Optional.empty();
+    }
+    FinishedShares shares = known == null ? finishedShares(id) : known.shares();
+    return Optional.of(
+        paused
+            .take(shares, after)
+            .orElseGet(
+                () ->
+                    new JournalBatchResults(
+                        journal, names, job, plan(job), items(job), shares, after)));
+  }
+
+  @Override
+  public void pause(BatchResults reader) {
+    paused.add(reader);
   }
 
   private FinishedShares finishedShares(JobId id) {

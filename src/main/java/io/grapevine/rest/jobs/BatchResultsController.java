@@ -83,6 +83,7 @@ public final class BatchResultsController {
         response.flushBuffer();
       }
       write(results, failed, follows, response.getOutputStream(), Access.shareOf(request));
+      batches.pause(results);
     } finally {
       streams.release();
     }

@@ -77,6 +77,25 @@ class JournalBatchResultsTest {
   }
 
   @Test
+  void pausedReaderServesOneClientThatHasItsLastLine() throws Exception {
+    Job batch = submit(BATCH, batchPayload());
+    BatchResults reader =
+        new JournalBatchResults(journal, NAMES, batch, BatchPlan.FIXED, 3, shares, 0);
+    finish(3, false);
+    assertThat(reader.next()).isPresent();
+    PausedReaders paused = new PausedReaders();
+    paused.add(reader);
+    finish(1, false);
+
+    assertThat(paused.take(shares, 0)).as("for a client without lines").isEmpty();
+    assertThat(paused.take(new FinishedShares(), 3)).as("for another batch").isEmpty();
+    assertThat(paused.take(shares, 3).orElseThrow().next().orElseThrow())
+        .asString()
+        .startsWith("{\"item\":1,");
+    assertThat(paused.take(shares, 1)).as("while it is in use").isEmpty();
+  }
+
+  @Test
   void readerGetsAllLinesAgainIfTheirOrderMayHaveChanged() throws Exception {
     Job batch = submit(BATCH, batchPayload());
     finish(1, true);

@@ -1,0 +1,39 @@
+package io.grapevine.coordination.journal;
+
+import io.grapevine.coordination.BatchResults;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+
+/**
+ * Readers of results whose clients have all lines so far, and will probably ask for the next ones.
+ * A new reader has to replay the batch from its first share to find its place, so a client that
+ * asks each second would cause work that grows with the square of the items. Safe for many threads.
+ */
+public final class PausedReaders {
+  /** A reader has about twelve bytes for each item of its batch. */
+  private static final int COUNT_MAX = 16;
+
+  private final Deque<JournalBatchResults> readers = new ArrayDeque<>();
+
+  /** Keeps a reader that nobody uses any more, and drops the oldest one if there are too many. */
+  public synchronized void add(BatchResults reader) {
+    if (reader instanceof JournalBatchResults paused && paused.isWorthKeeping()) {
+      readers.addFirst(paused);
+      if (readers.size() > COUNT_MAX) {
+        readers.removeLast();
+      }
+    }
+  }
+
+  /** Removes a reader of these shares whose last line was that of this item. */
+  public synchronized Optional<BatchResults> take(FinishedShares shares, int after) {
+    for (JournalBatchResults reader : readers) {
+      if (reader.continues(shares, after)) {
+        readers.remove(reader);
+        return Optional.of(reader);
+      }
+    }
+    return Optional.empty();
+  }
+}
