@@ -521,10 +521,10 @@ paths:
     post:
       operationId: submitBatch
       tags: [batches]
-      summary: Submit up to 10 000 items of one type as one request
+      summary: Submit up to 100 000 items of one type as one request
       description: >-
         The body has one item per line, each a JSON value of at most 1 MiB that fits the schema of the work type; or it
-        is one JSON document with the members type and items. If an item is wrong, nothing is submitted. Several workers
+        is one JSON document with the members type, common and items. If an item is wrong, nothing is submitted. Several workers
         share the items.
       security: [{key: [submit]}]
       parameters:
@@ -2626,11 +2626,16 @@ components:
           description: Work type; required unless the query has it.
           examples: [echo]
           pattern: ^[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?$
+        common:
+          type: object
+          description: >-
+            Members that each item has besides its own. The items must then be objects without these members. The stored
+            payload has them as its first line, and the media type application/x-ndjson;header=common.
         items:
           type: array
           description: "Inputs of the work type: JSON values that fit its schema."
           items: {}
-          maxItems: 10000
+          maxItems: 100000
           minItems: 1
       required: [items]
 

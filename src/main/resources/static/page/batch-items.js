@@ -23,10 +23,20 @@ export async function readItems(id, { failed, most = Infinity, signal }) {
   return items.slice(0, most);
 }
 
+/** The items in the response with the payload of a batch, as JSON texts. Its first line may have their common members. */
+export async function inputsOf(payload) {
+  const lines = (await payload.text()).split('\n').filter(Boolean);
+  if (!payload.headers.get('Content-Type')?.includes('header=common')) {
+    return lines;
+  }
+  const [common, ...own] = lines.map(line => line.slice(1, -1).trim());
+  return own.map(members => `{${[common, members].filter(Boolean).join()}}`);
+}
+
 /** Submits the failed items as a new batch with the same options, and gives that batch. */
 export async function retry(batch) {
   const payload = await send('GET', `jobs/${encodeURIComponent(batch.id)}/payload`, { headers: { Accept: '*/*' } });
-  const inputs = (await payload.text()).split('\n').filter(Boolean);
+  const inputs = await inputsOf(payload);
   const failed = (await readItems(batch.id, { failed: true })).sort((one, other) => one.item - other.item);
   const ofKind = aboutKind(batch).retry;
   if (ofKind) {

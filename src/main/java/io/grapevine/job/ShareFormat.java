@@ -27,6 +27,9 @@ public final class ShareFormat {
   /** Media type of all items of a batch as they were submitted, one per line. */
   public static final String ITEMS_MEDIA_TYPE = "application/x-ndjson";
 
+  /** Media type of the items of a batch whose first line has their {@link CommonMembers}. */
+  public static final String COMMON_ITEMS_MEDIA_TYPE = ITEMS_MEDIA_TYPE + ";header=common";
+
   /** Most bytes of the payload of a share. */
   public static final int SIZE_MAX = 2 << 20;
 
@@ -45,9 +48,13 @@ public final class ShareFormat {
   private static final Pattern HEAD =
       Pattern.compile("\\{\"item\":([0-9]{1,9}),\"attempt\":([0-9]{1,9}),\"payload\":");
 
-  /** The second form has parameters for the {@link BatchPlan}. */
+  /** The last form has parameters for the {@link BatchPlan}. */
   private static final Pattern ITEMS =
-      Pattern.compile(ITEMS_MEDIA_TYPE + "|application/vnd\\.grapevine\\.[a-z]+\\+x-ndjson;.+");
+      Pattern.compile(
+          ITEMS_MEDIA_TYPE
+              + "|"
+              + COMMON_ITEMS_MEDIA_TYPE
+              + "|application/vnd\\.grapevine\\.[a-z]+\\+x-ndjson;.+");
 
   private ShareFormat() {}
 
@@ -134,10 +141,18 @@ public final class ShareFormat {
   /**
    * The payloads of all items of a batch.
    *
-   * @throws IllegalArgumentException if there are too many
+   * @throws IllegalArgumentException if there are too many, or if they are too large
    */
   public static List<Bytes> items(Content batch) {
-    return lines(batch).stream().map(Bytes::wrap).toList();
+    List<byte[]> lines = lines(batch);
+    return hasCommonMembers(batch) && !lines.isEmpty()
+        ? new CommonMembers(lines.getFirst(), lines.subList(1, lines.size()))
+        : lines.stream().map(Bytes::wrap).toList();
+  }
+
+  /** Whether the first line of a batch is no item, but has the members that all its items share. */
+  public static boolean hasCommonMembers(Content batch) {
+    return batch.mediaType().equals(COMMON_ITEMS_MEDIA_TYPE);
   }
 
   /**

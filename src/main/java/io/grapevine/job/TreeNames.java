@@ -12,8 +12,11 @@ import tools.jackson.core.JsonToken;
 
 /** Finds the trees of files that a payload or a result names, also in a batch and in a share. */
 public final class TreeNames {
-  /** Most trees of one content. Further ones are not found. */
-  public static final int COUNT_MAX = 50_000;
+  /**
+   * Most trees of one content: one for each item of a full batch, and more. Further ones are not
+   * found.
+   */
+  public static final int COUNT_MAX = 110_000;
 
   private final Set<String> members;
   private final Map<BlobId, String> trees = new LinkedHashMap<>();
@@ -40,8 +43,10 @@ public final class TreeNames {
     }
     TreeNames names = new TreeNames(members);
     try (JsonParser parser = JsonText.parser(content.bytes(), UTF_8)) {
-      for (int line = 0; parser.nextToken() != null; line++) {
-        names.value(parser, isBatch ? "/" + line : "", isShare);
+      // The common members count as those of the first item.
+      int line = ShareFormat.hasCommonMembers(content) ? -1 : 0;
+      for (; parser.nextToken() != null; line++) {
+        names.value(parser, isBatch ? "/" + Math.max(0, line) : "", isShare);
       }
     } catch (JacksonException malformed) {
       // The check of the content reports it.

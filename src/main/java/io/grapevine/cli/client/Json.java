@@ -1,6 +1,7 @@
 package io.grapevine.cli.client;
 
 import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,6 +26,14 @@ import tools.jackson.databind.node.ObjectNode;
 public final class Json {
   private static final JsonFactory FACTORY = new JsonFactory();
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+
+  /** A value that is JSON already, and is written as it is. */
+  public record Text(String json) {
+    /** The text of a value, as {@link Json#write} writes it. */
+    public static Text of(Object value) {
+      return new Text(new String(write(value), StandardCharsets.UTF_8));
+    }
+  }
 
   private Json() {}
 
@@ -81,6 +90,8 @@ public final class Json {
   private static void write(@Nullable Object value, JsonGenerator json) {
     if (value instanceof JsonNode tree) {
       write(plain(tree), json);
+    } else if (value instanceof Text text) {
+      json.writeRawValue(text.json());
     } else if (value instanceof Map<?, ?> members) {
       json.writeStartObject();
       for (Map.Entry<?, ?> member : members.entrySet()) {

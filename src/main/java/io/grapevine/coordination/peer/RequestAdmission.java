@@ -8,7 +8,6 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
-import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
@@ -154,9 +153,8 @@ final class RequestAdmission {
     List<Bytes> items;
     try {
       items = ShareFormat.items(request.payload());
-    } catch (IllegalArgumentException tooMany) {
-      return List.of(
-          new PayloadError("", "is a batch of at most " + BatchItem.NUMBER_MAX + " items"));
+    } catch (IllegalArgumentException tooLarge) {
+      return List.of(new PayloadError("", "is too large a batch: " + tooLarge.getMessage()));
     }
     if (items.isEmpty()) {
       return List.of(new PayloadError("", "is a batch without items"));

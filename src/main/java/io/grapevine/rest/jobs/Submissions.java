@@ -290,7 +290,7 @@ public final class Submissions {
     if (kind.isPresent()) {
       return ValidationErrors.invalidJob("", kind.get().errorsOfSubmission(errors));
     }
-    return payload.mediaType().equals(ShareFormat.ITEMS_MEDIA_TYPE)
+    return payload.mediaType().startsWith(ShareFormat.ITEMS_MEDIA_TYPE)
         ? ValidationErrors.invalidItems(errors)
         : ValidationErrors.invalidJob("/payload", errors);
   }

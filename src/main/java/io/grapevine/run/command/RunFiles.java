@@ -285,9 +285,14 @@ final class RunFiles {
     return snapshot;
   }
 
-  /** The members of an item's payload that name its files, after the upload. */
-  Map<String, Object> members(int item) {
-    Map<String, Object> members = new HashMap<>(shared);
+  /** The members of the payload that name the files of all items, after the upload. */
+  Map<String, Object> commonMembers() {
+    return Map.copyOf(shared);
+  }
+
+  /** The member of an item's payload that names its own files, if it has any. */
+  Map<String, Object> ownMembers(int item) {
+    Map<String, Object> members = new HashMap<>();
     if (own.containsKey(item)) {
       members.put("own", own.get(item));
     }

@@ -173,6 +173,7 @@ final class RunRequest {
   /** Refuses a command that cannot be started for some item, before any file is sent. */
   void requireValidCommands(Map<String, String> variables) throws IOException {
     long total = 0;
+    int common = items.isSweep() ? Json.write(needs).length : 0;
     for (int item = 0; item < items.count(); item++) {
       List<String> command = placeholders.command(arguments.operands(), item);
       if (command.isEmpty()) {
@@ -184,9 +185,9 @@ final class RunRequest {
       if (objection.isPresent()) {
         throw new UsageException(objection.get());
       }
-      int bytes = items.isSweep() ? Json.write(payload(item, variables)).length : 0;
+      int bytes = items.isSweep() ? Json.write(ownMembers(item, variables)).length : 0;
       total += bytes;
-      if (bytes > BatchItem.SIZE_MAX || total > Bytes.ARRAY_MAX) {
+      if (common + bytes > BatchItem.SIZE_MAX || total > Bytes.ARRAY_MAX) {
         throw new UsageException(
             "The arguments are too long for a sweep, which repeats them for each item. Let a shell"
                 + " expand the pattern there, as in: sh -c 'wc data/*.csv'");
@@ -290,7 +291,19 @@ final class RunRequest {
 
   /** The payload of an item, without its files. */
   Map<String, Object> payload(int item, Map<String, String> variables) throws IOException {
-    Map<String, Object> payload = new LinkedHashMap<>(needs);
+    Map<String, Object> payload = commonMembers();
+    payload.putAll(ownMembers(item, variables));
+    return payload;
+  }
+
+  /** The members of the payload that are the same for all items. */
+  Map<String, Object> commonMembers() {
+    return new LinkedHashMap<>(needs);
+  }
+
+  /** The other members of an item's payload. */
+  Map<String, Object> ownMembers(int item, Map<String, String> variables) throws IOException {
+    Map<String, Object> payload = new LinkedHashMap<>();
     payload.put("command", placeholders.command(arguments.operands(), item));
     payload.put("env", variablesOf(item, variables));
     if (items.isSweep()) {
@@ -298,8 +311,9 @@ final class RunRequest {
       values.replaceAll((_, value) -> FileNames.printable(value));
       payload.put("item", Map.of("number", item + 1, "values", values));
     }
-    if (!out(item).isEmpty()) {
-      payload.put("out", out(item));
+    List<String> out = out(item);
+    if (!out.isEmpty()) {
+      payload.put("out", out);
     }
     if (arguments.has(RunOption.KEEP)) {
       payload.put("keep", keep(item));

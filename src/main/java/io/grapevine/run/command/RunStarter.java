@@ -42,24 +42,10 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     RunSources sources = files.list();
     files.upload(sources, status);
     RunRequest request = new RunRequest(arguments, run.items, run.project);
-    List<Map<String, Object>> payloads = new ArrayList<>();
-    for (int item : run.pending) {
-      payloads.add(request.payload(item, variables));
-      payloads.getLast().putAll(files.members(item));
-    }
-    if (!run.items.isSweep() && !run.isDetached && !arguments.has(RunOption.AFTER)) {
-      // Without input, the command reads /dev/null there too, and no channel is opened for it.
-      run.hasInput = arguments.has(RunOption.TTY) || !Stty.isInputNull(terminal);
-      if (run.hasInput) {
-        payloads.getFirst().put("stdin", true);
-      }
-      if (SharedOutput.isUsedBy(terminal)) {
-        payloads.getFirst().put("mergeErrors", true);
-      }
-    }
-    if (!run.items.isSweep()) {
-      RunTerminal.request(terminal, run, payloads.getFirst());
-    }
+    Map<String, Object> body =
+        run.items.isSweep()
+            ? batch(run, request, files, variables)
+            : job(run, request, files, variables);
     Map<String, Object> options = new HashMap<>();
     arguments.value(RunOption.TIMEOUT).ifPresent(time -> options.put("timeout", time));
     Map<String, String> headStarts =
@@ -80,10 +66,44 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
         return;
       }
       run.home = homes.isEmpty() ? "" : homes.getLast();
-      run.prepare(submission(run, payloads, options, workers));
+      run.prepare(submission(run, body, options, workers));
     }
     send(run, true);
     handOver(run);
+  }
+
+  /** Each item is turned into text at once, which takes a tenth of the memory of its maps. */
+  private static Map<String, Object> batch(
+      RunRecord run, RunRequest request, RunFiles files, Map<String, String> variables)
+      throws IOException {
+    Map<String, Object> common = request.commonMembers();
+    common.putAll(files.commonMembers());
+    List<Json.Text> items = new ArrayList<>();
+    for (int item : run.pending) {
+      Map<String, Object> own = request.ownMembers(item, variables);
+      own.putAll(files.ownMembers(item));
+      items.add(Json.Text.of(own));
+    }
+    return Map.of("common", common, "items", items);
+  }
+
+  private Map<String, Object> job(
+      RunRecord run, RunRequest request, RunFiles files, Map<String, String> variables)
+      throws IOException {
+    Map<String, Object> payload = request.payload(0, variables);
+    payload.putAll(files.commonMembers());
+    if (!run.isDetached && !run.arguments().has(RunOption.AFTER)) {
+      // Without input, the command reads /dev/null there too, and no channel is opened for it.
+      run.hasInput = run.arguments().has(RunOption.TTY) || !Stty.isInputNull(terminal);
+      if (run.hasInput) {
+        payload.put("stdin", true);
+      }
+      if (SharedOutput.isUsedBy(terminal)) {
+        payload.put("mergeErrors", true);
+      }
+    }
+    RunTerminal.request(terminal, run, payload);
+    return Map.of("payload", payload);
   }
 
   private List<String> machines(List<String> names) throws IOException {
@@ -97,15 +117,12 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
   }
 
   private static RunSubmission submission(
-      RunRecord run,
-      List<Map<String, Object>> payloads,
-      Map<String, Object> options,
-      List<String> workers)
+      RunRecord run, Map<String, Object> work, Map<String, Object> options, List<String> workers)
       throws IOException {
-    Map<String, Object> body = new HashMap<>(Map.of("type", "run"));
+    Map<String, Object> body = new HashMap<>(work);
+    body.put("type", "run");
     StringBuilder path = new StringBuilder();
     if (run.items.isSweep()) {
-      body.put("items", payloads);
       path.append("/api/v1/batches?label=run%3D").append(run.number);
       // All retries have this label too, and by it the page joins their batches into one table.
       path.append("&label=sweep%3D" + run.number + "-" + run.startedAt.getEpochSecond());
@@ -118,7 +135,6 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
           });
     } else {
       body.putAll(options);
-      body.put("payload", payloads.getFirst());
       body.put("workers", workers);
       body.put("labels", Map.of("run", Integer.toString(run.number)));
       path.append("/api/v1/jobs");

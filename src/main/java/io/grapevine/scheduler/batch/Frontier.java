@@ -7,9 +7,9 @@ import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.JsonText;
 import io.grapevine.job.LeftOut;
+import java.util.AbstractList;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +31,23 @@ public final class Frontier {
   private static final Bytes NO_ITEM = Bytes.wrap(new byte[0]);
 
   private final BatchPlan plan;
-  private final List<Bytes> items = new ArrayList<>();
+  private final List<Bytes> start;
+  private final List<Bytes> further = new ArrayList<>();
+
+  /** The submitted items are not copied, since they may share most of their bytes. */
+  private final List<Bytes> items =
+      new AbstractList<>() {
+        @Override
+        public Bytes get(int index) {
+          return index < submitted ? start.get(index) : further.get(index - submitted);
+        }
+
+        @Override
+        public int size() {
+          return groups.size();
+        }
+      };
+
   private final List<String> groups = new ArrayList<>();
   private final List<Integer> depths = new ArrayList<>();
   private final Map<String, Integer> numbers = new LinkedHashMap<>();
@@ -52,12 +68,13 @@ public final class Frontier {
     this.plan = plan;
     this.submitted = start.size();
     this.waiting = new FoundItems(plan);
-    start.forEach(item -> add(item, 0));
+    this.start = start;
+    start.forEach(item -> register(item, 0));
   }
 
   /** The payloads of all items so far. The list grows. */
   public List<Bytes> items() {
-    return Collections.unmodifiableList(items);
+    return items;
   }
 
   /** What was found so far and not added. */
@@ -83,7 +100,7 @@ public final class Frontier {
         .forEach(
             (number, payload) -> {
               while (items.size() < number - 1) {
-                items.add(NO_ITEM);
+                further.add(NO_ITEM);
                 groups.add("");
                 depths.add(DEPTH_UNKNOWN);
                 lost.add(items.size());
@@ -170,7 +187,11 @@ public final class Frontier {
   }
 
   private void add(Bytes item, int depth) {
-    items.add(item);
+    further.add(item);
+    register(item, depth);
+  }
+
+  private void register(Bytes item, int depth) {
     depths.add(depth);
     String text = item.text();
     groups.add(plan.group(text));

@@ -235,7 +235,8 @@ class BatchesTest extends RestTest {
   @Test
   void malformedBatchIsRefused() throws Exception {
     problem(submitLines("?type=echo", ""), 400, "invalid-batch", "Invalid batch");
-    problem(submitLines("?type=echo", "1\n".repeat(10_001)), 400, "invalid-batch", "Invalid batch");
+    problem(
+        submitLines("?type=echo", "1\n".repeat(100_001)), 400, "invalid-batch", "Invalid batch");
     problem(submitLines("", "1\n"), 400, "invalid-request", "Invalid request");
     problem(submitLines("?type=echo&colour=red", "1\n"), 400, "invalid-request", "Invalid request");
     problem(submitLines("?type=echo&timeout=5", "1\n"), 400, "invalid-request", "Invalid request");

@@ -2,6 +2,7 @@
 // their own with the same label "sweep", and the page of any of them shows all together.
 
 import { call, get, send } from '../api.js';
+import { inputsOf } from '../batch-items.js';
 import { progress } from '../batches.js';
 import { h, render } from '../dom.js';
 import { count, plural } from '../format.js';
@@ -120,7 +121,9 @@ class SweepReader {
   async read(search) {
     for (const batch of await this.#newBatches(search)) {
       const items = [];
-      for await (const { item, command } of this.#lines(`jobs/${encodeURIComponent(batch.id)}/payload`)) {
+      const payload = await send('GET', `jobs/${encodeURIComponent(batch.id)}/payload`, { headers: { Accept: '*/*' }, signal: this.#signal });
+      for (const input of await inputsOf(payload)) {
+        const { item, command } = JSON.parse(input);
         items.push(item);
         this.command ||= lineOf(command ?? []).slice(0, 300);
       }

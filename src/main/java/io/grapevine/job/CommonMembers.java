@@ -1,0 +1,64 @@
+package io.grapevine.job;
+
+import java.util.AbstractList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.RandomAccess;
+
+/**
+ * The items of a batch that stores the members which all of them have only once, in its first line.
+ * For example, the lines {@code {"a":1}}, {@code {"b":2}} and {@code {}} are the two items {@code
+ * {"a":1,"b":2}} and {@code {"a":1}}. An item is put together when it is asked for, so the list
+ * takes no more memory than the lines. Lines that are no JSON objects give items that are no JSON,
+ * and the check of the items refuses these.
+ */
+public final class CommonMembers extends AbstractList<Bytes> implements RandomAccess {
+  /**
+   * Most bytes of all items together, each with the common members. It limits the work for them.
+   */
+  public static final int TOTAL_SIZE_MAX = 128 << 20;
+
+  private final byte[] common;
+  private final List<byte[]> own;
+
+  /**
+   * @throws IllegalArgumentException if the items are too large together
+   */
+  CommonMembers(byte[] common, List<byte[]> own) {
+    this.common = common;
+    this.own = own;
+    if (own.stream().mapToLong(line -> common.length + line.length).sum() > TOTAL_SIZE_MAX) {
+      throw new IllegalArgumentException("its items have more than " + TOTAL_SIZE_MAX + " bytes");
+    }
+  }
+
+  /** The members of two JSON objects in one. Neither may begin or end with white space. */
+  public static byte[] join(byte[] common, byte[] own) {
+    if (isEmpty(common) || isEmpty(own)) {
+      return isEmpty(common) ? own : common;
+    }
+    byte[] both = Arrays.copyOf(common, common.length + own.length - 1);
+    both[common.length - 1] = ',';
+    System.arraycopy(own, 1, both, common.length, own.length - 1);
+    return both;
+  }
+
+  private static boolean isEmpty(byte[] object) {
+    for (int i = 1; i < object.length - 1; i++) {
+      if (object[i] != ' ') {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  @Override
+  public Bytes get(int index) {
+    return Bytes.wrap(join(common, own.get(index)));
+  }
+
+  @Override
+  public int size() {
+    return own.size();
+  }
+}
