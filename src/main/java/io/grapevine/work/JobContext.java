@@ -73,12 +73,18 @@ public interface JobContext {
 
   /**
    * The strongest signal so far, for a handler that {@linkplain WorkHandler#handlesSignals handles
-   * them}. Check it a few times a second. The end of the job's time is {@link
-   * StopSignal#TERMINATE}.
+   * them}. Check it a few times a second, or use {@link #onSignal}. The end of the job's time is
+   * {@link StopSignal#TERMINATE}.
    */
   default Optional<StopSignal> signal() {
     return Optional.empty();
   }
+
+  /**
+   * Calls a listener after each change of {@link #signal} from now on, in place of an earlier one.
+   * The listener must not block.
+   */
+  default void onSignal(Runnable listener) {}
 
   /**
    * Whether a {@linkplain WorkHandler#isLongRunning long-running} run was interrupted only because

@@ -51,6 +51,8 @@ public final class OutputLog implements ChannelHandler, Closeable {
   private OutputCursor sizes = OutputCursor.START;
   private OutputCursor discarded = OutputCursor.START;
   private Closeable watch = () -> {};
+  private String observedFile = "";
+  private Runnable observer = () -> {};
   private boolean isClosed;
 
   /** The log is empty until {@link #open}. */
@@ -70,7 +72,7 @@ public final class OutputLog implements ChannelHandler, Closeable {
     orderFile = own(new FileOutputStream(stored.toFile(), true));
     order = new OutputOrder(Files.readAllBytes(stored));
     sizes = order.finished();
-    watch = FolderEvents.watch(folder, this::onWrite);
+    watch = FolderEvents.watch(folder, this::noteWrite);
     refresh();
   }
 
@@ -79,7 +81,20 @@ public final class OutputLog implements ChannelHandler, Closeable {
     return resource;
   }
 
-  private synchronized void onWrite(String file) {
+  /**
+   * Reports the writes to another file of the folder, while the log is open.
+   *
+   * @param listener must not block; it may also be called without a write
+   */
+  public synchronized void onWrite(String file, Runnable listener) {
+    observedFile = file;
+    observer = listener;
+  }
+
+  private synchronized void noteWrite(String file) {
+    if (file.equals(observedFile) || file.equals(FolderEvents.UNKNOWN)) {
+      observer.run();
+    }
     for (StandardStream stream : StandardStream.values()) {
       if (file.equals(stream.fileName())) {
         measure(stream);

@@ -109,7 +109,7 @@ final class FolderScan {
 
   /** The same, for a caller that decides which files to read and where their blocks go. */
   Changes run(List<String> paths, Hasher hasher) throws IOException {
-    Parallel.forEach(List.of(paths), this::scanAll);
+    Parallel.forAll(paths, this::scanAll);
     FileBlocks.forEachFile(withinLimit(), file -> file.stamp().size(), file -> read(file, hasher));
     if (!unmatched.isEmpty()) {
       // A pattern that names an unchanged file is no mistake.
@@ -135,8 +135,19 @@ final class FolderScan {
         isComplete ? deleted : List.of(),
         List.copyOf(caches),
         List.copyOf(unmatched),
-        new SentRefs(sent, inputs.blocks()).differIn(root),
+        mayHaveMovedRefs(paths) && new SentRefs(sent, inputs.blocks()).differIn(root),
         leftOut);
+  }
+
+  /** While a command runs, the paths are those that were asked for, and not all that may differ. */
+  private boolean mayHaveMovedRefs(List<String> paths) {
+    return !isIdle
+        || paths.stream().anyMatch(it -> it.isEmpty() || FileRules.isGit(it) || isSentFolder(it));
+  }
+
+  private boolean isSentFolder(String path) {
+    Entry entry = sent.entry(path);
+    return entry != null && entry.type() == Tree.Type.FOLDER;
   }
 
   private void scanAll(List<String> paths) throws IOException {

@@ -129,7 +129,7 @@ final class FolderSync {
   void run(List<String> paths, Room room, long idleSinceNanos) throws IOException {
     try {
       index.forgetSecrets();
-      Parallel.forEach(List.of(paths), this::reconcileAll);
+      Parallel.forAll(paths, this::reconcileAll);
       sharedFiles.link(toLink, root, inputs.blocks(), room);
       requireRoom(root, growth(), room);
       LongUnaryOperator times = chooseTimes(idleSinceNanos);

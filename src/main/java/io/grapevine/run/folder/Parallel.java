@@ -72,6 +72,13 @@ public final class Parallel {
     }
   }
 
+  /** Runs one task for all items together, unless there are none. It is as interruptible. */
+  static <T> void forAll(List<T> items, Task<List<T>> task) throws IOException {
+    if (!items.isEmpty()) {
+      forEach(List.of(items), task);
+    }
+  }
+
   private static void stop(List<Thread> threads) {
     threads.forEach(Thread::interrupt);
     try {

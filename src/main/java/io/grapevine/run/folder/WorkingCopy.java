@@ -164,7 +164,9 @@ public final class WorkingCopy {
   }
 
   private void syncLocked(Inputs inputs, boolean keepsCaches, Room room) throws IOException {
-    Files.createDirectories(root);
+    if (!Files.isDirectory(root)) {
+      Files.createDirectories(root);
+    }
     if (watch == null) {
       watch = watches.open(root, inputs.tree().count()).orElse(null);
       suspects = watch == null ? suspects : EVERYTHING;

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -31,7 +32,7 @@ public final class CommandScript {
 
   private static final int PART_BYTES = 100_000;
 
-  private final Map<String, String> parts = new LinkedHashMap<>();
+  private final String text;
 
   /**
    * Writes a script that sets the positional parameters to the command.
@@ -45,11 +46,7 @@ public final class CommandScript {
     umask.ifPresent(mask -> script.append(";umask '").append(escape(mask)).append('\''));
     variables.forEach(
         (name, value) -> script.append(";export " + name + "='" + escape(value) + "'"));
-    byte[] bytes = FileNames.toBytes(script.toString());
-    for (int from = 0; from < bytes.length; from += PART_BYTES) {
-      byte[] part = Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + PART_BYTES));
-      parts.put("GRAPEVINE_SCRIPT_" + parts.size(), FileNames.fromBytes(part));
-    }
+    text = script.toString();
   }
 
   /**
@@ -94,14 +91,31 @@ public final class CommandScript {
     return word.replace("'", "'\\''");
   }
 
+  /** A word as the shell reads it back unchanged. */
+  static String quote(String word) {
+    return "'" + escape(word) + "'";
+  }
+
+  /** The script itself, for a shell that is in the sandbox already. */
+  String text() {
+    return text;
+  }
+
   /** The environment variables that hold the script. */
   Map<String, String> parts() {
+    Map<String, String> parts = new LinkedHashMap<>();
+    byte[] bytes = FileNames.toBytes(text);
+    for (int from = 0; from < bytes.length; from += PART_BYTES) {
+      byte[] part = Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + PART_BYTES));
+      parts.put("GRAPEVINE_SCRIPT_" + parts.size(), FileNames.fromBytes(part));
+    }
     return parts;
   }
 
   /** The shell code that removes the {@link #parts} from the environment and runs them. */
   String loader() {
+    Set<String> names = parts().keySet();
     return "eval \"unset OLDPWD %s; $%s\""
-        .formatted(String.join(" ", parts.keySet()), String.join("$", parts.keySet()));
+        .formatted(String.join(" ", names), String.join("$", names));
   }
 }

@@ -132,13 +132,9 @@ final class InnerShells implements AutoCloseable {
       words.addAll(List.of("--interactive", processes.name()));
     }
     words.addAll(List.of("sh", "-c", INNER_SCRIPT, "sh", type));
-    return words.stream().map(InnerShells::quoted).collect(Collectors.joining(" "))
+    return words.stream().map(CommandScript::quote).collect(Collectors.joining(" "))
         + (engine.isEmpty() ? " \"$2\"" : "")
         + " </dev/null";
-  }
-
-  private static String quoted(String word) {
-    return "'" + word.replace("'", "'\\''") + "'";
   }
 
   /** Passes on keys and sizes. When the user is gone, the terminal hangs up. */

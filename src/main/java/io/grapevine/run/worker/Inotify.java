@@ -84,7 +84,12 @@ final class Inotify implements ChangeWatch {
 
   /** A {@link ChangeWatch.Source}: empty if the folder is small, or the limits are reached. */
   static Optional<ChangeWatch> open(Path root, int entries) {
-    if (entries < ENTRIES_MIN || !reserve(1, entries)) {
+    return entries < ENTRIES_MIN ? Optional.empty() : openAtAnySize(root, entries);
+  }
+
+  /** As {@link #open}, but small folders may have half of the instances. */
+  static Optional<ChangeWatch> openAtAnySize(Path root, int entries) {
+    if ((entries < ENTRIES_MIN && !hasInstancesToSpare()) || !reserve(1, entries)) {
       return Optional.empty();
     }
     int descriptor = Linux.call("inotify_init1", IN_NONBLOCK_CLOEXEC);
@@ -93,6 +98,10 @@ final class Inotify implements ChangeWatch {
       return Optional.empty();
     }
     return Optional.of(new Inotify(descriptor, root, entries));
+  }
+
+  private static synchronized boolean hasInstancesToSpare() {
+    return instances < INSTANCES_MAX / 2;
   }
 
   private static synchronized boolean reserve(int moreInstances, int moreWatches) {

@@ -60,6 +60,10 @@ final class IsolatedSandbox implements Sandbox {
     add(wrapper, program, "--unshare-user", "--unshare-pid", "--unshare-ipc", "--cap-drop", "ALL");
     add(wrapper, "--new-session", "--info-fd", Supervisor.WRAPPER_STATUS_FD, "--chdir", "/");
     add(wrapper, "--proc", "/proc", "--dev", "/dev", "--bind", layout.temporary(), TMP);
+    if (Files.isDirectory(Path.of("/proc/sys/fs/mqueue"))) {
+      // This shows the POSIX message queues that an item leaves.
+      add(wrapper, "--mqueue", "/dev/mqueue");
+    }
     // The terminal of the command is none of the sandbox's own, and ttyname has to find it.
     add(wrapper, "--dev-bind-try", layout.attempt().resolve(Supervisor.TERMINAL), "/dev/console");
     addReadable(wrapper, layout);

@@ -26,19 +26,44 @@ final class Launches {
   /** Outside of a container, through the entrance of a sandbox. */
   static Supervisor.Launch inSandbox(
       RunPayload payload, OptionalInt threads, List<Integer> gpus, Sandbox.Entrance entrance) {
-    Map<String, String> variables = variables(payload, threads, entrance.variables());
-    variables.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
-    variables.put("CUDA_VISIBLE_DEVICES", joined(gpus));
     return new Supervisor.Launch(
         entrance.wrapper(),
-        new CommandScript(payload.command(), variables, payload.umask()),
-        entrance.project() + "/" + payload.directory(),
+        command(payload, threads, gpus, entrance),
+        directory(payload, entrance),
         Programs.variables(),
         payload.stdin(),
         payload.terminal(),
         payload.mergesErrors(),
         (long) payload.memoryMb() << 20,
         entrance.confinement());
+  }
+
+  /** An {@link ItemShell}, which gets nothing of the requester but the limit for memory. */
+  static Supervisor.Launch itemShell(RunPayload payload, Sandbox.Entrance entrance) {
+    return new Supervisor.Launch(
+        entrance.wrapper(),
+        new CommandScript(ItemShell.COMMAND, Map.of(), Optional.empty()),
+        "/",
+        Programs.variables(),
+        false,
+        Optional.empty(),
+        false,
+        (long) payload.memoryMb() << 20,
+        entrance.confinement());
+  }
+
+  /** The arguments and variables of a command in a sandbox. */
+  static CommandScript command(
+      RunPayload payload, OptionalInt threads, List<Integer> gpus, Sandbox.Entrance entrance) {
+    Map<String, String> variables = variables(payload, threads, entrance.variables());
+    variables.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
+    variables.put("CUDA_VISIBLE_DEVICES", joined(gpus));
+    return new CommandScript(payload.command(), variables, payload.umask());
+  }
+
+  /** Where a command in a sandbox starts, as it sees it. */
+  static String directory(RunPayload payload, Sandbox.Entrance entrance) {
+    return entrance.project() + "/" + payload.directory();
   }
 
   /** The requester's variables replace those of the machine, but add to its options for Java. */

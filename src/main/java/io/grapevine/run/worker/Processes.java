@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -222,8 +223,33 @@ record Processes(long mark, int supervisor, Optional<Cgroup> cgroup) {
     return found;
   }
 
+  /**
+   * Makes sure that no process of the run is left whose id was handed out after a given one. It is
+   * the second half of {@link #search}, and costs one system call for each new id of the machine.
+   *
+   * @return the latest id; empty if there is such a process, or the ids cannot tell
+   */
+  OptionalInt noneStartedAfter(int id) {
+    int seen = id;
+    for (int round = 0; round < SEARCH_ROUNDS_MAX; round++) {
+      int latest = latestId();
+      if (latest <= id || latest < seen || latest - seen > NEW_IDS_MAX) {
+        break;
+      }
+      if (latest == seen) {
+        return OptionalInt.of(latest);
+      }
+      while (seen < latest) {
+        if (contains(++seen)) {
+          return OptionalInt.empty();
+        }
+      }
+    }
+    return OptionalInt.empty();
+  }
+
   /** The last field of {@code /proc/loadavg}; 0 if the system does not tell it. */
-  private static int latestId() {
+  static int latestId() {
     Matcher id = LATEST_ID.matcher(Linux.read(PROC.resolve("loadavg")));
     return id.find() ? Integer.parseInt(id.group(1)) : 0;
   }

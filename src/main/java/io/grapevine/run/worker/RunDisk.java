@@ -12,7 +12,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -114,7 +114,10 @@ final class RunDisk {
   /** Tries a small write, since only that shows a quota. The answer holds until the next probe. */
   void probe() {
     try {
-      Path file = Files.createDirectories(folder).resolve("probe-" + UUID.randomUUID());
+      if (!Files.isDirectory(folder)) {
+        Files.createDirectories(folder);
+      }
+      Path file = folder.resolve("probe-" + ThreadLocalRandom.current().nextLong(Long.MAX_VALUE));
       try (OutputStream out = Files.newOutputStream(file, CREATE_NEW, DELETE_ON_CLOSE)) {
         out.write(new byte[PROBE_BYTES]);
       }

@@ -4,11 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.files.DiskException;
 import io.grapevine.files.DiskFullException;
-import io.grapevine.files.FileExchange;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.BatchPlan;
-import io.grapevine.job.BlobId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Readiness;
@@ -23,12 +21,10 @@ import io.grapevine.work.WorkResult;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -78,11 +74,12 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   private final RunResources machine;
   private final boolean onlyWhenIdle;
   private final CompletableFuture<RunPeer> peer = new CompletableFuture<>();
-  private final Map<Path, Execution> unclaimed = new ConcurrentHashMap<>();
+  private final Map<String, Slot> unclaimed = new ConcurrentHashMap<>();
   private final Set<Execution> running = ConcurrentHashMap.newKeySet();
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofVirtual().name("grapevine-runs").factory());
+  private final IdleSlots idle = new IdleSlots(timer);
 
   /**
    * Finds the commands that an earlier process has left. Runs wait for {@link #start}.
@@ -111,7 +108,15 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     this.machine = machine;
     this.onlyWhenIdle = onlyWhenIdle;
     for (File left : WorkFolders.list(attempts)) {
-      Execution.adopt(left.toPath(), machine).ifPresent(it -> unclaimed.put(left.toPath(), it));
+      Slot.adopt(left.toPath(), machine).ifPresent(this::keepForItsJob);
+    }
+  }
+
+  private void keepForItsJob(Slot adopted) {
+    if (adopted.attempt().name().isEmpty()) {
+      timer.execute(adopted::close);
+    } else {
+      unclaimed.put(adopted.attempt().name(), adopted);
     }
   }
 
@@ -172,8 +177,8 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   }
 
   private void endUnclaimed() {
-    for (Path folder : List.copyOf(unclaimed.keySet())) {
-      Optional.ofNullable(unclaimed.remove(folder)).ifPresent(Execution::close);
+    for (String attempt : List.copyOf(unclaimed.keySet())) {
+      Optional.ofNullable(unclaimed.remove(attempt)).ifPresent(Slot::close);
     }
   }
 
@@ -324,10 +329,12 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
 
   @Override
   public WorkResult run(JobContext job) throws WorkException, InterruptedException {
-    Optional<Cleanup> cleanup = Cleanup.of(job.payloadTree());
+    JsonNode json = job.payloadTree();
+    Optional<Cleanup> cleanup = Cleanup.of(json);
     if (cleanup.isEmpty()) {
-      return runCommand(job, read(job));
+      return runCommand(job, read(json));
     }
+    idle.clear();
     // It can remove only what belongs to the requester, so it needs no further consent.
     return WorkResult.json(
         JsonMapper.shared().valueToTree(cleanup.get().run(machine.folders(), job.requester())));
@@ -335,6 +342,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
 
   /** Removes the idle workspaces and homes of all borrowers, for the owner of this machine. */
   public WorkFolders.Freed removeWorkspaces() {
+    idle.clear();
     return machine.folders().removeAll();
   }
 
@@ -343,40 +351,46 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     AttemptId attempt = job.attempt();
     String name =
         WorkFolders.nameOf(job.requester()) + "-" + attempt.job() + "-" + attempt.number();
-    Execution execution = job.isResumed() ? unclaimed.remove(attempts.resolve(name)) : null;
     RunPeer own = peer.join();
+    Optional<IdleSlots.Kind> kind =
+        job.isResumed() ? Optional.empty() : IdleSlots.Kind.of(job, payload, machine.lending());
+    Optional<IdleSlots.Idle> warm = kind.flatMap(idle::take);
+    Slot slot =
+        job.isResumed() ? unclaimed.remove(name) : warm.map(IdleSlots.Idle::slot).orElse(null);
+    ProjectTrees trees =
+        warm.map(IdleSlots.Idle::trees).orElseGet(() -> new ProjectTrees(own.files(), payload));
+    Path folder = slot == null ? attempts.resolve(name) : slot.folder();
+    RunConsole console = new RunConsole(job, payload, folder);
+    Execution execution = null;
+    WorkResult result = null;
     Object pin = new Object();
     String shortage = null;
     long needed = 0;
-    RunConsole console = new RunConsole(job, payload, attempts.resolve(name));
     try {
-      if (job.isResumed() && (execution == null || !execution.hasSurvived())) {
-        throw WorkException.retryable("The command did not survive a restart of this machine.");
+      requireFit(job, payload, slot);
+      long fetched = fetchInputs(job, payload, trees, pin);
+      if (slot == null) {
+        idle.clear();
+        slot = Slot.create(folder, machine, job, payload);
       }
-      if (execution == null) {
-        requireFit(job, payload);
+      if (!job.isResumed()) {
+        slot.assign(name, fetched);
       }
-      long fetched = fetchInputs(job, payload, own.files(), pin);
-      if (execution == null) {
-        execution =
-            Execution.create(attempts.resolve(name), machine, job.requester(), payload, fetched);
-      }
+      execution = new Execution(slot, machine);
       running.add(execution);
-      return execution.run(
-          job, payload, console, own, pin, () -> fetchAgain(job, payload, own.files(), pin));
+      result = execution.run(job, payload, console, own, trees, pin);
+      return result;
     } catch (IOException | IllegalArgumentException failed) {
       shortage = shortageBehind(failed, job);
       needed = failed instanceof DiskFullException full ? full.neededBytes() : 0;
     } finally {
-      if (execution != null) {
-        running.remove(execution);
-        if (!job.isSuspended()) {
-          close(execution, job.isCancelled() ? CLOSE_WAIT : CLEAN_UP_WAIT);
-        }
+      try (console) {
+        leave(job, execution, slot, trees, result == null ? Optional.empty() : kind);
+      } finally {
+        own.files().release(pin);
       }
-      console.close();
-      own.files().release(pin);
     }
+    idle.clear();
     // Now the folders of this run can go, too.
     boolean mayFitNow =
         makeRoom(own, WorkFolders.nameOf(job.requester()), needed)
@@ -384,16 +398,60 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     throw diskFailure(shortage, mayFitNow);
   }
 
-  private static RunPayload read(JobContext job) throws WorkException {
+  /**
+   * Passes the slot of an attempt on to the next item, or closes it.
+   *
+   * @param next the kind of the items that may have it
+   */
+  private void leave(
+      JobContext job,
+      @Nullable Execution execution,
+      @Nullable Slot slot,
+      ProjectTrees trees,
+      Optional<IdleSlots.Kind> next)
+      throws InterruptedException {
+    boolean isKept = false;
     try {
-      return RunPayload.of(job.payloadTree());
+      if (slot != null && job.isSuspended()) {
+        slot.detach();
+      } else if (slot != null) {
+        isKept = next.isPresent() && slot.recycle() && idle.offer(next.get(), slot, trees);
+        if (!isKept) {
+          close(slot, job.isCancelled() ? CLOSE_WAIT : CLEAN_UP_WAIT);
+        }
+      }
+    } finally {
+      if (!isKept) {
+        trees.close();
+      }
+      if (execution != null) {
+        running.remove(execution);
+        execution.markClosed();
+      }
+    }
+  }
+
+  private static RunPayload read(JsonNode json) throws WorkException {
+    try {
+      return RunPayload.of(json);
     } catch (IllegalArgumentException unfit) {
       throw WorkException.badInput(String.valueOf(unfit.getMessage()));
     }
   }
 
-  /** The offer was only a claim of the requester, so the payload is checked again. */
-  private void requireFit(JobContext job, RunPayload payload) throws WorkException {
+  /**
+   * The offer was only a claim of the requester, so the payload is checked again.
+   *
+   * @param slot that of the resumed attempt, or of an earlier item, which has passed this check
+   */
+  private void requireFit(JobContext job, RunPayload payload, @Nullable Slot slot)
+      throws WorkException, IOException {
+    if (job.isResumed() && (slot == null || !slot.hasSurvived())) {
+      throw WorkException.retryable("The command did not survive a restart of this machine.");
+    }
+    if (slot != null) {
+      return;
+    }
     Optional<String> lack =
         !machine.lending().allows(job)
             ? Optional.of("does not lend to the machine that has accepted the job")
@@ -406,10 +464,10 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   }
 
   private static long fetchInputs(
-      JobContext job, RunPayload payload, FileExchange files, Object pin)
+      JobContext job, RunPayload payload, ProjectTrees trees, Object pin)
       throws IOException, InterruptedException, WorkException {
     try {
-      return fetch(job, payload, files, pin);
+      return trees.fetch(job, payload.own(), pin);
     } catch (NoSuchFileException lost) {
       // Another machine may have them from an earlier run.
       throw WorkException.retryable(
@@ -417,41 +475,6 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
                   + " which sends them again.")
           .causedBy(lost);
     }
-  }
-
-  private static void fetchAgain(JobContext job, RunPayload payload, FileExchange files, Object pin)
-      throws IOException {
-    try {
-      long _ = fetch(job, payload, files, pin);
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the run was stopped");
-    }
-  }
-
-  private static long fetch(JobContext job, RunPayload payload, FileExchange files, Object pin)
-      throws IOException, InterruptedException {
-    List<BlobId> trees = new ArrayList<>(payload.with());
-    payload.files().ifPresent(trees::add);
-    payload.own().ifPresent(trees::add);
-    long bytes = 0;
-    for (BlobId tree : trees) {
-      bytes +=
-          files.fetch(
-              pin,
-              tree,
-              List.of(job.requester()),
-              (present, total) -> {
-                if (job.signal().isPresent() && !job.isResumed()) {
-                  throw new InterruptedIOException("the run was stopped");
-                }
-                job.progress((int) (100 * present / Math.max(1, total)), "fetching files");
-              });
-    }
-    if (bytes > 0) {
-      job.progress(0, "running");
-    }
-    return bytes;
   }
 
   /**
@@ -490,9 +513,9 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   }
 
   /** Ending may take longer than a cancelled handler has, and must not be interrupted. */
-  private static void close(Execution execution, Duration wait) throws InterruptedException {
+  private static void close(Slot slot, Duration wait) throws InterruptedException {
     boolean isInterrupted = Thread.interrupted();
-    Thread closing = Thread.ofPlatform().name("grapevine-run-end").start(execution::close);
+    Thread closing = Thread.ofPlatform().name("grapevine-run-end").start(slot::close);
     boolean _ = closing.join(wait);
     if (isInterrupted) {
       Thread.currentThread().interrupt();
@@ -526,6 +549,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   /** Leaves the commands running. */
   @Override
   public void close() {
+    idle.close();
     timer.shutdownNow();
     machine.folders().close();
     try {

@@ -12,9 +12,11 @@ import io.grapevine.run.console.StandardStream;
 import io.grapevine.run.terminal.WindowSize;
 import java.io.File;
 import java.io.FileInputStream;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.RandomAccessFile;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.Channels;
@@ -24,6 +26,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -66,6 +69,9 @@ final class Supervisor {
 
   /** The name of a symlink in the folder, which leads to the terminal if the command has one. */
   static final String TERMINAL = "terminal";
+
+  /** The name of the file in which the shell reports. */
+  static final String STATUS = "status";
 
   /** With this line the status file has its block, so that the others fit on a full disk. */
   private static final String FIRST_LINE = "start\n";
@@ -136,6 +142,14 @@ final class Supervisor {
    * @return the id of the process, which has the mark
    */
   int start(Launch launch, Processes processes, boolean admitsShells) throws IOException {
+    return start(launch, processes, admitsShells, -1);
+  }
+
+  /**
+   * @param input a file descriptor for the stdin of a launch without input; negative for none
+   */
+  int start(Launch launch, Processes processes, boolean admitsShells, int input)
+      throws IOException {
     isInputOver = false;
     List<Integer> files = new ArrayList<>();
     try (Arena memory = Arena.ofShared();
@@ -143,12 +157,12 @@ final class Supervisor {
       for (Path file : List.of(stdout(), stderr())) {
         Files.write(file, new byte[0], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
       }
-      Path status = Files.writeString(folder.resolve("status"), FIRST_LINE);
+      Path status = Files.writeString(folder.resolve(STATUS), FIRST_LINE);
       boolean hasInput = launch.hasInput() || launch.terminal().isPresent();
       Path stdin = hasInput ? createFifo("stdin", memory) : NO_INPUT;
       // Opening a FIFO for reading waits for a writer, so the last descriptor is opened first.
       files.add(open(stdin, O_RDWR));
-      files.add(open(stdin, O_RDONLY));
+      files.add(input < 0 ? open(stdin, O_RDONLY) : duplicate(input));
       for (Path file : List.of(stdout(), stderr(), status)) {
         files.add(open(file, O_APPEND));
       }
@@ -218,9 +232,13 @@ final class Supervisor {
 
   /** Moves a descriptor above those that the shell gets, so that no dup2 overwrites its source. */
   private static int renumber(int file) {
-    int copy = Linux.call("fcntl", file, /* F_DUPFD_CLOEXEC */ 1030, DESCRIPTORS);
+    int copy = duplicate(file);
     Linux.call("close", file);
     return copy;
+  }
+
+  private static int duplicate(int file) {
+    return Linux.call("fcntl", file, /* F_DUPFD_CLOEXEC */ 1030, DESCRIPTORS);
   }
 
   /**
@@ -355,9 +373,14 @@ final class Supervisor {
     return slave;
   }
 
+  /** The first process of the sandbox's own namespaces; empty if it has none. */
+  OptionalInt init() throws IOException {
+    return statuses("child-pid").findFirst();
+  }
+
   /** The device that creates pseudo-terminals which the command can open. */
   Path terminalMultiplexer() throws IOException {
-    OptionalInt init = statuses("child-pid").findFirst();
+    OptionalInt init = init();
     return Path.of(
         init.isPresent() ? "/proc/" + init.getAsInt() + "/root/dev/pts/ptmx" : "/dev/ptmx");
   }
@@ -435,7 +458,7 @@ final class Supervisor {
   }
 
   private IntStream statuses(String kind) throws IOException {
-    try (InputStream file = new FileInputStream(folder.resolve("status").toFile())) {
+    try (InputStream file = new FileInputStream(folder.resolve(STATUS).toFile())) {
       return STATUS_LINE
           .matcher(new String(file.readNBytes(STATUS_BYTES_MAX), UTF_8))
           .results()
@@ -449,13 +472,41 @@ final class Supervisor {
     if (status().isEmpty()) {
       return Duration.ZERO;
     }
-    long millis = System.currentTimeMillis() - folder.resolve("status").toFile().lastModified();
+    long millis = System.currentTimeMillis() - folder.resolve(STATUS).toFile().lastModified();
     return Duration.ofMillis(Math.max(0, millis));
   }
 
   /** Adds a line of Grapevine to the errors of the command. */
   void note(String text) throws IOException {
     Files.writeString(stderr(), "grapevine: " + text + "\n", StandardOpenOption.APPEND);
+  }
+
+  /** Empties the files of the outputs. The copies append, so they go on at the beginning. */
+  void clearOutput() throws IOException {
+    for (Path output : List.of(stdout(), stderr())) {
+      if (output.toFile().length() > 0) {
+        // After a truncation ext4 writes a file to the disk at its next close, so that is now.
+        new FileOutputStream(output.toFile()).close();
+      }
+    }
+  }
+
+  /** Cuts some bytes off the end of an output, and returns whether it ended with them. */
+  static boolean removeSuffix(Path output, byte[] suffix) throws IOException {
+    try (RandomAccessFile file = new RandomAccessFile(output.toFile(), "rw")) {
+      long start = file.length() - suffix.length;
+      if (start < 0) {
+        return false;
+      }
+      byte[] end = new byte[suffix.length];
+      file.seek(start);
+      file.readFully(end);
+      if (!Arrays.equals(end, suffix)) {
+        return false;
+      }
+      file.setLength(start);
+      return true;
+    }
   }
 
   /** Frees the disk under the middle of endless output. The offsets stay as they are. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.Digest;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.folder.ChangeWatch;
 import io.grapevine.run.folder.DiskUsage;
 import io.grapevine.run.folder.Folder;
 import io.grapevine.run.folder.SharedFiles;
@@ -75,6 +76,9 @@ public final class WorkFolders {
   private final Map<String, Kept> folders = new HashMap<>();
   private final Map<String, SharedFiles> sharedFiles = new ConcurrentHashMap<>();
 
+  /** The workspaces that go from item to item, where a watch pays off at any size. */
+  private final Set<String> inSweep = ConcurrentHashMap.newKeySet();
+
   /** A workspace or a home. The monitor of the outer object guards its fields. */
   private final class Kept {
     final String name;
@@ -122,7 +126,12 @@ public final class WorkFolders {
 
   private WorkingCopy newCopy(String name) {
     Path index = root.resolve(name).resolve("index");
-    return new WorkingCopy(content(name), index, sharedFiles(borrowerOf(name)), Inotify::open);
+    ChangeWatch.Source watches =
+        (folder, entries) ->
+            inSweep.contains(name)
+                ? Inotify.openAtAnySize(folder, entries)
+                : Inotify.open(folder, entries);
+    return new WorkingCopy(content(name), index, sharedFiles(borrowerOf(name)), watches);
   }
 
   private CacheSizes newCaches(String name) {
@@ -203,12 +212,19 @@ public final class WorkFolders {
     for (String name : names) {
       Kept folder = get(name);
       folder.copy.markIdle();
+      inSweep.remove(name);
       folder.users--;
       folder.bytes = -1;
       folder.usedAt = folder.hasFilledDisk ? Instant.EPOCH : Instant.now();
       folder.hasFilledDisk = false;
       boolean _ = root.resolve(name).toFile().setLastModified(folder.usedAt.toEpochMilli());
     }
+  }
+
+  /** Notes that an item has ended, and that its workspace stays taken for the next one. */
+  void expectNextItem(String name) {
+    copy(name).markIdle();
+    inSweep.add(name);
   }
 
   /** Makes a workspace that is taken the first to go after its release. */

@@ -48,13 +48,19 @@ final class Workspace {
   private boolean isCold;
 
   /**
+   * @param trees those of the payload
    * @param names as {@link WorkFolders#take} gave them
    * @param store has the trees of the payload
    * @param fetch fetches these trees again, after the store has dropped a damaged block
    * @throws WorkException if the trees do not fit together
    */
   Workspace(
-      RunPayload payload, WorkFolders folders, List<String> names, BlockStore store, IoAction fetch)
+      RunPayload payload,
+      ProjectTrees trees,
+      WorkFolders folders,
+      List<String> names,
+      BlockStore store,
+      IoAction fetch)
       throws IOException, WorkException {
     this.payload = payload;
     this.folders = folders;
@@ -62,7 +68,7 @@ final class Workspace {
     this.homeName = names.getLast();
     this.store = store;
     try {
-      this.sent = inputs(payload, store.repairedBy(fetch));
+      this.sent = inputs(payload, trees, store.repairedBy(fetch));
     } catch (IllegalArgumentException unfit) {
       throw WorkException.badInput(
               "The trees of the job have more than 250 000 entries together, or a file where"
@@ -71,12 +77,10 @@ final class Workspace {
     }
   }
 
-  private static Inputs inputs(RunPayload payload, Blocks blocks) throws IOException {
-    Tree own = read(blocks, payload.files()).plus(read(blocks, payload.own()));
-    Tree with = Tree.EMPTY;
-    for (BlobId id : payload.with()) {
-      with = with.plus(Tree.read(blocks, id));
-    }
+  private static Inputs inputs(RunPayload payload, ProjectTrees trees, Blocks blocks)
+      throws IOException {
+    Tree own = trees.files(blocks).plus(read(blocks, payload.own()));
+    Tree with = trees.with(blocks);
     Set<String> shared = new HashSet<>();
     addShared(with, "", own, payload.directory(), shared);
     return new Inputs(with.plus(own), shared, blocks, payload.out(), origin(payload));
@@ -150,8 +154,13 @@ final class Workspace {
     return isCold;
   }
 
-  /** Writes the files, with those of a checkpoint in place of the sent ones. */
-  void prepare(Optional<BlobId> checkpoint) throws IOException {
+  /**
+   * Writes the files, with those of a checkpoint in place of the sent ones.
+   *
+   * @param ready the level of the sandbox in which the previous item has just run, if that stays.
+   *     Then the workspace is as {@link #changes} has seen it, and there are no temporary files.
+   */
+  void prepare(Optional<BlobId> checkpoint, Optional<SandboxLevel> ready) throws IOException {
     Tree tree = sent.tree();
     if (checkpoint.isPresent()) {
       Tree saved = Tree.read(sent.blocks(), checkpoint.get()).filter(this::isKept);
@@ -162,10 +171,11 @@ final class Workspace {
       folders.removeSiblings(name);
     }
     // The owner may have deleted the folder by hand, so what is known of it must go too.
-    isCold = payload.fresh() || !Files.isDirectory(work()) || hasMount();
+    boolean mayHaveMount = ready.orElse(SandboxLevel.NONE) == SandboxLevel.NONE;
+    isCold = payload.fresh() || !Files.isDirectory(work()) || (mayHaveMount && hasMount());
     if (isCold) {
       folders.empty(name);
-    } else if (tree.count() < Inotify.ENTRIES_MIN) {
+    } else if (ready.isEmpty() && tree.count() < Inotify.ENTRIES_MIN) {
       folders.copy(name).suspectEverything();
     }
     try {
@@ -180,6 +190,9 @@ final class Workspace {
       sync(start);
     }
     createDirectory();
+    if (ready.isPresent() && !isCold) {
+      return;
+    }
     // A crash can leave the temporary files of the last run.
     WorkFolders.delete(temporary());
     Files.createDirectories(temporary());

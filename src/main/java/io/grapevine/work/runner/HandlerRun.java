@@ -54,6 +54,7 @@ final class HandlerRun {
   private @Nullable Thread working;
   private @Nullable RunResult stopReason;
   private @Nullable StopSignal signal;
+  private Runnable signalListener = () -> {};
   private boolean over;
   private @Nullable Progress withheld;
   private boolean releaseDue;
@@ -176,6 +177,11 @@ final class HandlerRun {
   /** Notes a signal, unless the run has had a stronger one. */
   synchronized void signal(StopSignal next) {
     signal = signal == null || next.covers(signal) ? next : signal;
+    signalListener.run();
+  }
+
+  synchronized void onSignal(Runnable listener) {
+    signalListener = listener;
   }
 
   synchronized Optional<StopSignal> signal() {

@@ -112,6 +112,11 @@ final class RunContext implements JobContext, AutoCloseable {
   }
 
   @Override
+  public void onSignal(Runnable listener) {
+    run.onSignal(listener);
+  }
+
+  @Override
   public boolean isSuspended() {
     return run.isSuspended();
   }

@@ -58,12 +58,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -691,6 +694,152 @@ class RunHandlerTest {
     assertThat(kept.toString(UTF_8)).isEqualTo("ab\ngrapevine: 5 bytes are left out here\nhij");
   }
 
+  /** The items of a sweep, which share a sandbox while they leave nothing in it. */
+  @Nested
+  @ParameterizedClass
+  @EnumSource(SandboxLevel.class)
+  class Items {
+    /** Prints what an item inherits or can find. */
+    private static final String LOOK =
+        """
+        ls -A . ${TMPDIR:+$TMPDIR/}; cat in; echo "$LEFT"; umask; ulimit -n; nice
+        ls /proc/$$/fd; grep -h flags /proc/$$/fdinfo/2; : >/dev/stdout
+        [ $HOME != /sandbox/home ] || { ls -A /dev /dev/shm /dev/mqueue; cat /proc/sysvipc/*; }
+        """;
+
+    private final SandboxLevel level;
+    private final JobId share = new JobId(UUID.randomUUID());
+    private String files = "";
+
+    Items(SandboxLevel level) {
+      this.level = level;
+    }
+
+    @BeforeEach
+    void lendAtTheLevel() throws IOException {
+      assumeTrue(SandboxedCommand.fault(level).isEmpty(), "this level does not work here");
+      SandboxLevels only =
+          new SandboxLevels(it -> Optional.of("is off").filter(_ -> it != level), Optional::empty);
+      lending = new Lending(data.resolve("level.json"), false, only, Optional::empty);
+      lending.set(new Lending.Terms(List.of(LAPTOP), List.of(), level == SandboxLevel.NONE));
+      handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG, LONG));
+      files = tree("in", "sent\n");
+    }
+
+    /** On a loaded machine any item may take so long that it loses the shell. */
+    @Test
+    void shortItemsShareOneShell() {
+      String shell = "echo $PPID; cut -d ' ' -f 22 /proc/$PPID/stat";
+
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> outputs(item(sh(shell))).equals(outputs(item(sh(shell)))));
+    }
+
+    @Test
+    void eachItemHasItsOwnStatusOutputFilesAndRetries() throws Exception {
+      JsonNode first = item(sh("seq 100000; echo err >/dev/stderr; echo 1 >made; exit 3"));
+      JsonNode second = item(sh("printf try; false").put("retries", 1));
+      JsonNode third = item(sh("echo a; echo b >&2; kill $$").put("mergeErrors", true));
+      JsonNode fourth = item(command("true"));
+
+      assertThat(List.of(first, second, third, fourth))
+          .extracting(result -> result.path("exitCode").asInt())
+          .containsExactly(3, 1, 143, 0);
+      assertThat(outputs(first)).containsEntry("stderr", "err\n").containsKey("files/made");
+      assertThat(outputs(first).get("stdout")).hasLineCount(100_000).endsWith("\n100000\n");
+      assertThat(outputs(second)).containsEntry("stdout", "trytry");
+      assertThat(outputs(third)).isEqualTo(Map.of("stdout", "a\nb\n"));
+      assertThat(outputs(fourth)).isEmpty();
+    }
+
+    @Test
+    void itemFindsNothingThatAnEarlierOneLeft() throws Exception {
+      Map<String, String> untouched = outputs(item(sh(LOOK)));
+      List<String> scripts =
+          List.of(
+              "echo changed >in; mkdir new",
+              "[ -z $TMPDIR ] || touch $TMPDIR/left",
+              "[ $HOME != /sandbox/home ] || touch /dev/shm/left",
+              "[ $HOME != /sandbox/home ] || touch /dev/left",
+              "[ $HOME != /sandbox/home ] || touch /dev/mqueue/left",
+              "[ $HOME != /sandbox/home ] || ipcmk -Q",
+              "dd oflag=nonblock count=0 >&2; chmod 0 /dev/stdout",
+              "renice -n 19 -p $PPID",
+              "prlimit --pid $PPID --nofile=99",
+              "trap '' TERM; kill 0",
+              "kill -KILL $PPID",
+              "echo 'LEFT=1; export LEFT' >/proc/$PPID/fd/0");
+
+      for (String script : scripts) {
+        ObjectNode payload = sh(script).put("umask", "0077");
+        payload.putObject("env").put("LEFT", "variable");
+        item(payload);
+
+        assertThat(outputs(item(sh(LOOK)))).as(script).isEqualTo(untouched);
+      }
+    }
+
+    @Test
+    void processesOfAnItemEndWithItAndKeepTheirOutput() throws Exception {
+      String daemon = "setsid sh -c 'exec >up 2>&1; exec sleep NAP' & until [ -e up ]; do :; done";
+      String late = "(while kill -0 $$ 2>/dev/null; do :; done; seq 200000 | tail -1) &";
+
+      item(sh(daemon.replace("NAP", nap)));
+
+      assertThat(sleepers()).isEmpty();
+      assertThat(outputs(item(sh(late)))).isEqualTo(Map.of("stdout", "200000\n"));
+      assertThat(outputs(item(sh("true")))).isEmpty();
+    }
+
+    @Test
+    void signalReachesTheItemWhichDecides() throws Exception {
+      Context job = context(sh("trap 'echo saved; exit 7' INT; sleep " + nap));
+      Future<JsonNode> running = start(job);
+      awaitSleeper();
+
+      job.signal = StopSignal.INTERRUPT;
+
+      assertThat(running.get().path("exitCode").asInt()).isEqualTo(7);
+      assertThat(outputs(running.get())).isEqualTo(Map.of("stdout", "saved\n"));
+      assertThat(outputs(item(sh("echo next")))).isEqualTo(Map.of("stdout", "next\n"));
+    }
+
+    @Test
+    void itemSurvivesARestart() throws Exception {
+      item(sh("echo earlier"));
+      Context job = context(sh("echo begun; sleep " + nap + " & wait; echo over; exit 5"));
+      Future<?> first = start(job);
+      ProcessHandle sleeper = awaitSleeper();
+      suspend(job, first);
+      sleeper.destroy();
+
+      handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG, LONG));
+      job.isResumed = true;
+      JsonNode result = start(job).get();
+
+      assertThat(result.path("exitCode").asInt()).isEqualTo(5);
+      assertThat(outputs(result)).containsEntry("stdout", "begun\nover\n");
+    }
+
+    @Test
+    void runAfterASweepFindsItsWorkspace() throws Exception {
+      item(sh("mkdir .venv").put("project", "a"));
+
+      assertThat(stdout(sh("ls -A").put("project", "a"))).isEqualTo(".venv\n");
+    }
+
+    private Context context(ObjectNode payload) {
+      Context job = new Context(payload.put("files", files));
+      job.share = share;
+      return job;
+    }
+
+    private JsonNode item(ObjectNode payload) throws Exception {
+      return start(context(payload)).get();
+    }
+  }
+
   private RunHandler handler(RunResources.Times times) {
     Path runs = data.resolve("runs");
     WorkFolders folders = new WorkFolders(runs, new RunDisk(runs, () -> free.get()));
@@ -878,6 +1027,7 @@ class RunHandlerTest {
     PeerId requester = LAPTOP;
     PeerId acceptedBy = LAPTOP;
     final Map<String, ChannelHandler> channels = new ConcurrentHashMap<>();
+    @Nullable JobId share;
     volatile @Nullable StopSignal signal;
     volatile boolean isResumed;
     volatile boolean isSuspended;
@@ -890,6 +1040,11 @@ class RunHandlerTest {
     @Override
     public AttemptId attempt() {
       return attempt;
+    }
+
+    @Override
+    public Optional<JobId> share() {
+      return Optional.ofNullable(share);
     }
 
     @Override

@@ -32,6 +32,11 @@ final class SandboxedCommand implements AutoCloseable {
     this(level, run, path, readable, payload(script));
   }
 
+  /** Why a level does not work on this machine; empty if it does. */
+  static Optional<String> fault(SandboxLevel level) {
+    return FAULTS.computeIfAbsent(level, SandboxLevels.ofThisMachine(false)::fault);
+  }
+
   static ObjectNode payload(String script) {
     ObjectNode payload = JsonMapper.shared().createObjectNode();
     payload.putArray("command").add("sh").add("-c").add(script);
@@ -42,8 +47,7 @@ final class SandboxedCommand implements AutoCloseable {
   SandboxedCommand(
       SandboxLevel level, Path run, Optional<String> path, ReadablePaths readable, JsonNode payload)
       throws IOException {
-    Optional<String> fault =
-        FAULTS.computeIfAbsent(level, SandboxLevels.ofThisMachine(false)::fault);
+    Optional<String> fault = fault(level);
     assumeTrue(
         fault.isEmpty(), () -> "the level " + level + " does not work: " + fault.orElseThrow());
     Processes marked = Processes.create();
