@@ -102,6 +102,9 @@ final class SweepResults implements SweepMerge.Contents {
   /** The peer ids of the machines that have sent a result. */
   private final Set<String> workers = new HashSet<>();
 
+  /** For each worker, the peers that may have the files of its results. */
+  private final Map<String, List<String>> sources = new HashMap<>();
+
   /** The items whose results no machine has, as far as the last merge has asked for them. */
   private final Set<Integer> unavailable = new TreeSet<>();
 
@@ -292,7 +295,7 @@ final class SweepResults implements SweepMerge.Contents {
       round.results.add(
           new ItemResult(
               item,
-              JobResult.changes(result, outputs, outputs.blocks()),
+              JobResult.changes(result, outputs, Tree.EMPTY.blocks()),
               Objects.requireNonNull(round.rules.get(out)),
               request.ownPaths(item),
               changedGit));
@@ -408,7 +411,12 @@ final class SweepResults implements SweepMerge.Contents {
 
   private List<String> sources(String worker) throws IOException {
     state = state == null ? peer.call("GET", run.path()) : state;
-    return JobResult.sources(run, state, worker);
+    List<String> known = sources.get(worker);
+    if (known == null) {
+      known = JobResult.sources(run, state, worker);
+      sources.put(worker, known);
+    }
+    return known;
   }
 
   @Override
