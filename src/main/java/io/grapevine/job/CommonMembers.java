@@ -19,15 +19,15 @@ public final class CommonMembers extends AbstractList<Bytes> implements RandomAc
   public static final int TOTAL_SIZE_MAX = 128 << 20;
 
   private final byte[] common;
-  private final List<byte[]> own;
+  private final List<Bytes> own;
 
   /**
    * @throws IllegalArgumentException if the items are too large together
    */
-  CommonMembers(byte[] common, List<byte[]> own) {
+  CommonMembers(byte[] common, List<Bytes> own) {
     this.common = common;
     this.own = own;
-    if (own.stream().mapToLong(line -> common.length + line.length).sum() > TOTAL_SIZE_MAX) {
+    if (own.stream().mapToLong(line -> common.length + line.size()).sum() > TOTAL_SIZE_MAX) {
       throw new IllegalArgumentException("its items have more than " + TOTAL_SIZE_MAX + " bytes");
     }
   }
@@ -54,7 +54,7 @@ public final class CommonMembers extends AbstractList<Bytes> implements RandomAc
 
   @Override
   public Bytes get(int index) {
-    return Bytes.wrap(join(common, own.get(index)));
+    return Bytes.wrap(join(common, own.get(index).array()));
   }
 
   @Override

@@ -144,10 +144,10 @@ public final class ShareFormat {
    * @throws IllegalArgumentException if there are too many, or if they are too large
    */
   public static List<Bytes> items(Content batch) {
-    List<byte[]> lines = lines(batch);
+    List<Bytes> lines = new Lines(batch.bytes().array());
     return hasCommonMembers(batch) && !lines.isEmpty()
-        ? new CommonMembers(lines.getFirst(), lines.subList(1, lines.size()))
-        : lines.stream().map(Bytes::wrap).toList();
+        ? new CommonMembers(lines.getFirst().array(), lines.subList(1, lines.size()))
+        : lines;
   }
 
   /** Whether the first line of a batch is no item, but has the members that all its items share. */
@@ -161,21 +161,6 @@ public final class ShareFormat {
    * @throws IllegalArgumentException if there are more lines than a batch has items
    */
   public static List<byte[]> lines(Content content) {
-    byte[] bytes = content.bytes().array();
-    List<byte[]> lines = new ArrayList<>();
-    int start = 0;
-    for (int at = 0; at <= bytes.length; at++) {
-      if (at == bytes.length || bytes[at] == '\n') {
-        if (at > start) {
-          lines.add(Arrays.copyOfRange(bytes, start, at));
-          if (lines.size() > BatchItem.NUMBER_MAX) {
-            throw new IllegalArgumentException(
-                "there are more than " + BatchItem.NUMBER_MAX + " lines");
-          }
-        }
-        start = at + 1;
-      }
-    }
-    return lines;
+    return new Lines(content.bytes().array()).stream().map(Bytes::array).toList();
   }
 }

@@ -7,10 +7,9 @@ import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -101,20 +100,17 @@ public final class JsonBody {
   }
 
   /**
-   * The texts of the elements of a list.
+   * Passes the text of each element of a list to an action.
    *
    * @param list well-formed JSON
-   * @param most elements that are read; the others are left out
    */
-  public static List<String> elements(String list, int most) {
-    List<String> elements = new ArrayList<>();
+  public static void forEachElement(String list, Consumer<String> action) {
     try (JsonParser parser = CONTAINERS.createParser(ObjectReadContext.empty(), list)) {
       parser.nextToken();
-      while (elements.size() < most && parser.nextToken() != JsonToken.END_ARRAY) {
-        elements.add(extract(parser, list));
+      while (parser.nextToken() != JsonToken.END_ARRAY) {
+        action.accept(extract(parser, list));
       }
     }
-    return elements;
   }
 
   private static String extract(JsonParser parser, String text) {

@@ -437,7 +437,7 @@ final class ActiveBatch extends ActiveJob {
     }
     queue.endPauses(effects.now());
     boolean isIdle = started && open.isEmpty();
-    if (isIdle && ending != null) {
+    while (isIdle && ending != null && !tally.isComplete()) {
       tally.abandon(ending);
     }
     report();

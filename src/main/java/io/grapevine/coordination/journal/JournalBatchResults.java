@@ -107,12 +107,12 @@ public final class JournalBatchResults implements BatchResults {
       }
       return Optional.of(new byte[0]);
     }
-    over = true;
     Outcome outcome = journal.find(batch.id()).map(Job::outcome).orElse(null);
     // Without an outcome the batch continues at another requester.
     Optional<byte[]> last =
         Optional.ofNullable(outcome).map(end -> joined(unsettled(end), null, true));
-    if (after > 0) {
+    over = outcome == null || tally.isComplete();
+    if (over && after > 0) {
       readAll();
       return Optional.of(new byte[0]);
     }
@@ -130,7 +130,7 @@ public final class JournalBatchResults implements BatchResults {
     return out.toByteArray();
   }
 
-  /** The lines of the items for which no share has a final result. */
+  /** The lines of the next items for which no share has a final result. */
   private List<ItemResult> unsettled(Outcome outcome) {
     return tally.abandon(reason(outcome)).stream()
         .map(line -> damaged.getOrDefault(line.item(), line))

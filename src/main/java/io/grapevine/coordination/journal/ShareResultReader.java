@@ -138,7 +138,7 @@ public final class ShareResultReader {
       }
       for (ShareResult result : read(share)) {
         found.add(result.items(), result.results());
-        ended.add(result.withoutContents());
+        ended.add(result.withoutContents(request.plan().growth().isAllowed()));
       }
       if (share.job().outcome() == null) {
         open.add(share.job().spec().withPayload(ShareFormat.encode(share.ownItems())));

@@ -12,7 +12,6 @@ import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.io.ByteArrayOutputStream;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -35,80 +34,100 @@ record BatchItems(@Nullable String type, Content content) {
    * @throws ProblemException if an item is wrong; names the first such item
    */
   static BatchItems ofLines(byte[] body) {
-    // The last part has all lines that are too many.
-    List<String> lines = Arrays.asList(JsonBody.text(body).split("\n", COUNT_MAX + 2));
-    boolean endsWithBreak = lines.getLast().isEmpty();
-    return new BatchItems(
-        null, content(null, endsWithBreak ? lines.subList(0, lines.size() - 1) : lines));
+    String text = JsonBody.text(body);
+    Writer lines = new Writer(body.length, null);
+    for (int start = 0, end; start < text.length(); start = end + 1) {
+      end = text.indexOf('\n', start);
+      end = end < 0 ? text.length() : end;
+      lines.add(text.substring(start, end));
+    }
+    return new BatchItems(null, lines.content());
   }
 
   /**
-   * Reads a body of the form {@code {"type":"echo","items":[…]}}. A further member {@code common}
-   * is an object with members that each item has besides its own.
+   * Reads a body of the form {@code {"type":"echo","common":{…},"items":[…]}}.
    *
    * @throws ProblemException if it has another form or an item is wrong
    */
   static BatchItems ofDocument(byte[] body) {
     Map<String, String> members = JsonBody.members(body);
     JsonNode type = JsonBody.VALUES.readTree(members.getOrDefault("type", "null"));
-    String items = members.getOrDefault("items", "");
     String common = members.get("common");
+    String items = members.getOrDefault("items", "");
     if (!Set.of("type", "common", "items").containsAll(members.keySet())
-        || (common != null && !common.startsWith("{"))
         || !(type.isString() || type.isNull())
+        || (common != null && !common.startsWith("{"))
         || !items.startsWith("[")) {
       throw ProblemException.of(
           ProblemType.INVALID_BATCH,
           "A batch has the members type, a string; common, an object; and items, an array."
               + " Options are in the query.");
     }
-    return new BatchItems(
-        type.isNull() ? null : type.asString(),
-        content(common, JsonBody.elements(items, COUNT_MAX + 1)));
+    Writer lines = new Writer(body.length, common);
+    JsonBody.forEachElement(items, lines::add);
+    return new BatchItems(type.isNull() ? null : type.asString(), lines.content());
   }
 
-  private static Content content(@Nullable String common, List<String> items) {
-    if (items.isEmpty()) {
-      throw ProblemException.of(
-          ProblemType.INVALID_BATCH, "The batch has no items. Send one JSON value per line.");
-    }
-    ByteArrayOutputStream content = new ByteArrayOutputStream();
-    byte[] shared = common == null ? null : JsonText.onOneLine(common.getBytes(UTF_8));
-    if (shared != null) {
-      content.writeBytes(shared);
-      content.write('\n');
-    }
-    long total = 0;
-    for (int i = 0; i < items.size(); i++) {
-      byte[] item = items.get(i).getBytes(UTF_8);
-      total += item.length + (shared == null ? 0 : shared.length);
-      String objection =
-          i == COUNT_MAX
-              ? "is one too many: a batch has at most " + COUNT_MAX
-              : total > CommonMembers.TOTAL_SIZE_MAX
-                  ? "is one too many: all items have at most "
-                      + CommonMembers.TOTAL_SIZE_MAX
-                      + " bytes"
-                  : objection(shared, item);
-      if (objection != null) {
-        throw ValidationErrors.invalidItems(List.of(new PayloadError("/" + i, objection)));
+  /** Checks items one by one, and writes them as the payload of a batch. */
+  private static final class Writer {
+    private final ByteArrayOutputStream out;
+    private final byte @Nullable [] common;
+    private int count;
+    private long size;
+
+    /**
+     * @param common the text of an object; absent if the items share no members
+     */
+    Writer(int bodySize, @Nullable String common) {
+      this.out = new ByteArrayOutputStream(bodySize + 1);
+      this.common = common == null ? null : JsonText.onOneLine(common.getBytes(UTF_8));
+      if (this.common != null) {
+        write(this.common);
       }
-      content.writeBytes(JsonText.onOneLine(item));
-      content.write('\n');
     }
-    return Content.of(
-        shared == null ? ShareFormat.ITEMS_MEDIA_TYPE : ShareFormat.COMMON_ITEMS_MEDIA_TYPE,
-        content.toByteArray());
-  }
 
-  /** Why an item is wrong; null if it is not. A member that is also a common one is there twice. */
-  private static @Nullable String objection(byte @Nullable [] common, byte[] own) {
-    if (common != null && own[0] != '{') {
-      return "is no object, so it cannot have the common members";
+    void add(String text) {
+      byte[] own = JsonText.onOneLine(text.getBytes(UTF_8));
+      String objection = objection(text, own);
+      if (objection != null) {
+        throw ValidationErrors.invalidItems(List.of(new PayloadError("/" + count, objection)));
+      }
+      count++;
+      write(own);
     }
-    byte[] item = common == null ? own : CommonMembers.join(common, JsonText.onOneLine(own));
-    return item.length > BatchItem.SIZE_MAX
-        ? "has more than " + BatchItem.SIZE_MAX + " bytes"
-        : JsonBody.objection(new String(item, UTF_8));
+
+    private @Nullable String objection(String text, byte[] own) {
+      if (count == COUNT_MAX) {
+        return "is one too many: a batch has at most " + COUNT_MAX;
+      }
+      if (common != null && !text.startsWith("{")) {
+        return "must be an object, since the batch has common members";
+      }
+      byte[] whole = common == null ? own : CommonMembers.join(common, own);
+      size += whole.length;
+      if (whole.length > BatchItem.SIZE_MAX) {
+        return "has more than " + BatchItem.SIZE_MAX + " bytes";
+      }
+      if (size > CommonMembers.TOTAL_SIZE_MAX) {
+        return "is one too many: with their common members, all items have at most %d bytes"
+            .formatted(CommonMembers.TOTAL_SIZE_MAX);
+      }
+      return JsonBody.objection(common == null ? text : new String(whole, UTF_8));
+    }
+
+    private void write(byte[] line) {
+      out.writeBytes(line);
+      out.write('\n');
+    }
+
+    Content content() {
+      if (count == 0) {
+        throw ProblemException.of(
+            ProblemType.INVALID_BATCH, "The batch has no items. Send one JSON value per line.");
+      }
+      return Content.of(
+          common == null ? ShareFormat.ITEMS_MEDIA_TYPE : ShareFormat.COMMON_ITEMS_MEDIA_TYPE,
+          out.toByteArray());
+    }
   }
 }

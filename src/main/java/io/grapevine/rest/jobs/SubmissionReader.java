@@ -53,8 +53,11 @@ final class SubmissionReader {
   /** Longest text of one option; 32 labels or 64 workers of full length are shorter. */
   private static final int OPTION_LENGTH_MAX = 1 << 17;
 
-  /** The characters of a batch, its text, its lines, and their bytes. */
-  private static final int COPIES = 7;
+  /** The text of a batch, with up to two bytes for a character, and its lines twice. */
+  private static final int BATCH_COPIES = 4;
+
+  /** The characters of a body that is read as a tree, its text, its values, and their bytes. */
+  private static final int TREE_COPIES = 7;
 
   private static final Set<String> OPTIONS =
       Arrays.stream(OptionsView.class.getRecordComponents())
@@ -172,7 +175,7 @@ final class SubmissionReader {
     String key = Parameters.idempotencyKey(query);
     // Spring accepts an empty body of any type, also without one.
     BatchItems items;
-    try (var _ = reserveFor(body, 0)) {
+    try (var _ = reserveFor(body, BATCH_COPIES, 0)) {
       items =
           body.length > 0
                   && MediaType.parseMediaType(query.getContentType())
@@ -202,7 +205,7 @@ final class SubmissionReader {
       Function<byte[], Content> parser) {
     String key = Parameters.idempotencyKey(query);
     Content items;
-    try (var _ = reserveFor(body, treeSize(body))) {
+    try (var _ = reserveFor(body, TREE_COPIES, treeSize(body))) {
       items = parser.apply(body);
     }
     return request(options(query, type.name()), items, client, key, SubmissionReader::invalidQuery);
@@ -214,9 +217,9 @@ final class SubmissionReader {
         * IntStream.range(0, body.length).filter(at -> "\r\n,[{".indexOf(body[at]) >= 0).count();
   }
 
-  private static HeapBudget.Reserved reserveFor(byte[] body, long more) {
+  private static HeapBudget.Reserved reserveFor(byte[] body, int copies, long more) {
     return HeapBudget.PARSING.reserve(
-        body.length > Bytes.PIECE_MAX ? COPIES * (long) body.length + more : 0);
+        body.length > Bytes.PIECE_MAX ? copies * (long) body.length + more : 0);
   }
 
   /** The options in a query. */

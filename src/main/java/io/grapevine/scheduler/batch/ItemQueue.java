@@ -47,6 +47,11 @@ public final class ItemQueue {
   /** Most bytes of a share; one item alone may have more. */
   static final int BYTES_MAX = 1 << 20;
 
+  /**
+   * A search ends after so many items, or a batch whose items all fail would take quadratic time.
+   */
+  private static final int LOOKS_MAX = 1_000;
+
   private final List<Bytes> payloads;
   private final IntFunction<String> groups;
   private final ItemTally tally;
@@ -139,10 +144,11 @@ public final class ItemQueue {
     return size;
   }
 
-  /** Whether this is true for each item that can run now. */
+  /** Whether this is true for each item that can run now, of the first thousand. */
   public boolean allMatch(IntPredicate condition) {
     return ready.values().stream()
         .flatMap(Collection::stream)
+        .limit(LOOKS_MAX)
         .allMatch(item -> condition.test(item));
   }
 
@@ -177,7 +183,10 @@ public final class ItemQueue {
     long bytes = 0;
     while (share.size() < count && !ready.isEmpty()) {
       Optional<Integer> next =
-          ready.firstEntry().getValue().stream().filter(one -> !isUnwanted.test(one)).findFirst();
+          ready.firstEntry().getValue().stream()
+              .limit(LOOKS_MAX)
+              .filter(one -> !isUnwanted.test(one))
+              .findFirst();
       if (next.isEmpty()) {
         Map.Entry<String, NavigableSet<Integer>> group = ready.pollFirstEntry();
         others.put(group.getKey(), group.getValue());

@@ -40,6 +40,7 @@ public final class ItemTally {
           "The item was not done within the time for one attempt. If it needs longer, submit it"
               + " with a longer attemptTimeout.");
 
+  private static final int ABANDONED_AT_ONCE = 1_000;
   private static final int LOSSES_OF_SUSPECT = 2;
 
   private final BitSet settled = new BitSet();
@@ -164,13 +165,18 @@ public final class ItemTally {
             .formatted(losses, last.detail()));
   }
 
-  /** Fails all items that are not settled, since no further share will start. */
+  /**
+   * Fails the next items that are not settled, since no further share will start. Call it until the
+   * tally {@linkplain #isComplete is complete}.
+   *
+   * @return the lines of up to a thousand items
+   */
   public List<ItemResult> abandon(Failure failure) {
     List<ItemResult> last = new ArrayList<>();
-    for (int item = 1; item <= highest; item++) {
-      if (!settled.get(item)) {
-        conclude(ItemResult.failed(item, failure), last);
-      }
+    for (int item = settled.nextClearBit(1);
+        item <= highest && last.size() < ABANDONED_AT_ONCE;
+        item = settled.nextClearBit(item)) {
+      conclude(ItemResult.failed(item, failure), last);
     }
     return last;
   }
@@ -230,7 +236,7 @@ public final class ItemTally {
   }
 
   public boolean isComplete() {
-    return succeeded + failed == items();
+    return settled.nextClearBit(1) > highest;
   }
 
   private void settle(ItemResult line, List<ItemResult> last) {

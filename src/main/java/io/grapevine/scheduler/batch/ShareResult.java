@@ -2,6 +2,7 @@ package io.grapevine.scheduler.batch;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.BatchItem;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Failure;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.JobId;
@@ -80,11 +81,20 @@ public record ShareResult(
         : tally.failed(items, results, failure, end);
   }
 
-  /** The same without the contents of the results, which may be large. */
-  public ShareResult withoutContents() {
+  /**
+   * The same without the contents of the results, which may be large.
+   *
+   * @param keepsPayloads whether the items keep theirs; only a batch that grows needs them again
+   */
+  public ShareResult withoutContents(boolean keepsPayloads) {
+    Bytes none = Bytes.wrap(new byte[0]);
+    List<BatchItem> kept =
+        keepsPayloads
+            ? items
+            : items.stream().map(it -> new BatchItem(it.number(), it.attempt(), none)).toList();
     List<ItemResult> bare = results.stream().map(ItemResult::withoutContent).toList();
     return new ShareResult(
-        share, items, bare, failure, worker, end, endedAt, runTime, restarts, isPart);
+        share, kept, bare, failure, worker, end, endedAt, runTime, restarts, isPart);
   }
 
   /** How many items the worker had time for. */

@@ -30,6 +30,8 @@ import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.NoArchive;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -132,6 +134,19 @@ class JournalBatchResultsTest {
       all.append(new String(lines.next().orElseThrow(), UTF_8));
     }
     assertThat(all.toString()).hasLineCount(2).contains("\"result\":42", "is damaged on the disk");
+  }
+
+  @Test
+  void itemsThatNeverRanComeInBlocksOfLimitedSize() {
+    Job batch = submit(BATCH, batchPayload());
+    conclude(expired(), null);
+    shares.complete();
+    BatchResults lines =
+        new JournalBatchResults(journal, NAMES, batch, BatchPlan.FIXED, 2_500, shares, 0);
+
+    assertThat(Stream.generate(lines::next).takeWhile(Optional::isPresent))
+        .extracting(block -> new String(block.orElseThrow(), UTF_8).lines().count())
+        .containsExactly(1_000L, 1_000L, 500L);
   }
 
   private void finish(int item, boolean again) {
