@@ -63,11 +63,11 @@ const write = (bytes, type, message) => bytes.write(type.encodeDelimited(type.fr
 function isSampled (offer) {
   const wrap = (value) => BigInt.asUintN(64, value)
   let hash = 0xcbf29ce484222325n
-  for (const octet of [...offer.id.toBytesBE(), ...self]) hash = wrap((hash ^ BigInt(octet)) * 0x100000001b3n)
+  for (const octet of self) hash = wrap((hash ^ BigInt(octet)) * 0x100000001b3n)
   hash = wrap((hash ^ hash >> 33n) * 0xff51afd7ed558ccdn)
   hash = wrap((hash ^ hash >> 33n) * 0xc4ceb9fe1a85ec53n)
   hash ^= hash >> 33n
-  return hash % 1_000_000n < BigInt(offer.samplingMillionths)
+  return (Number(hash % 1_000_000n) + 1_000_000 - offer.sampleStart) % 1_000_000 < offer.sampleWidth
 }
 
 /** Answers an offer with the free slots. This worker has no attributes, so it meets no requirement. */

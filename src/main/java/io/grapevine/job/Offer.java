@@ -10,13 +10,11 @@ import java.util.TreeSet;
  * A requester asks for slots, because jobs of one kind wait. Workers answer with a {@link Bid} or a
  * {@link Refusal}. An offer tells nothing of a payload.
  *
- * @param id unique for this requester, also after a restart; decides with the sampling rate which
- *     workers answer
+ * @param id unique for this requester, also after a restart
  * @param type work type of the jobs
  * @param requester the peer that gets the bids
  * @param jobs number of waiting jobs, 1 to {@value #JOBS_MAX}
- * @param samplingRate share of the capable peers that may answer, in millionths, 1 to {@value
- *     #SAMPLE_ALL}
+ * @param sample the part of the workers that may answer
  * @param requirements conditions that a worker must meet; at most {@value Requirements#COUNT_MAX}
  * @param workers the only ones that may answer; empty for any
  */
@@ -25,12 +23,9 @@ public record Offer(
     WorkType type,
     PeerId requester,
     int jobs,
-    int samplingRate,
+    Sample sample,
     List<Requirement> requirements,
     Set<PeerId> workers) {
-  /** The rate at which every capable peer may answer. */
-  public static final int SAMPLE_ALL = 1_000_000;
-
   /** Most jobs that an offer tells of; there may be more. */
   public static final int JOBS_MAX = 1_000_000;
 
@@ -42,9 +37,8 @@ public record Offer(
   public Offer {
     requirements = List.copyOf(requirements);
     workers = Collections.unmodifiableSet(new TreeSet<>(workers));
-    if (jobs < 1 || jobs > JOBS_MAX || samplingRate < 1 || samplingRate > SAMPLE_ALL) {
-      throw new IllegalArgumentException(
-          "an offer is for 1 to %d jobs, at a rate of 1 to %d".formatted(JOBS_MAX, SAMPLE_ALL));
+    if (jobs < 1 || jobs > JOBS_MAX) {
+      throw new IllegalArgumentException("an offer is for 1 to %d jobs".formatted(JOBS_MAX));
     }
     if (requirements.size() > Requirements.COUNT_MAX || workers.size() > JobOptions.WORKERS_MAX) {
       throw new IllegalArgumentException("an offer has too many requirements or workers");

@@ -13,6 +13,7 @@ import io.grapevine.job.OfferAnswer;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Requirements;
+import io.grapevine.job.Sample;
 import io.grapevine.job.ScoredBid;
 import io.grapevine.job.SlotOrigin;
 import io.grapevine.job.WaitReason;
@@ -30,6 +31,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -73,6 +75,12 @@ final class Dispatcher {
    * been this requester that was cut off, and its workers are not all found at the same moment.
    */
   private static final Duration REJOIN_GRACE = Duration.ofSeconds(12);
+
+  /**
+   * The positions by which samples move each second. They go round the ring in about three hours,
+   * so every worker gets its turn, and few connections are new: among 3 000, one in three seconds.
+   */
+  private static final int SAMPLE_DRIFT = 100;
 
   private final PeerId self;
   private final ToIntFunction<WorkType> capable;
@@ -178,6 +186,7 @@ final class Dispatcher {
     answered(
         bid.offer(),
         bid.worker(),
+        true,
         (offer, pool) -> pool.worker(bid.worker()).received(bid, offer.wonBy(bid, now), now));
   }
 
@@ -185,6 +194,7 @@ final class Dispatcher {
     answered(
         refusal.offer(),
         refusal.worker(),
+        refusal.reason() == RefusalReason.BUSY,
         (_, pool) -> {
           if (refusal.reason() == RefusalReason.BUSY) {
             pool.worker(refusal.worker()).busy(refusal.offer(), now);
@@ -195,10 +205,11 @@ final class Dispatcher {
         });
   }
 
-  private void answered(long offer, PeerId worker, BiConsumer<Asked, WorkerPool> answer) {
+  private void answered(
+      long offer, PeerId worker, boolean isSuitable, BiConsumer<Asked, WorkerPool> answer) {
     Asked known = offers.get(offer);
     if (known != null) {
-      pool(known.kind()).offers().answered(worker);
+      pool(known.kind()).offers().answered(worker, isSuitable);
       answer.accept(known, pool(known.kind()));
       changed();
     }
@@ -307,17 +318,21 @@ final class Dispatcher {
   private void publish(Kind kind, int count, JobId first, Instant now) {
     asked.add(kind);
     Set<PeerId> workers = workers(kind, first);
-    int rate =
-        pool(kind)
-            .offers()
-            .ask(count, workers.isEmpty() ? capable.applyAsInt(kind.type()) : 0, now);
+    OptionalInt start = workers.isEmpty() ? OptionalInt.of(sampleStart(now)) : OptionalInt.empty();
+    Sample sample = pool(kind).offers().ask(count, capable.applyAsInt(kind.type()), start, now);
+    pool(kind).forgetOutside(sample, now);
     // The clock may have been set back, but ids never repeat.
     latestOffer = Math.max(latestOffer + 1, now.toEpochMilli() * 1_000);
     offers.put(latestOffer, new Asked(kind, first, now, null));
     int told = Math.min(count, Offer.JOBS_MAX);
     Offer offer =
-        new Offer(latestOffer, kind.type(), self, told, rate, kind.requirements(), workers);
+        new Offer(latestOffer, kind.type(), self, told, sample, kind.requirements(), workers);
     effects.add(new SchedulerEffect.PublishOffer(offer));
+  }
+
+  /** Each requester has its own part of the ring, and uses it for all kinds of jobs. */
+  private int sampleStart(Instant now) {
+    return Math.floorMod(Sample.position(self) + now.getEpochSecond() * SAMPLE_DRIFT, Sample.RING);
   }
 
   /** The only workers that may have any waiting job of this kind; empty for any. */

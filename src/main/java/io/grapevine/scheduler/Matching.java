@@ -5,7 +5,7 @@ import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Requirement;
-import io.grapevine.job.Sampling;
+import io.grapevine.job.Sample;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
@@ -155,10 +155,12 @@ final class Matching {
     if (isWorthAnswers && now.isBefore(answersBy)) {
       return waitUntil(answersBy);
     }
+    // The workers that a growing sample has yet to find are taken to be like the known ones.
+    double reach = Math.max(1, (double) pool.offers().inReach(now) / options.size());
     if (!isTried
         && job.isPredictable()
         && policy(job.spec()) == SelectionPolicy.SOONEST
-        && jobsDoneSooner(best, options, now) >= waiting) {
+        && reach * jobsDoneSooner(best, options, now) >= waiting) {
       return waitUntil(now.plus(part(best.seconds, LOOKS)));
     }
     return Optional.of(best.worker);
@@ -205,7 +207,10 @@ final class Matching {
     List<Option> options = new ArrayList<>();
     for (KnownWorker worker : eligible(job, pool, now)) {
       double seconds = Math.max(worker.expectedSeconds(usual, now), EQUAL_SECONDS);
-      long missed = soft.stream().filter(one -> !one.isMetBy(worker.attributes())).count();
+      long missed =
+          soft.isEmpty()
+              ? 0
+              : soft.stream().filter(one -> !one.isMetBy(worker.attributes())).count();
       double cost = seconds * (1 + (PREFERENCE - 1) * missed / Math.max(1, soft.size()));
       options.add(
           new Option(
@@ -226,7 +231,7 @@ final class Matching {
             .thenComparing(one -> !one.isFree)
             .thenComparing(one -> one.worker.hasRun())
             .thenComparingLong(one -> Math.round(one.worker.cpu() * LOAD_STEPS))
-            .thenComparingLong(one -> Sampling.hash(salt, one.worker.id()));
+            .thenComparingLong(one -> Sample.hash(salt, one.worker.id()));
     return switch (policy(job)) {
       case FAIR ->
           Collections.min(open, Comparator.comparingDouble(this::work).thenComparing(leastUsed));

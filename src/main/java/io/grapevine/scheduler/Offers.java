@@ -5,96 +5,191 @@ import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.Job;
 import io.grapevine.job.Refusal;
-import io.grapevine.job.Sampling;
+import io.grapevine.job.Sample;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.limits.Backoff;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.Set;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The offers for one kind of job, and the answers to the latest one. One offer asks for slots for
  * all waiting jobs, when no slot is good for them. The offer is repeated after growing pauses, and
- * at once when twice as many jobs wait. Each repetition asks a larger sample of the workers.
+ * sooner when twice as many jobs wait.
+ *
+ * <p>In a large network two costs need a limit. Gossip carries each offer to every worker of the
+ * type, so the pauses grow with the number of workers. And each answer needs a connection, so only
+ * a {@link Sample} answers. It is meant to hold 32 workers that can do the jobs, and up to 256 if
+ * many jobs wait or if they wait for long.
+ *
+ * <p>The width of the sample follows from an estimate of the suitable workers. At first these are
+ * all that announce the type; then the answers correct that. For example, 3 000 workers announce a
+ * type, and the jobs need a GPU, which five of them have. The first offer asks 32 and gets only
+ * refusals. So suitable workers are rare, and the second offer asks all. It gets five bids, and
+ * refusals only from the first 32 again.
  */
 final class Offers {
-  /** If there are no more workers than this, each offer asks all: one may be much faster. */
+  /** The fewest suitable workers that a sample is meant to hold. */
   static final int ASKED_MIN = 32;
 
-  /** Pauses between the offers of a kind while its jobs wait. */
-  private static final Backoff PAUSE = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
+  /** The most of them. With those of gossip, their connections stay within a host's limit. */
+  static final int ASKED_MAX = 256;
+
+  /** If there are no more workers than this, each offer asks all: one may be much faster. */
+  private static final int UNSAMPLED_MAX = 64;
+
+  /** An offer that was answered and has left jobs waiting is followed by one this much wider. */
+  private static final int WIDENING = 4;
+
+  /** Most machines have several slots, so a sample has one worker for so many waiting jobs. */
+  private static final int JOBS_PER_WORKER = 2;
+
+  /** The first pause before an offer is repeated. By then the answers have come. */
+  private static final Scaled PAUSE_MIN = new Scaled(Duration.ofMillis(100), Duration.ofSeconds(1));
+
+  /** The longest pause; less than the time after which either side forgets a silent other. */
+  private static final Scaled PAUSE_MAX = new Scaled(Duration.ofSeconds(2), Duration.ofSeconds(4));
 
   /** Shortest time between two offers of a kind, however many jobs come. */
-  private static final Duration INTERVAL_MIN = Duration.ofMillis(5);
+  private static final Scaled INTERVAL_MIN =
+      new Scaled(Duration.ofMillis(5), Duration.ofMillis(500));
 
   /**
    * While slots are used again and again, an offer after this time finds workers that are new, or
    * free, and may be better.
    */
-  private static final Duration REFRESH = Duration.ofSeconds(2);
+  private static final Scaled REFRESH = new Scaled(Duration.ofSeconds(2), Duration.ofMinutes(1));
 
   /** The first answers for a kind may take this much longer: workers have to open their streams. */
   private static final Duration FIRST_ANSWERS = Duration.ofMillis(250);
 
-  private final Set<PeerId> answers = new LinkedHashSet<>();
+  /** The workers that have answered since the latest offer, and whether each is suitable. */
+  private final Map<PeerId, Boolean> answers = new LinkedHashMap<>();
+
   private final Map<PeerId, Refusal> refusals = new LinkedHashMap<>();
   private Instant askedAt = Instant.EPOCH;
   private Instant firstAskedAt = Instant.MAX;
   private Instant unheardAt = Instant.EPOCH;
-  private Backoff pause = PAUSE;
+  private Duration pause = Duration.ZERO;
   private int jobs;
-  private int rate;
   private int expected;
   private int recipients = -1;
 
+  /** The sample of the latest offer; absent if that named its workers, or if there was none. */
+  private @Nullable Sample sample;
+
+  /** The suitable workers that the latest sample was meant to hold. */
+  private int wanted;
+
+  /** The workers of the type, all of which hear an offer. */
+  private int audience;
+
+  /** The suitable workers in the whole network, as the answers suggest; 0 before any have come. */
+  private int suitable;
+
+  /** When the answers of the widest sample have come; the far future while it is narrower. */
+  private Instant growsUntil = Instant.MIN;
+
+  /** A time that grows in proportion to the workers above {@link #ASKED_MIN}, up to a limit. */
+  private record Scaled(Duration least, Duration most) {
+    Duration among(int workers) {
+      return workers <= ASKED_MIN
+          ? least
+          : min(Duration.ofNanos(least.toNanos() / ASKED_MIN * workers), most);
+    }
+  }
+
   /** When the next offer for so many waiting jobs is due. */
   Instant due(int waiting) {
-    return askedAt.plus(waiting >= 2 * jobs ? INTERVAL_MIN : pause.delay());
+    return askedAt.plus(waiting >= 2 * jobs ? INTERVAL_MIN.among(audience) : pause);
   }
 
   /** Whether it is time to look for workers beside those whose slots are used. */
   boolean isRefreshDue(Instant now) {
-    return !now.isBefore(askedAt.plus(REFRESH));
+    return !now.isBefore(askedAt.plus(REFRESH.among(audience)));
   }
 
   /**
-   * Notes the next offer, and returns its sampling rate.
+   * Notes the next offer, and returns its sample.
    *
-   * @param capable number of peers among which a sample is drawn; 0 to ask all
+   * @param capable the number of peers that announce the work type; 0 if none is known
+   * @param start of this requester's samples; absent if the offer names its workers
    */
-  int ask(int waiting, int capable, Instant now) {
+  Sample ask(int waiting, int capable, OptionalInt start, Instant now) {
     boolean isRepeated = jobs > 0;
-    rate = Math.max(Sampling.rateFor(ASKED_MIN, capable), isRepeated ? Sampling.widened(rate) : 0);
-    pause = isRepeated && waiting < 2 * jobs ? pause.next() : PAUSE;
+    boolean isSettled = recipients != 0 && !now.isBefore(askedAt.plus(PAUSE_MIN.among(audience)));
+    if (isSettled && sample != null) {
+      suitable = suitableIn(sample);
+    }
+    int earlier = isRepeated ? wanted * (isSettled && !answers.isEmpty() ? WIDENING : 1) : 0;
+    wanted = Math.clamp(Math.max(waiting / JOBS_PER_WORKER, earlier), ASKED_MIN, ASKED_MAX);
+    audience = Math.max(capable, suitable);
+    int width = widthFor(wanted, suitable > 0 ? suitable : capable);
+    int refusalWidth = Math.min(width, widthFor(ASKED_MIN, audience));
+    sample = start.isPresent() ? new Sample(start.getAsInt(), width, refusalWidth) : null;
+    pause =
+        isRepeated && waiting < 2 * jobs
+            ? min(pause.multipliedBy(2), PAUSE_MAX.among(audience))
+            : PAUSE_MIN.among(audience);
+    boolean isWidest = sample == null || width == Sample.RING || wanted == ASKED_MAX;
+    Instant answeredAt = now.plus(PAUSE_MIN.among(audience));
+    growsUntil = isWidest ? min(growsUntil, answeredAt) : Instant.MAX;
     askedAt = now;
     firstAskedAt = min(firstAskedAt, now);
     jobs = waiting;
     answers.clear();
     expected = Integer.MAX_VALUE;
-    return rate;
+    return sample == null ? Sample.ALL : sample;
+  }
+
+  /** Extrapolates from the answers to the whole network. */
+  private int suitableIn(Sample asked) {
+    // Silence proves little, since the offer may be lost. So the next sample widens by one step.
+    int found = answers.isEmpty() ? wanted / WIDENING : 0;
+    for (Map.Entry<PeerId, Boolean> answer : answers.entrySet()) {
+      found += answer.getValue() && asked.includes(answer.getKey()) ? 1 : 0;
+    }
+    return Math.clamp((long) Math.max(1, found) * Sample.RING / asked.width(), 1, Sample.RING);
+  }
+
+  /** The width of a sample that holds so many of these workers on average. */
+  private static int widthFor(int some, int workers) {
+    return workers <= UNSAMPLED_MAX
+        ? Sample.RING
+        : Math.clamp(Math.ceilDiv((long) Sample.RING * some, workers), 1, Sample.RING);
+  }
+
+  /** The workers that offers will have found soon if jobs keep waiting; 0 if they find no more. */
+  int inReach(Instant now) {
+    return now.isBefore(growsUntil) ? Math.min(suitable > 0 ? suitable : audience, ASKED_MAX) : 0;
   }
 
   /** No job waits any more: the next one gets an offer at once. */
   void satisfied() {
     jobs = 0;
-    pause = PAUSE;
   }
 
   /** Gossip has sent an offer, as {@link SchedulerEvent.OfferPublished} says. */
   void published(int reached, int subscribers) {
     recipients = reached;
     unheardAt = reached == 0 ? askedAt : unheardAt;
-    expected = Math.max(1, Sampling.expected(subscribers, rate));
+    // The size of a sample is a matter of chance, so no job waits for all that it may hold.
+    boolean isSampled = sample != null && sample.refusalWidth() < Sample.RING;
+    expected = isSampled ? ASKED_MIN / 2 : Math.max(1, subscribers);
   }
 
-  void answered(PeerId worker) {
+  /**
+   * Notes an answer.
+   *
+   * @param isSuitable whether the worker has bid, or has refused only because it is busy
+   */
+  void answered(PeerId worker, boolean isSuitable) {
     forgetRefusal(worker);
     if (answers.size() < WorkerPool.WORKERS_MAX) {
-      answers.add(worker);
+      answers.put(worker, isSuitable);
     }
   }
 

@@ -5,11 +5,13 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.RunTimes;
+import io.grapevine.job.Sample;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -65,6 +67,23 @@ final class WorkerPool {
     KnownWorker worker = workers.get(id);
     if (worker != null) {
       worker.absent();
+    }
+  }
+
+  /**
+   * An offer asks only this sample, so no job must wait for the bid of another worker. The others
+   * are removed once they have no job or slot, which keeps the pool and the time of a decision
+   * independent of the size of the network.
+   */
+  void forgetOutside(Sample sample, Instant now) {
+    for (Iterator<KnownWorker> all = workers.values().iterator(); all.hasNext(); ) {
+      KnownWorker worker = all.next();
+      if (!sample.includes(worker.id())) {
+        worker.forgetRoom();
+        if (!worker.isPresent(now)) {
+          all.remove();
+        }
+      }
     }
   }
 

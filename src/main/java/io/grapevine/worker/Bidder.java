@@ -14,7 +14,7 @@ import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.RunTimes;
-import io.grapevine.job.Sampling;
+import io.grapevine.job.Sample;
 import io.grapevine.job.WellFormedText;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -188,7 +188,7 @@ final class Bidder {
       return;
     }
     boolean isMeant = offer.workers().isEmpty() || offer.workers().contains(context.self);
-    if (!isMeant || !Sampling.includes(offer.id(), offer.samplingRate(), context.self)) {
+    if (!isMeant || !offer.sample().includes(context.self)) {
       skip(offer, SkipReason.NOT_SAMPLED);
     } else if (!rates.admits(offer.requester(), context.now())) {
       skip(offer, SkipReason.TOO_OFTEN);
@@ -206,7 +206,12 @@ final class Bidder {
         demand.isRefused = true;
         release(demand);
       }
-      refuse(offer, refusal.get());
+      // A search for a rare machine asks thousands, and a few of their reasons are enough.
+      if (demand != null || offer.sample().wantsRefusalOf(context.self)) {
+        refuse(offer, refusal.get());
+      } else {
+        skip(offer, SkipReason.NOT_SAMPLED);
+      }
       return;
     }
     if (demand == null) {
@@ -513,7 +518,8 @@ final class Bidder {
     Demand demand = demands.get(bid.purpose());
     if (demand == null) {
       PeerId requester = bid.purpose().requester();
-      Offer offer = new Offer(0, kind.type(), requester, 1, 1, kind.requirements(), Set.of());
+      Offer offer =
+          new Offer(0, kind.type(), requester, 1, Sample.ALL, kind.requirements(), Set.of());
       demand = add(bid.purpose(), offer, readiness);
       demand.needs = Needs.of(kind.requirements(), attributes(readiness));
       demand.isRefused = true;

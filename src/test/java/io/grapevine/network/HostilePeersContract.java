@@ -18,6 +18,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
+import io.grapevine.job.Sample;
 import io.grapevine.job.Usage;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.identity.SignedEnvelope;
@@ -341,7 +342,7 @@ abstract class HostilePeersContract {
   }
 
   private static Offer offer(PeerId author) {
-    return new Offer(1, ScriptedRunner.ECHO, author, 1, Offer.SAMPLE_ALL, List.of(), Set.of());
+    return new Offer(1, ScriptedRunner.ECHO, author, 1, Sample.ALL, List.of(), Set.of());
   }
 
   private static Outcome refusal(JobId job, PeerId requester) {

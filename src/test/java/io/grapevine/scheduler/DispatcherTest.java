@@ -10,13 +10,18 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Offer;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
+import io.grapevine.job.Sample;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Settings;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class DispatcherTest {
@@ -61,8 +66,28 @@ class DispatcherTest {
             dispatcher(new JobSpec(job.id(), job.type(), job.payload(), named, null, "ada")),
             START);
 
-    assertThat(offer.samplingRate()).isEqualTo(Offer.SAMPLE_ALL);
+    assertThat(offer.sample()).isEqualTo(Sample.ALL);
     assertThat(offer.workers()).containsExactly(peer(7));
+  }
+
+  @Test
+  void workersThatTheSampleHasPassedAreForgotten() {
+    Dispatcher dispatcher = dispatcher(job);
+    Offer first = offer(dispatcher, START);
+    List<PeerId> workers =
+        IntStream.range(0, 3_200)
+            .mapToObj(JobSamples::peer)
+            .filter(first.sample()::includes)
+            .toList();
+    for (PeerId worker : workers) {
+      dispatcher.refusalReceived(new Refusal(first.id(), worker, RefusalReason.BUSY, ""), START);
+    }
+
+    assertThat(offer(dispatcher, START.plusSeconds(1)).sample().start())
+        .isEqualTo(first.sample().start() + 100);
+    assertThat(dispatcher.pool(Kind.of(job)).workers()).hasSameSizeAs(workers);
+    offer(dispatcher, START.plusSeconds(2_000));
+    assertThat(dispatcher.pool(Kind.of(job)).workers()).isEmpty();
   }
 
   @Test

@@ -4,13 +4,19 @@ import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Offer;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
+import io.grapevine.job.Sample;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class OffersTest {
@@ -58,15 +64,72 @@ class OffersTest {
   }
 
   @Test
-  void offerAsksASampleThatGrows() {
-    capable = 32 * 100;
-    List<Integer> rates = new ArrayList<>();
-    for (int offer = 0; offer < 5; offer++) {
-      rates.add(ask(1, START.plusSeconds(offer)));
-    }
-    assertThat(rates).containsExactly(10_000, 40_000, 160_000, 640_000, Offer.SAMPLE_ALL);
+  void pausesGrowWithTheNetwork() {
+    capable = 3_200;
+    ask(1, START);
+    assertThat(offers.due(1)).isEqualTo(START.plusSeconds(1));
+    assertThat(offers.due(2)).isEqualTo(START.plusMillis(500));
+    assertThat(offers.isRefreshDue(START.plusSeconds(59))).isFalse();
+    IntStream.range(0, 5).forEach(_ -> ask(1, START));
+    assertThat(offers.due(1)).isEqualTo(START.plusSeconds(4));
+  }
+
+  @Test
+  void offerAsksAllOfAFewDozenWorkers() {
+    capable = 64;
+    assertThat(ask(1, START)).isEqualTo(Sample.ALL);
+  }
+
+  @Test
+  void sampleOfBusyWorkersGrowsToItsLimitAndNoFurther() {
+    capable = 3_200;
+    assertThat(answersToOffers(5, _ -> true))
+        .satisfiesExactly(near(32), near(128), near(256), near(256), near(256));
     offers.satisfied();
-    assertThat(ask(1, START.plusSeconds(9))).isEqualTo(10_000);
+    assertThat(ask(1, START.plusSeconds(99)).width()).isBetween(7_000, 13_000);
+  }
+
+  @Test
+  void sampleHasMoreWorkersForMoreJobs() {
+    capable = 3_200;
+    assertThat(ask(200, START).width()).isEqualTo(Sample.RING / 32);
+    assertThat(ask(1_000_000, START).width()).isEqualTo(80_000);
+  }
+
+  @Test
+  void sampleDoesNotGrowBeforeItsAnswersCanHaveCome() {
+    capable = 3_200;
+    assertThat(ask(1, START)).isEqualTo(ask(2, START.plusMillis(500)));
+  }
+
+  @Test
+  void secondOfferFindsARareWorkerWithoutThousandsOfRefusals() {
+    capable = 3_200;
+    assertThat(answersToOffers(2, peer(7)::equals)).satisfiesExactly(near(32), near(32));
+    assertThat(ask(1, START.plusSeconds(99)).width()).isEqualTo(Sample.RING);
+  }
+
+  @Test
+  void sampleGrowsToAllIfTheAnnouncedWorkersAreInvented() {
+    capable = 3_200;
+    assertThat(IntStream.range(0, 5).map(offer -> ask(1, START.plusSeconds(9L * offer)).width()))
+        .containsExactly(10_000, 40_000, 160_000, Sample.RING, Sample.RING);
+  }
+
+  @Test
+  void sampleDoesNotGrowWhileOffersReachNobody() {
+    capable = 3_200;
+    Sample first = ask(1, START);
+    offers.published(0, 0);
+    assertThat(ask(1, START.plusSeconds(9))).isEqualTo(first);
+  }
+
+  @Test
+  void answersNarrowTheSampleOfARequesterThatKnewNoWorker() {
+    ask(1, START);
+    IntStream.range(0, 1_000).forEach(worker -> offers.answered(peer(worker), true));
+    offers.satisfied();
+    assertThat(ask(1, START.plusSeconds(9)).width()).isEqualTo(32_000);
   }
 
   @Test
@@ -77,11 +140,11 @@ class OffersTest {
         .as("the first answers take longer")
         .isEqualTo(START.minusMillis(750));
     ask(1, START);
-    offers.answered(peer(1));
+    offers.answered(peer(1), true);
     assertThat(offers.openSince()).as("gossip still sends it").isEqualTo(START);
     offers.published(2, 2);
     assertThat(offers.openSince()).isEqualTo(START);
-    offers.answered(peer(2));
+    offers.answered(peer(2), true);
     assertThat(offers.openSince()).isEqualTo(Instant.EPOCH);
     assertThat(offers.recipients()).isEqualTo(2);
   }
@@ -92,11 +155,32 @@ class OffersTest {
     Refusal refusal = new Refusal(1, peer(1), RefusalReason.UNSUITABLE, "no gpu");
     offers.refused(refusal);
     assertThat(offers.refusals()).containsExactly(refusal);
-    offers.answered(peer(1));
+    offers.answered(peer(1), true);
     assertThat(offers.refusals()).isEmpty();
   }
 
-  private int ask(int jobs, Instant now) {
-    return offers.ask(jobs, capable, now);
+  /** Repeats the offer for one job, and returns how many workers answer each time. */
+  private List<Integer> answersToOffers(int count, Predicate<PeerId> isSuitable) {
+    List<Integer> answers = new ArrayList<>();
+    for (int offer = 0; offer < count; offer++) {
+      Sample sample = ask(1, START.plusSeconds(9L * offer));
+      List<PeerId> workers =
+          IntStream.range(0, capable)
+              .mapToObj(JobSamples::peer)
+              .filter(
+                  one -> isSuitable.test(one) ? sample.includes(one) : sample.wantsRefusalOf(one))
+              .toList();
+      workers.forEach(one -> offers.answered(one, isSuitable.test(one)));
+      answers.add(workers.size());
+    }
+    return answers;
+  }
+
+  private static Consumer<Integer> near(int expected) {
+    return count -> assertThat(count).isBetween(expected * 2 / 3, expected * 3 / 2);
+  }
+
+  private Sample ask(int jobs, Instant now) {
+    return offers.ask(jobs, capable, OptionalInt.of(0), now);
   }
 }

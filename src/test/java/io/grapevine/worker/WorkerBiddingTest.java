@@ -16,7 +16,7 @@ import io.grapevine.job.Offer;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.ReservationId;
-import io.grapevine.job.Sampling;
+import io.grapevine.job.Sample;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
@@ -173,22 +173,28 @@ class WorkerBiddingTest {
 
   @Test
   void offerOutsideTheSampleIsIgnored() {
-    int rate = Offer.SAMPLE_ALL / 4;
-    int answers = 0;
-    for (int id = 1; id <= 400; id++) {
-      WorkerFixture fixture = WorkerFixture.withSlots(1);
-      Offer offer = new Offer(id, ECHO, peer(REQUESTER), 1, rate, List.of(), Set.of());
-      fixture.offer(offer, Readiness.READY);
-      if (Sampling.includes(id, rate, peer(1))) {
-        answers++;
-        assertThat(fixture.lines()).containsExactly("bid 1 for 100");
-      } else {
-        assertThat(fixture.lines()).isEmpty();
-        assertThat(fixture.reports())
-            .containsExactly(new WorkerReport.Skipped(id, WorkerReport.SkipReason.NOT_SAMPLED));
-      }
-    }
-    assertThat(answers).isBetween(60, 140);
+    WorkerFixture fixture = WorkerFixture.withSlots(1);
+
+    assertThat(fixture.offer(sampled(10, 10, List.of()), Readiness.READY).lines()).isEmpty();
+    assertThat(fixture.reports())
+        .containsExactly(new WorkerReport.Skipped(1, WorkerReport.SkipReason.NOT_SAMPLED));
+    assertThat(fixture.offer(sampled(11, 1, List.of()), Readiness.READY).lines())
+        .containsExactly("bid 1 for 100");
+  }
+
+  @Test
+  void unsuitableWorkerAnswersOnlyInTheFirstPartOfTheSample() {
+    WorkerFixture fixture = WorkerFixture.withSlots(1);
+    List<Requirement> gpu = List.of(new Requirement("gpus", Comparison.AT_LEAST, "1"));
+
+    assertThat(fixture.offer(sampled(99, 10, gpu), Readiness.READY).lines()).isEmpty();
+    assertThat(fixture.offer(sampled(99, 11, gpu), Readiness.READY).lines()).hasSize(1);
+  }
+
+  /** An offer whose sample begins ten positions before the worker. */
+  private static Offer sampled(int width, int refusalWidth, List<Requirement> requirements) {
+    Sample sample = new Sample(Sample.position(peer(1)) - 10, width, refusalWidth);
+    return new Offer(1, ECHO, peer(REQUESTER), 1, sample, requirements, Set.of());
   }
 
   @Test
@@ -230,8 +236,7 @@ class WorkerBiddingTest {
   }
 
   private static Offer offerFor(int id, int worker) {
-    return new Offer(
-        id, ECHO, peer(REQUESTER), 1, Offer.SAMPLE_ALL, List.of(), Set.of(peer(worker)));
+    return new Offer(id, ECHO, peer(REQUESTER), 1, Sample.ALL, List.of(), Set.of(peer(worker)));
   }
 
   private static List<Requirement> hard(String name, Comparison comparison, String value) {

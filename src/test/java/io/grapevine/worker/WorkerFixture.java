@@ -17,6 +17,7 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.ReservationId;
+import io.grapevine.job.Sample;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.Randomised;
@@ -136,8 +137,7 @@ final class WorkerFixture {
   }
 
   Offer offerOf(int requester, WorkType type, int jobs, List<Requirement> requirements) {
-    return new Offer(
-        ++offers, type, peer(requester), jobs, Offer.SAMPLE_ALL, requirements, Set.of());
+    return new Offer(++offers, type, peer(requester), jobs, Sample.ALL, requirements, Set.of());
   }
 
   /** The id of the latest offer. */

@@ -7,6 +7,7 @@ import io.grapevine.job.Bytes;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Requirements;
+import io.grapevine.job.Sample;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
@@ -35,7 +36,9 @@ public final class OfferCodec {
         .setWorkType(offer.type().name())
         .setRequester(WireFields.peerId(offer.requester()))
         .setJobs(offer.jobs())
-        .setSamplingMillionths(offer.samplingRate())
+        .setSampleStart(offer.sample().start())
+        .setSampleWidth(offer.sample().width())
+        .setRefusalWidth(offer.sample().refusalWidth())
         .addAllRequirements(WireFields.requirements(offer.requirements()))
         .addAllWorkers(offer.workers().stream().map(WireFields::peerId).toList())
         .setRequesterRecord(ByteString.copyFrom(requesterRecord))
@@ -69,7 +72,8 @@ public final class OfferCodec {
                     WireFields.workType(offer.getWorkType()),
                     WireFields.peerId(offer.getRequester()),
                     offer.getJobs(),
-                    offer.getSamplingMillionths(),
+                    new Sample(
+                        offer.getSampleStart(), offer.getSampleWidth(), offer.getRefusalWidth()),
                     WireFields.decodeRequirements(offer.getRequirementsList()),
                     workers));
     return new Decoded(decoded, Bytes.wrap(requesterRecord.toByteArray()));

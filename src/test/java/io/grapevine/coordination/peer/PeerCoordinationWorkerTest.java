@@ -21,6 +21,7 @@ import io.grapevine.job.DeclineReason;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Offer;
 import io.grapevine.job.ReservationId;
+import io.grapevine.job.Sample;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.CoordinationSamples;
@@ -276,7 +277,7 @@ class PeerCoordinationWorkerTest {
   }
 
   private static Offer offer() {
-    return new Offer(1, ECHO, REQUESTER, 1, Offer.SAMPLE_ALL, List.of(), Set.of());
+    return new Offer(1, ECHO, REQUESTER, 1, Sample.ALL, List.of(), Set.of());
   }
 
   private static WorkerEvent.AwardReceived award(Assignment assignment) {

@@ -17,7 +17,7 @@ import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.ReservationId;
-import io.grapevine.job.Sampling;
+import io.grapevine.job.Sample;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.gossip.MessageSigner;
@@ -93,7 +93,6 @@ class ProtocolVectorsTest {
         .put("payloadDigest", HEX.formatHex(PAYLOAD.digest().toBytes()))
         .put("digestKey", HEX.formatHex(DIGEST_KEY.array()))
         .put("resultDigest", RESULT_DIGEST.hex());
-    sampling(worker);
     gossip("offer", requester, Topics.offers(TYPE), offer(requester));
     streams(requester, worker);
     outcome(requester, worker);
@@ -112,7 +111,8 @@ class ProtocolVectorsTest {
         .putObject(name)
         .put("privateKey", HEX.formatHex(key.encodedPrivateKey()))
         .put("peerId", key.peerId().toString())
-        .put("peerIdBytes", HEX.formatHex(key.peerId().toBytes()));
+        .put("peerIdBytes", HEX.formatHex(key.peerId().toBytes()))
+        .put("position", Sample.position(key.peerId()));
     return key;
   }
 
@@ -128,21 +128,8 @@ class ProtocolVectorsTest {
     list.statements().forEach(statement -> statements.add(HEX.formatHex(statement.toBytes())));
   }
 
-  private void sampling(KeyPair worker) {
-    var samples = vectors.putArray("sampling");
-    for (long offer : new long[] {OFFER, OFFER + 1, OFFER + 2}) {
-      long hash = Sampling.hash(offer, worker.peerId());
-      samples
-          .addObject()
-          .put("offerId", HEX.toHexDigits(offer))
-          .put("hash", HEX.toHexDigits(hash))
-          .put("lowestSamplingMillionths", Long.remainderUnsigned(hash, Offer.SAMPLE_ALL) + 1);
-    }
-  }
-
   private static byte[] offer(KeyPair requester) throws MalformedException {
-    Offer offer =
-        new Offer(OFFER, TYPE, requester.peerId(), 1, Offer.SAMPLE_ALL, List.of(), Set.of());
+    Offer offer = new Offer(OFFER, TYPE, requester.peerId(), 1, Sample.ALL, List.of(), Set.of());
     PeerRecord record =
         new PeerRecord(requester.peerId(), 1, List.of(Multiaddr.parse("/ip4/192.0.2.1/tcp/4001")));
     return OfferCodec.encode(offer, record.seal(requester).encoded());

@@ -22,6 +22,7 @@ import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.ReservationId;
+import io.grapevine.job.Sample;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.Usage;
@@ -91,7 +92,10 @@ public final class RandomValues {
         type(),
         peer(),
         random.nextInt(1, Offer.JOBS_MAX + 1),
-        random.nextInt(1, Offer.SAMPLE_ALL + 1),
+        new Sample(
+            random.nextInt(Sample.RING),
+            random.nextInt(1_000, Sample.RING + 1),
+            random.nextInt(1, 1_001)),
         requirements(),
         Stream.generate(this::peer).limit(random.nextInt(4)).collect(Collectors.toSet()));
   }
