@@ -45,7 +45,13 @@ final class AttemptBudget {
   }
 
   boolean has(Predicate<Attempt> condition) {
-    return attempts.stream().anyMatch(condition);
+    // Matching asks this for each known worker, so it avoids a stream.
+    for (Attempt attempt : attempts) {
+      if (condition.test(attempt)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   Optional<Attempt> last() {

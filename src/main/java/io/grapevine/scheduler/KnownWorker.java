@@ -371,13 +371,16 @@ final class KnownWorker {
   }
 
   private static double median(Collection<Stopwatch> stopwatches, Instant now) {
+    if (stopwatches.isEmpty()) {
+      return 0;
+    }
     double[] seconds = new double[stopwatches.size()];
     int count = 0;
     for (Stopwatch stopwatch : stopwatches) {
       seconds[count++] = stopwatch.isCurrent(now) ? stopwatch.seconds(now) : 0;
     }
     Arrays.sort(seconds);
-    return count == 0 ? 0 : seconds[(count - 1) / 2];
+    return seconds[(count - 1) / 2];
   }
 
   /**

@@ -317,10 +317,16 @@ public final class Scheduler {
       queue.await(id, KindQueue.of(job.spec, job.pausing()), wanted);
     }
     deadlines.set(id, job.nextDeadline());
-    dispatcher.changed();
+    // A pass looks at every known worker, and the news of a job that keeps its slot changes none.
+    if (wanted > 0 || !job.hasWorker()) {
+      dispatcher.changed();
+    }
   }
 
   private void stored(JobId id, long write) {
+    if (effects.isBehind()) {
+      dispatcher.changed(); // Batches have waited for the journal.
+    }
     effects.answered(id);
     Admission admission = admissions.get(id);
     if (admission != null && admission.write() == write) {
