@@ -1,6 +1,7 @@
 package io.grapevine.job;
 
 import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param variants of the work types that the peer serves at the moment, at most {@value
  *     Variant#COUNT_MAX}
  * @param attributes of the machine, such as its processors and its memory
+ * @param interval the mean time between its announcements, see {@link #intervalAmong}
  */
 public record Announcement(
     PeerId peer,
@@ -26,14 +28,62 @@ public record Announcement(
     @Nullable Load load,
     String version,
     List<Variant> variants,
-    Attributes attributes) {
+    Attributes attributes,
+    Duration interval) {
   /** Longest name. */
   public static final int NAME_LENGTH_MAX = 63;
 
-  /** Copies the types. */
+  /** The interval in a network of up to 50 peers. */
+  public static final Duration INTERVAL_MIN = Duration.ofSeconds(10);
+
+  /** The longest interval, which 9 000 peers reach. */
+  public static final Duration INTERVAL_MAX = Duration.ofMinutes(30);
+
+  /** The time between two announcements of the whole network. */
+  private static final Duration NETWORK_GAP = Duration.ofMillis(200);
+
+  /** The longest time between two announcements of a work type that several peers have. */
+  private static final Duration TYPE_GAP = Duration.ofSeconds(5);
+
+  /** Copies the collections, and brings the interval into its range. */
   public Announcement {
     workTypes = Collections.unmodifiableSortedSet(new TreeSet<>(workTypes));
     variants = List.copyOf(variants);
+    interval = inRange(interval.toMillis());
+  }
+
+  /** An announcement in a small network. */
+  public Announcement(
+      PeerId peer,
+      String name,
+      SortedSet<WorkType> workTypes,
+      @Nullable Load load,
+      String version,
+      List<Variant> variants,
+      Attributes attributes) {
+    this(peer, name, workTypes, load, version, variants, attributes, INTERVAL_MIN);
+  }
+
+  /**
+   * The interval at which a peer announces itself. Every peer hears every announcement, so the
+   * interval grows with the network, as that of RTCP does (RFC 3550, section 6.2): all peers
+   * together send five a second. A peer with a rare work type sends more often, because requesters
+   * find the workers of a type by their announcements.
+   *
+   * @param peers the size of the network
+   * @param alike the number of peers that have the rarest work type of this peer
+   */
+  public static Duration intervalAmong(int peers, int alike) {
+    return inRange(Math.min(NETWORK_GAP.toMillis() * peers, TYPE_GAP.toMillis() * alike));
+  }
+
+  private static Duration inRange(long millis) {
+    return Duration.ofMillis(Math.clamp(millis, INTERVAL_MIN.toMillis(), INTERVAL_MAX.toMillis()));
+  }
+
+  /** Whether the peer announces itself less often than in a small network. */
+  public boolean isOfLargeNetwork() {
+    return interval.compareTo(INTERVAL_MIN) > 0;
   }
 
   /**

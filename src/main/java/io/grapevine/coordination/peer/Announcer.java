@@ -4,6 +4,7 @@ import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.job.Announcement;
+import io.grapevine.job.Sample;
 import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
 import java.time.Duration;
@@ -16,8 +17,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Announces the work types and the load of this peer: often at the start, later once per interval,
- * and within a second after a change of the work types or variants.
+ * Announces the work types and the load of this peer: often at the start, later once per {@link
+ * Announcement#interval}, and within a second after a change of the work types or variants.
  */
 final class Announcer implements DeadlineListener {
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
@@ -25,27 +26,27 @@ final class Announcer implements DeadlineListener {
 
   private final Supplier<Announcement> announcement;
   private final Consumer<Announcement> audience;
-  private final Duration interval;
   private Duration pause = FIRST_PAUSE;
   private Instant due;
+  private Instant announcedAt;
+  private boolean isInLargeNetwork;
   private Instant next;
   private SortedSet<WorkType> workTypes = Collections.emptySortedSet();
   private List<Variant> variants = List.of();
 
-  Announcer(
-      Supplier<Announcement> announcement,
-      Consumer<Announcement> audience,
-      Duration interval,
-      Instant start) {
+  Announcer(Supplier<Announcement> announcement, Consumer<Announcement> audience, Instant start) {
     this.announcement = announcement;
     this.audience = audience;
-    this.interval = interval;
     this.due = start;
+    this.announcedAt = start;
     this.next = start;
   }
 
-  /** Announces soon, since a new peer does not know this one yet. */
+  /** Announces soon, since a new peer does not know this one yet; not in a large network. */
   void peerJoined(Instant now) {
+    if (isInLargeNetwork) {
+      return;
+    }
     Instant soon = now.plus(FIRST_PAUSE);
     due = min(soon, due);
     next = min(soon, next);
@@ -59,8 +60,12 @@ final class Announcer implements DeadlineListener {
   @Override
   public void deadlineReached(Instant now) {
     Announcement latest = announcement.get();
+    isInLargeNetwork = latest.isOfLargeNetwork();
+    // The interval may have shrunk with the network.
+    due = min(due, announcedAt.plus(latest.interval().multipliedBy(2)));
     if (!now.isBefore(due)) {
-      pause = min(pause, interval);
+      pause = isInLargeNetwork ? jittered(latest, now) : min(pause, latest.interval());
+      announcedAt = now;
       due = now.plus(pause);
       pause = pause.multipliedBy(2);
       announce(latest);
@@ -69,6 +74,13 @@ final class Announcer implements DeadlineListener {
     }
     Instant look = now.plus(LOOK_INTERVAL);
     next = min(look, due);
+  }
+
+  /** From a half to one and a half intervals, so that peers that began together drift apart. */
+  private static Duration jittered(Announcement latest, Instant now) {
+    long millis = latest.interval().toMillis();
+    long hash = Sample.hash(now.toEpochMilli(), latest.peer());
+    return Duration.ofMillis(millis / 2 + Math.floorMod(hash, millis));
   }
 
   private void announce(Announcement latest) {

@@ -64,13 +64,10 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   /** Longest wait for the loop thread to end. */
   private static final Duration STOP_LIMIT = Duration.ofSeconds(5);
 
-  /** Pause between two announcements; shorter at the start. */
-  private static final Duration ANNOUNCE_INTERVAL = Duration.ofSeconds(10);
-
   /** Other peers that are remembered. */
   private static final int DIRECTORY_SIZE = 1_000;
 
-  /** After this time, a silent peer is forgotten. */
+  /** After this time, a silent peer of a small network is forgotten. */
   private static final Duration DIRECTORY_TIME_TO_LIVE = Duration.ofSeconds(35);
 
   /** Half-life of the work that a ranking policy sees. */
@@ -133,8 +130,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     this.live = new LiveJobs(this);
     this.admission = new RequestAdmission(bounds, components.catalog());
     this.worker = new WorkerDriver(components, listeners, loop);
-    this.announcer =
-        new Announcer(this::announcement, this::announce, ANNOUNCE_INTERVAL, clock.instant());
+    this.announcer = new Announcer(this::announcement, this::announce, clock.instant());
     this.shutdown =
         new GracefulShutdown(components, loop, scheduler, worker, () -> others.handOverToReplica());
     this.outcomes = new OutcomeWaits(components.journal(), scheduler, loop, watches, shutdown);
@@ -443,7 +439,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         load,
         components.version(),
         isStopping ? List.of() : components.runner().variants(),
-        components.worker().attributes());
+        components.worker().attributes(),
+        directory.interval(available, clock.instant()));
   }
 
   private void announce(Announcement announcement) {

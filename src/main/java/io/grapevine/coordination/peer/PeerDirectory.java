@@ -13,11 +13,16 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The peers that have announced themselves recently, without those that have disconnected since.
  * Safe for use by many threads. No decision may depend on it, because one attacker can announce
  * many identities.
+ *
+ * <p>In a large network the directory has only a part of the peers, because it is full or has not
+ * listened for a whole interval yet. So it estimates their number. If it has all announcements of
+ * the last 20 s, and one of them states an interval of 600 s, that one stands for 30 peers.
  */
 final class PeerDirectory {
   /** Time to connect again in which a peer stays listed. */
@@ -34,14 +39,21 @@ final class PeerDirectory {
   /** When the connections of these known peers ended, and no later sign of them came. */
   private final Map<PeerId, Instant> disconnected = new HashMap<>();
 
-  private final Map<WorkType, Integer> counts = new HashMap<>();
+  /** The directory has all announcements since this time. */
+  private Instant completeSince = Instant.EPOCH;
+
+  /** Estimates of the peers with each work type, and of all peers. */
+  private final Map<WorkType, Double> counts = new HashMap<>();
+
+  private double total;
   private Instant recountAt = Instant.MIN;
 
   /**
    * @param names keep the name of a peer after it is removed here
    * @param sizeMax most peers that are kept; the one that has been silent longest is removed first,
    *     this peer never
-   * @param timeToLive after which a silent peer is forgotten
+   * @param timeToLive after which a silent peer is forgotten; longer in proportion if it states
+   *     more than the shortest interval
    */
   PeerDirectory(PeerNames names, PeerId self, int sizeMax, Duration timeToLive) {
     this.names = names;
@@ -60,15 +72,20 @@ final class PeerDirectory {
       // An earlier announcement may have been sent before the connection ended.
       disconnected.remove(peer);
     }
+    if (peers.keySet().stream().allMatch(self::equals)) {
+      completeSince = now;
+    }
     peers.remove(peer);
     peers.put(peer, new KnownPeer(announcement, now, peer.equals(self)));
     if (peers.size() > sizeMax) {
-      peers.keySet().stream()
-          .filter(known -> !known.equals(self))
-          .findFirst()
-          .ifPresent(this::remove);
+      peers.values().stream().filter(known -> !known.self()).findFirst().ifPresent(this::evict);
     }
     return isNew;
+  }
+
+  private void evict(KnownPeer oldest) {
+    completeSince = oldest.lastSeen();
+    remove(oldest.announcement().peer());
   }
 
   /** The peer is connected again. */
@@ -107,16 +124,38 @@ final class PeerDirectory {
     return all;
   }
 
-  /** The number of peers that announce a work type, counted at most once a second. */
+  /** The estimated number of peers that announce a work type. */
   synchronized int capable(WorkType type, Instant now) {
-    if (!now.isBefore(recountAt)) {
-      recountAt = now.plusSeconds(1);
-      counts.clear();
-      for (KnownPeer known : peers.values()) {
-        known.announcement().workTypes().forEach(one -> counts.merge(one, 1, Integer::sum));
-      }
+    recount(now);
+    return (int) Math.round(counts.getOrDefault(type, 0.0));
+  }
+
+  /** The interval at which this peer should announce itself, if it has these work types. */
+  synchronized Duration interval(Set<WorkType> types, Instant now) {
+    recount(now);
+    int all = (int) Math.round(total);
+    return Announcement.intervalAmong(
+        all, types.stream().mapToInt(type -> capable(type, now)).min().orElse(all));
+  }
+
+  /** Renews the estimates, at most once a second. */
+  private void recount(Instant now) {
+    if (now.isBefore(recountAt)) {
+      return;
     }
-    return counts.getOrDefault(type, 0);
+    recountAt = now.plusSeconds(1);
+    counts.clear();
+    total = 0;
+    double listenedMillis = Math.max(1_000, Duration.between(completeSince, now).toMillis());
+    for (KnownPeer known : peers.values()) {
+      Announcement latest = known.announcement();
+      double weight =
+          latest.isOfLargeNetwork() && !known.self()
+              ? Math.max(1, latest.interval().toMillis() / listenedMillis)
+              : 1;
+      total += weight;
+      latest.workTypes().forEach(type -> counts.merge(type, weight, Double::sum));
+    }
   }
 
   synchronized int size() {
@@ -125,8 +164,19 @@ final class PeerDirectory {
 
   private void forgetSilent(Instant now) {
     Instant oldest = now.minus(timeToLive);
-    while (!peers.isEmpty() && peers.firstEntry().getValue().lastSeen().isBefore(oldest)) {
-      remove(peers.firstEntry().getKey());
-    }
+    peers.values().stream()
+        .takeWhile(known -> known.lastSeen().isBefore(oldest))
+        .filter(known -> isSilent(known, now))
+        .map(known -> known.announcement().peer())
+        .toList()
+        .forEach(this::remove);
+  }
+
+  private boolean isSilent(KnownPeer known, Instant now) {
+    long life =
+        timeToLive.toMillis()
+            * known.announcement().interval().toMillis()
+            / Announcement.INTERVAL_MIN.toMillis();
+    return known.lastSeen().plusMillis(life).isBefore(now);
   }
 }

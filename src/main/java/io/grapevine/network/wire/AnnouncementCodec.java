@@ -12,6 +12,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -49,6 +50,7 @@ public final class AnnouncementCodec {
     var message =
         io.grapevine.network.wire.Announcement.newBuilder()
             .setName(announcement.name())
+            .setIntervalMs(WireFields.millis(announcement.interval()))
             .setVersion(WellFormedText.shortened(announcement.version(), VERSION_LENGTH_MAX));
     announcement.workTypes().stream()
         .limit(WORK_TYPES_MAX)
@@ -103,7 +105,14 @@ public final class AnnouncementCodec {
     require(name.isEmpty() || Announcement.isName(name), "the name of the peer is not printable");
     return new Decoded(
         new Announcement(
-            author, name, types, load, version, variants(message), attributes(message)),
+            author,
+            name,
+            types,
+            load,
+            version,
+            variants(message),
+            attributes(message),
+            Duration.ofMillis(Integer.toUnsignedLong(message.getIntervalMs()))),
         peerRecord(message.getPeerRecord(), author));
   }
 

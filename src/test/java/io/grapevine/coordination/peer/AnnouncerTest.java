@@ -6,6 +6,7 @@ import io.grapevine.job.Announcement;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -13,18 +14,20 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.LongFunction;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class AnnouncerTest {
   @Test
   void announcementsAreFrequentAtTheStartAndThenOncePerInterval() {
-    assertThat(secondsOfAnnouncements(Set.of())).containsExactly(0L, 1L, 3L, 7L, 12L, 17L);
+    assertThat(secondsOfAnnouncements(Set.of())).containsExactly(0L, 1L, 3L, 7L, 15L, 25L, 35L);
   }
 
   @Test
   void changedWorkTypesAreAnnouncedAtOnce() {
     assertThat(secondsOfAnnouncements(Set.of(5L, 9L)))
-        .containsExactly(0L, 1L, 3L, 5L, 7L, 9L, 12L, 17L);
+        .containsExactly(0L, 1L, 3L, 5L, 7L, 9L, 15L, 25L, 35L);
   }
 
   @Test
@@ -41,7 +44,6 @@ class AnnouncerTest {
                     List.of(),
                     Attributes.NONE),
             announced -> {},
-            Duration.ofSeconds(5),
             CoordinationSamples.T0);
     for (int second : new int[] {0, 1, 3}) {
       announcer.deadlineReached(CoordinationSamples.T0.plusSeconds(second));
@@ -53,7 +55,49 @@ class AnnouncerTest {
     assertThat(announcer.nextDeadline()).contains(joined.plusSeconds(1));
   }
 
-  /** In the first 17 seconds, when the work types change after each of these. */
+  @Test
+  void announcementsInALargeNetworkAreRareAndSpreadOut() {
+    List<Long> pauses =
+        IntStream.range(0, 50)
+            .mapToObj(peer -> pauseAfterTheFirst(peer, _ -> Duration.ofSeconds(60)))
+            .toList();
+
+    assertThat(pauses).allMatch(seconds -> seconds >= 30 && seconds <= 90);
+    assertThat(pauses).anyMatch(seconds -> seconds < 45).anyMatch(seconds -> seconds > 75);
+  }
+
+  @Test
+  void announcementComesSoonerWhenTheNetworkShrinks() {
+    assertThat(pauseAfterTheFirst(1, second -> Duration.ofSeconds(second < 40 ? 600 : 10)))
+        .isEqualTo(40);
+  }
+
+  /** The seconds between the first two announcements, while new peers join all the time. */
+  private static long pauseAfterTheFirst(int peer, LongFunction<Duration> intervalAt) {
+    long[] second = {0};
+    List<Long> seconds = new ArrayList<>();
+    Announcer announcer =
+        new Announcer(
+            () ->
+                new Announcement(
+                    JobSamples.peer(peer),
+                    "",
+                    new TreeSet<>(),
+                    null,
+                    "1",
+                    List.of(),
+                    Attributes.NONE,
+                    intervalAt.apply(second[0])),
+            _ -> seconds.add(second[0]),
+            CoordinationSamples.T0);
+    for (; seconds.size() < 2; second[0]++) {
+      announcer.deadlineReached(CoordinationSamples.T0.plusSeconds(second[0]));
+      announcer.peerJoined(CoordinationSamples.T0.plusSeconds(second[0]));
+    }
+    return seconds.getLast();
+  }
+
+  /** In the first 35 seconds, when the work types change after each of these. */
   private static List<Long> secondsOfAnnouncements(Set<Long> changes) {
     SortedSet<WorkType> types = new TreeSet<>();
     List<Long> seconds = new ArrayList<>();
@@ -64,9 +108,8 @@ class AnnouncerTest {
                 new Announcement(
                     CoordinationSamples.SELF, "", types, null, "1", List.of(), Attributes.NONE),
             announced -> seconds.add(Duration.between(CoordinationSamples.T0, now[0]).toSeconds()),
-            Duration.ofSeconds(5),
             CoordinationSamples.T0);
-    while (now[0].isBefore(CoordinationSamples.T0.plusSeconds(17))) {
+    while (now[0].isBefore(CoordinationSamples.T0.plusSeconds(35))) {
       now[0] = announcer.nextDeadline().orElseThrow();
       long second = Duration.between(CoordinationSamples.T0, now[0]).toSeconds();
       if (changes.contains(second)) {

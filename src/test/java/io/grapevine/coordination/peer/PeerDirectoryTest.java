@@ -2,17 +2,24 @@ package io.grapevine.coordination.peer;
 
 import static io.grapevine.testing.CoordinationSamples.T0;
 import static io.grapevine.testing.CoordinationSamples.peer;
+import static io.grapevine.testing.JobSamples.ECHO;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.Attributes;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.NoArchive;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PeerDirectoryTest {
   @Test
@@ -69,6 +76,54 @@ class PeerDirectoryTest {
     assertThat(directory.heard(announcement(1), T0.plusMillis(10))).isFalse();
 
     assertThat(peers(directory, 4)).isEmpty();
+  }
+
+  /** The directory has listened for a moment only, or has been full for long. */
+  @ParameterizedTest
+  @ValueSource(ints = {10, 500})
+  void sizeOfALargeNetworkIsEstimatedFromAPartOfIt(int heard) {
+    PeerDirectory directory = directory(100, Duration.ofSeconds(35));
+    for (int i = 0; i < heard; i++) {
+      directory.heard(announcement(1 + i, Duration.ofMinutes(10)), T0.plusMillis(200L * i));
+    }
+    Instant now = T0.plusMillis(200L * heard);
+
+    assertThat(directory.capable(ECHO, now)).isCloseTo(3_000, withinPercentage(2));
+    assertThat(directory.interval(Set.of(ECHO), now).toSeconds()).isBetween(588L, 612L);
+    assertThat(directory.interval(Set.of(ECHO, new WorkType("rare")), now)).hasSeconds(10);
+  }
+
+  @Test
+  void peersOfASmallNetworkAreCountedExactly() {
+    PeerDirectory directory = directory(100, Duration.ofSeconds(35));
+    for (int i = 1; i <= 50; i++) {
+      directory.heard(announcement(i, Duration.ofSeconds(10)), T0);
+    }
+
+    assertThat(directory.capable(ECHO, T0)).isEqualTo(50);
+    assertThat(directory.interval(Set.of(ECHO), T0)).hasSeconds(10);
+  }
+
+  @Test
+  void peerThatAnnouncesItselfRarelyIsKeptLonger() {
+    PeerDirectory directory = directory(10, Duration.ofSeconds(35));
+    directory.heard(announcement(1, Duration.ofSeconds(100)), T0);
+    directory.heard(announcement(2), T0);
+
+    assertThat(peers(directory, 350)).containsExactly(peer(1));
+    assertThat(peers(directory, 351)).isEmpty();
+  }
+
+  private static Announcement announcement(int number, Duration interval) {
+    return new Announcement(
+        peer(number),
+        "",
+        new TreeSet<>(Set.of(ECHO)),
+        null,
+        "1",
+        List.of(),
+        Attributes.NONE,
+        interval);
   }
 
   private static PeerDirectory directory(int sizeMax, Duration timeToLive) {

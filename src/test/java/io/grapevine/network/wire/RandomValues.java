@@ -249,7 +249,8 @@ public final class RandomValues {
         load,
         text(64),
         List.of(),
-        attributes());
+        attributes(),
+        Duration.ofSeconds(random.nextInt(10, 1_800)));
   }
 
   WorkMessage.Award award() {
