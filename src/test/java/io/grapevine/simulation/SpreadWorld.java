@@ -7,7 +7,6 @@ import static java.util.Objects.requireNonNull;
 import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Attributes;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Bytes;
@@ -75,18 +74,25 @@ final class SpreadWorld {
       new PriorityQueue<>(
           Comparator.comparing(Happening::at).thenComparingLong(Happening::sequence));
   private final RandomGenerator random;
+  private final Links links;
   private final Map<PeerId, Machine> machines = new LinkedHashMap<>();
   private final Map<PeerId, Requester> requesters = new LinkedHashMap<>();
   private Instant now = START;
   private long sequence;
   private int peers;
+  private int living;
   private int jobs;
   private int unfinished;
 
   private record Happening(Instant at, long sequence, Runnable what) {}
 
   SpreadWorld(long seed) {
-    random = Randomised.ofSeed(seed);
+    this(seed, new Links() {});
+  }
+
+  SpreadWorld(long seed, Links links) {
+    this.random = Randomised.ofSeed(seed);
+    this.links = links;
   }
 
   Instant now() {
@@ -132,6 +138,7 @@ final class SpreadWorld {
   Machine endpoint(int processors, int cores, double speed, WorkType... types) {
     Machine machine = new Machine(JobSamples.peer(++peers), processors, cores, speed, types);
     machines.put(machine.id, machine);
+    living++;
     return machine;
   }
 
@@ -186,7 +193,7 @@ final class SpreadWorld {
               Settings.scheduler(id),
               SpreadWorld.this::nextJob,
               _ -> 0,
-              _ -> machines.size(),
+              _ -> living,
               _ -> BatchPlan.FIXED);
     }
 
@@ -228,6 +235,7 @@ final class SpreadWorld {
     }
 
     private void carryOut(SchedulerEffect effect) {
+      links.sent(id, effect, now);
       switch (effect) {
         case SchedulerEffect.Write write -> {
           unwritten.add(write);
@@ -242,6 +250,7 @@ final class SpreadWorld {
           workers.put(dial.attempt(), worker);
           Assignment assignment = new Assignment(id, dial.attempt(), dial.reservation());
           worker.tell(
+              id,
               new WorkerEvent.AwardReceived(
                   assignment,
                   dial.job().type(),
@@ -256,18 +265,21 @@ final class SpreadWorld {
         case SchedulerEffect.SendPayload(AttemptId attempt, Content payload) -> {
           Machine worker = requireNonNull(workers.get(attempt));
           worker.tell(
+              id,
               new WorkerEvent.PayloadReceived(
                   requireNonNull(worker.assignments.get(attempt)), payload));
         }
         case SchedulerEffect.AcknowledgeResult(AttemptId attempt) -> {
           Machine worker = requireNonNull(workers.remove(attempt));
           worker.tell(
+              id,
               new WorkerEvent.ResultAcknowledged(
                   requireNonNull(worker.assignments.remove(attempt))));
         }
         case SchedulerEffect.AbandonAttempt(AttemptId attempt, var _) -> {
           Machine worker = requireNonNull(workers.remove(attempt));
           worker.tell(
+              id,
               new WorkerEvent.CancelReceived(requireNonNull(worker.assignments.remove(attempt))));
         }
         case SchedulerEffect.ReadShares request ->
@@ -315,16 +327,22 @@ final class SpreadWorld {
       List<Machine> able =
           machines.values().stream().filter(each -> each.isAlive && each.does(offer)).toList();
       for (Machine machine : able) {
-        machine.tell(new WorkerEvent.OfferReceived(offer, 0, 0, Readiness.READY));
+        // A worker ignores the offer if it is not in the sample, so that event is spared.
+        if (offer.sample().includes(machine.id)) {
+          after(
+              machine.trip.plus(links.gossipDelay(id, machine.id, now)),
+              () -> machine.handle(new WorkerEvent.OfferReceived(offer, 0, 0, Readiness.READY)));
+        }
       }
+      int neighbours = Math.min(able.size(), Links.NEIGHBOURS);
       after(
           TRIP,
-          () -> handle(new SchedulerEvent.OfferPublished(offer.id(), able.size(), able.size())));
+          () -> handle(new SchedulerEvent.OfferPublished(offer.id(), neighbours, neighbours)));
     }
 
     /** A message of a worker arrives. */
-    private void tell(SchedulerEvent event) {
-      after(TRIP, () -> handle(event));
+    private void tell(PeerId worker, SchedulerEvent event) {
+      after(TRIP.plus(links.delay(id, worker, now)), () -> handle(event));
     }
   }
 
@@ -365,7 +383,7 @@ final class SpreadWorld {
       this.config =
           Settings.worker(concurrency)
               .processors(processors)
-              .attributes(Attributes.of(Map.of("name", id.toString())))
+              .attributes(MessageSizes.attributes(id, cores))
               .config();
       this.worker = new Worker(id, config, Randomised.ofSeed(random.nextLong()));
     }
@@ -383,6 +401,12 @@ final class SpreadWorld {
       return config.concurrency().containsKey(offer.type());
     }
 
+    /** The worker finds in its ledger that it has done jobs of so many seconds at speed 1. */
+    void hasDone(double seconds) {
+      Duration took = Duration.ofMillis(Math.round(seconds / speed * 1e3));
+      handle(new WorkerEvent.RunTimesFound(COMPUTE, List.of(took)));
+    }
+
     /** From now on the machine has this speed. */
     void becomes(double next) {
       advance();
@@ -393,19 +417,23 @@ final class SpreadWorld {
     /** Loses power. The requesters notice that the connections are gone. */
     void die() {
       isAlive = false;
+      living--;
       runs.clear();
       for (Requester requester : requesters.values()) {
-        requester.tell(new SchedulerEvent.Disconnected(id));
+        if (links.areConnected(requester.id, id, now)) {
+          requester.tell(id, new SchedulerEvent.Disconnected(id));
+        }
         List.copyOf(assignments.values()).stream()
             .filter(each -> each.requester().equals(requester.id))
             .forEach(
-                each -> requester.tell(new AttemptEvent.ConnectionLost(each.attempt(), "reset")));
+                each ->
+                    requester.tell(id, new AttemptEvent.ConnectionLost(each.attempt(), "reset")));
       }
     }
 
     /** A message of a requester arrives. */
-    private void tell(WorkerEvent event) {
-      after(trip, () -> handle(event));
+    private void tell(PeerId requester, WorkerEvent event) {
+      after(trip.plus(links.delay(requester, id, now)), () -> handle(event));
     }
 
     private void handle(WorkerEvent event) {
@@ -416,11 +444,12 @@ final class SpreadWorld {
     }
 
     private void carryOut(WorkerEffect effect) {
+      links.sent(effect);
       switch (effect) {
         case WorkerEffect.SendBid(PeerId to, var bid) ->
-            requester(to).tell(new SchedulerEvent.BidReceived(bid));
+            requester(to).tell(id, new SchedulerEvent.BidReceived(bid));
         case WorkerEffect.SendRefusal(PeerId to, var refusal) ->
-            requester(to).tell(new SchedulerEvent.RefusalReceived(refusal));
+            requester(to).tell(id, new SchedulerEvent.RefusalReceived(refusal));
         case WorkerEffect.ConfirmAward(Assignment to, boolean _) ->
             news(to, new AttemptEvent.AwardConfirmed(to.attempt()));
         case WorkerEffect.DeclineAward(Assignment to, var reason, String detail) ->
@@ -468,7 +497,7 @@ final class SpreadWorld {
     }
 
     private void news(Assignment to, AttemptEvent event) {
-      requester(to.requester()).tell(event);
+      requester(to.requester()).tell(id, event);
     }
 
     /** Work done in a second for each run. */

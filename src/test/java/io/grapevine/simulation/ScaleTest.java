@@ -1,0 +1,43 @@
+package io.grapevine.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.simulation.ScaleRun.Arrivals;
+import io.grapevine.simulation.ScaleRun.Result;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Bounds the costs that must not grow with the network. {@link ScaleSimulation} prints them all.
+ */
+class ScaleTest {
+  private final MessageSizes sizes = new MessageSizes();
+
+  @Test
+  void loneJobAmongHundredsCostsOneOfferAndAFewDozenAnswers() {
+    Result result = ScaleRun.of(sizes, 300, Arrivals.LONE, 1);
+
+    assertThat(result.traffic().offers).isEqualTo(result.jobs());
+    assertThat(result.traffic().answers).isLessThan(40L * result.jobs());
+    assertThat(result.traffic().connectionsMax).isLessThan(64);
+    assertThat(result.firstAward().toMillis()).isLessThan(500);
+  }
+
+  @Test
+  @Tag("slow")
+  void burstAmongHundredsKeepsToTheLimitOfConnectionsAndAvoidsSlowMachines() {
+    Result result = ScaleRun.of(sizes, 600, Arrivals.BURST, 1);
+
+    assertThat(result.traffic().offers).isLessThan(12);
+    assertThat(result.traffic().connectionsMax).isLessThan(320);
+    assertThat(result.lastSeconds()).as("the slowest machines need 16 s").isLessThan(12);
+  }
+
+  @Test
+  void runIsDecidedByItsSeed() {
+    assertThat(ScaleRun.of(sizes, 30, Arrivals.LONE, 7))
+        .usingRecursiveComparison()
+        .comparingOnlyFields("firstAward", "lastSeconds", "traffic.directBytes")
+        .isEqualTo(ScaleRun.of(sizes, 30, Arrivals.LONE, 7));
+  }
+}
