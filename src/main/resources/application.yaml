@@ -69,6 +69,8 @@ server:
   port: 8080
   shutdown: graceful
   tomcat:
+    # There are no sessions to expire, so an idle peer need not wake for them.
+    background-processor-delay: 5m
     # Behind a proxy neither the scheme nor the host is known for certain.
     use-relative-redirects: true
     # A connection beyond this backlog is tried again after a second, and later jobs overtake its job.

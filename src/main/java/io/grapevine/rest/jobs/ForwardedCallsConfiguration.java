@@ -3,6 +3,7 @@ package io.grapevine.rest.jobs;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.membership.NetworkMembers;
+import io.grapevine.rest.QuietHttpProtocol;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.AccessRules;
@@ -95,7 +96,7 @@ class ForwardedCallsConfiguration {
 
     @Override
     public void customize(TomcatServletWebServerFactory factory) {
-      Connector connector = new Connector();
+      Connector connector = new Connector(new QuietHttpProtocol());
       // Tomcat deletes the file of a socket twice, with a warning, unless it binds the socket
       // early.
       // Spring Boot forbids that just before it initialises the connectors.
