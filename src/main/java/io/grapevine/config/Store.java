@@ -12,6 +12,7 @@ import io.grapevine.storage.jobs.SqlResultStore;
 import io.grapevine.storage.ledger.SqlOutcomeLedger;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.storage.sql.Dialect;
 import java.time.InstantSource;
 
 /** The database of a peer, with the retention limits for jobs and outcomes. */
@@ -20,6 +21,9 @@ record Store(Database database, JournalConfig jobsKept, int outcomesKept) implem
   private static final long IN_MEMORY_BYTES_MAX = 256L << 20;
 
   Store {
+    if (database.dialect() == Dialect.SQLITE) {
+      jobsKept = jobsKept.unshared();
+    }
     if (!database.isDurable()) {
       jobsKept = jobsKept.atMost(IN_MEMORY_MAX, IN_MEMORY_BYTES_MAX);
       outcomesKept = Math.min(outcomesKept, IN_MEMORY_MAX);

@@ -53,6 +53,9 @@ final class Lease implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Lease.class);
   private static final int TICKS_PER_LEASE = 3;
 
+  /** Without other requesters, a renewal only shows that the store works, and costs an fsync. */
+  private static final int TICKS_PER_RENEWAL_ALONE = 12;
+
   /** Jobs that are taken over before the lease is renewed. */
   private static final int CLAIMS_PER_TICK = 100;
 
@@ -66,6 +69,7 @@ final class Lease implements AutoCloseable {
   private final Function<JobId, List<JobEvent>> loader;
   private final Runnable onLoss;
   private final Duration tick;
+  private final boolean mayBeShared;
   private final AtomicBoolean lost = new AtomicBoolean();
   private final CountDownLatch closed = new CountDownLatch(1);
   private final Map<String, Gone> suspects = new HashMap<>();
@@ -74,6 +78,10 @@ final class Lease implements AutoCloseable {
   private final Set<JobId> candidates = ConcurrentHashMap.newKeySet();
 
   private volatile long epoch;
+
+  /** Whether no other requester can take over jobs of this one, or has left any to it. */
+  private volatile boolean isAlone;
+
   private volatile @Nullable Thread thread;
 
   /**
@@ -83,17 +91,18 @@ final class Lease implements AutoCloseable {
   Lease(
       PeerId self,
       Database database,
-      Duration lease,
+      JournalConfig config,
       JobTables tables,
       Function<JobId, List<JobEvent>> loader,
       Runnable onLoss) {
     this.self = self;
     this.writer = database.writer();
-    this.owners = new Owners(self, database.dialect(), lease);
+    this.owners = new Owners(self, database.dialect(), config.lease());
+    this.mayBeShared = config.mayBeShared();
     this.tables = tables;
     this.loader = loader;
     this.onLoss = onLoss;
-    this.tick = lease.dividedBy(TICKS_PER_LEASE);
+    this.tick = config.lease().dividedBy(TICKS_PER_LEASE);
   }
 
   /** Begins a new epoch, which fences any other process that runs with the same identity. */
@@ -162,7 +171,7 @@ final class Lease implements AutoCloseable {
         LOG.debug("The lease could not be renewed", failed);
       }
       try {
-        isClosed = closed.await(more ? 0 : tick.toNanos(), TimeUnit.NANOSECONDS);
+        isClosed = more ? closed.getCount() == 0 : awaitTick();
       } catch (InterruptedException stopped) {
         Thread.currentThread().interrupt();
         return;
@@ -170,10 +179,24 @@ final class Lease implements AutoCloseable {
     }
   }
 
+  /** Waits until the next renewal is due; true if this was closed meanwhile. */
+  private boolean awaitTick() throws InterruptedException {
+    for (int ticks = 1; !closed.await(tick.toNanos(), TimeUnit.NANOSECONDS); ticks++) {
+      if (!isAlone || lost.get() || !writer.health().works() || ticks == TICKS_PER_RENEWAL_ALONE) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   private void renew() {
     try {
       long current = epoch;
-      write(batch -> owners.renew(batch, current));
+      write(
+          batch -> {
+            owners.renew(batch, current);
+            isAlone = !mayBeShared && candidates.isEmpty() && !owners.hasOthers(batch);
+          });
     } catch (Owners.EpochOverException over) {
       lost.set(true);
     }

@@ -69,6 +69,14 @@ final class Owners {
         epoch);
   }
 
+  /** Whether another requester has unfinished jobs. */
+  boolean hasOthers(WriteBatch batch) throws SQLException {
+    return batch.exists(
+        "SELECT 1 FROM owners WHERE peer <> ?"
+            + " AND EXISTS (SELECT 1 FROM jobs WHERE owner = peer AND outcome IS NULL)",
+        self.toString());
+  }
+
   /** Renews the lease. */
   void renew(WriteBatch batch, long epoch) throws SQLException {
     batch.addRequired(

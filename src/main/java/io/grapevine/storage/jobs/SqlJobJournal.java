@@ -119,7 +119,7 @@ public final class SqlJobJournal implements JobJournal {
     this.writer = database.writer();
     this.tables = new JobTables(self, database);
     this.contents = database.contents();
-    this.lease = new Lease(self, database, config.lease(), tables, this::load, this::markAllBroken);
+    this.lease = new Lease(self, database, config, tables, this::load, this::markAllBroken);
     this.retention = new Retention(database, config, clock, this::forget);
     this.isDurable = database.isDurable();
     this.callbacks = new SqlCallbackOutbox(self, database, tables);
