@@ -28,6 +28,11 @@ public class ServiceConfiguration {
         peer, () -> System.exit(SpringApplication.exit(context, () -> 1)));
   }
 
+  @Bean
+  IdleHeap idleHeap() {
+    return IdleHeap.start();
+  }
+
   /** The readiness group includes this indicator by its name. */
   @Bean("network")
   HealthIndicator networkHealth(Peer peer, NetworkProperties network) {

@@ -44,7 +44,10 @@ public final class JavaOptions {
               // Java does not start with a first heap that is larger than the operator's limit.
               "-Xm[sxn].*|-XX:(Max|Min|Initial)(HeapSize|RAM).*",
               "-XX:(Max)?MetaspaceSize.*",
-              "-XX:SweeperThreshold.*")
+              "-XX:SweeperThreshold.*",
+              "-XX:TrimNativeHeap.*|-Xlog:trimnative.*",
+              // Diagnostic options must follow the one that unlocks them.
+              "-XX:[+-]?(UnlockDiagnostic|AsyncDeflation|ServiceThread).*")
           .map(Pattern::compile)
           .toList();
 
@@ -79,6 +82,8 @@ public final class JavaOptions {
     if (!missing.isEmpty()) {
       List<String> command = new ArrayList<>();
       command.add(self.command().get());
+      // A later Java may lack a diagnostic option. This one has checked those of the operator.
+      command.add("-XX:+IgnoreUnrecognizedVMOptions");
       command.addAll(missing);
       // The operator's own archive of classes fits the given jar only.
       Optional<Path> copy =

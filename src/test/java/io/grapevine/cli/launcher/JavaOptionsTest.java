@@ -127,6 +127,12 @@ class JavaOptionsTest {
   }
 
   @Test
+  void diagnosticOptionsAreLeftToAnOperatorWhoUnlocksThem() {
+    assertThat(JavaOptions.missing(List.of("-XX:+UnlockDiagnosticVMOptions")))
+        .noneMatch(option -> option.matches(".*(Deflation|Cleanup).*"));
+  }
+
+  @Test
   void harmlessOptionLeavesOutNoOther() {
     assertThat(JavaOptions.missing(List.of("--enable-native-access=ALL-UNNAMED")))
         .isNotEmpty()

@@ -1,0 +1,70 @@
+package io.grapevine.config;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryUsage;
+import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Gives back the heap that a burst of work has left. The serial collector shrinks the heap only in
+ * a full collection, and an idle peer allocates so little that none would come for weeks. So this
+ * starts one after a minute in which the process has hardly used the processor.
+ */
+final class IdleHeap implements AutoCloseable {
+  private static final Duration INTERVAL = Duration.ofMinutes(1);
+
+  /** Processor time of an interval, below which the process is idle: 2 % of one core. */
+  private static final Duration IDLE_CPU_MAX = INTERVAL.dividedBy(50);
+
+  /** The collector gives back 0, 10, 40 and then 100 % of the surplus. */
+  private static final int COLLECTIONS_MAX = 4;
+
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().daemon().name("grapevine-idle-heap").factory());
+
+  private Duration cpuBefore = Duration.ZERO;
+  private int collections;
+
+  /** Begins to watch this process. */
+  static IdleHeap start() {
+    IdleHeap heap = new IdleHeap();
+    long seconds = INTERVAL.toSeconds();
+    Future<?> _ =
+        heap.timer.scheduleWithFixedDelay(heap::check, seconds, seconds, TimeUnit.SECONDS);
+    return heap;
+  }
+
+  private void check() {
+    MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
+    ProcessHandle.current()
+        .info()
+        .totalCpuDuration()
+        .filter(cpu -> isCollectionDue(cpu, heap))
+        .ifPresent(_ -> System.gc());
+  }
+
+  /**
+   * Decides at the end of an interval.
+   *
+   * @param cpu processor time of the process so far
+   */
+  boolean isCollectionDue(Duration cpu, MemoryUsage heap) {
+    boolean isIdle = cpu.minus(cpuBefore).compareTo(IDLE_CPU_MAX) < 0;
+    cpuBefore = cpu;
+    if (!isIdle) {
+      collections = 0;
+    }
+    boolean isDue = isIdle && heap.getCommitted() > heap.getInit() && collections < COLLECTIONS_MAX;
+    collections += isDue ? 1 : 0;
+    return isDue;
+  }
+
+  @Override
+  public void close() {
+    timer.shutdownNow();
+  }
+}
