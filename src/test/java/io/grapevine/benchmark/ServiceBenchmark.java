@@ -15,16 +15,17 @@ import java.util.stream.Collectors;
  * The service as a user meets it: fresh processes from the built jar, with their store, and 1 KiB
  * {@code echo} jobs over HTTP with {@code Prefer: wait}. Run with {@code ./mvnw -q -Pbenchmark}.
  *
- * <p>{@code -Dbenchmark.options} takes {@code rounds=}, {@code seconds=} of load, {@code
- * workers=4,16}, {@code processes=one,each} (one for all peers, one for each), and any number of
- * variants that take turns, as {@code NAME=[JAR][,JVM OPTION…]}; see {@link ServiceVariant}.
+ * <p>{@code -Dbenchmark.options} takes {@code rounds=}, {@code seconds=} of load, {@code settling=}
+ * seconds before the idle figures (timers slow down after 70), {@code workers=4,16}, {@code
+ * processes=one,each} (one for all peers, one for each), and any number of variants that take
+ * turns, as {@code NAME=[JAR][,JVM OPTION…]}; see {@link ServiceVariant}.
  */
 final class ServiceBenchmark {
   private static final Map<String, String> DEFAULTS =
-      Map.of("rounds", "1", "seconds", "20", "processes", "one,each", "workers", "3");
+      Map.of(
+          "rounds", "1", "seconds", "20", "settling", "3", "processes", "one,each", "workers", "3");
   private static final int FIRST_JOBS = 500;
   private static final int CALLERS = 64;
-  private static final Duration SETTLING = Duration.ofSeconds(3);
   private static final Duration IDLE = Duration.ofSeconds(10);
 
   private ServiceBenchmark() {}
@@ -55,6 +56,7 @@ final class ServiceBenchmark {
                 variant,
                 processes.equals("one"),
                 workers,
+                Duration.ofSeconds(options.integer("settling")),
                 load,
                 figure -> table.add(row, variant.name(), figure));
           }
@@ -71,6 +73,7 @@ final class ServiceBenchmark {
       ServiceVariant variant,
       boolean oneProcess,
       int workers,
+      Duration settling,
       Duration load,
       Consumer<Measurement> figures)
       throws Exception {
@@ -80,7 +83,7 @@ final class ServiceBenchmark {
       service.awaitFirstJob(client);
       figures.accept(Measurement.low("start to first job, s", (System.nanoTime() - start) / 1e9));
       firstJobs(service, client, figures);
-      idle(service, figures);
+      idle(service, settling, figures);
       underLoad(service, client, load, figures);
     }
   }
@@ -111,11 +114,17 @@ final class ServiceBenchmark {
         Measurement.low(jobs + "writes each", (double) (service.writes() - writes) / FIRST_JOBS));
   }
 
-  private static void idle(ServiceProcesses service, Consumer<Measurement> figures)
+  private static void idle(
+      ServiceProcesses service, Duration settling, Consumer<Measurement> figures)
       throws IOException, InterruptedException {
-    Thread.sleep(SETTLING);
+    Thread.sleep(settling);
     Duration before = service.cpu();
+    double wakeUps = service.wakeUpsOfEach();
     Thread.sleep(IDLE);
+    figures.accept(
+        Measurement.low(
+            "idle, wake-ups/s of a process",
+            (service.wakeUpsOfEach() - wakeUps) / IDLE.toSeconds()));
     double cpu = service.cpu().minus(before).toMillis();
     figures.accept(Measurement.low("idle, CPU %", 100 * cpu / IDLE.toMillis()));
     figures.accept(Measurement.low("idle, memory MiB", service.residentMebibytes()));

@@ -134,10 +134,19 @@ final class ServiceProcesses implements AutoCloseable {
 
   /** Changes of threads so far, as Linux counts them for the threads that are alive. */
   long contextSwitches() throws IOException {
+    return countOfThreads("\\w+_ctxt_switches:.*");
+  }
+
+  /** How often a thread has gone to sleep so far, on average for one process. */
+  double wakeUpsOfEach() throws IOException {
+    return (double) countOfThreads("voluntary_ctxt_switches:.*") / concerned().size();
+  }
+
+  private long countOfThreads(String line) throws IOException {
     long sum = 0;
     for (Process process : concerned()) {
       try (Stream<Path> threads = Files.list(Path.of("/proc/" + process.pid() + "/task"))) {
-        sum += threads.mapToLong(thread -> count(thread.resolve("status"), "ctxt_switches:")).sum();
+        sum += threads.mapToLong(thread -> count(thread.resolve("status"), line)).sum();
       }
     }
     return sum;
@@ -145,19 +154,19 @@ final class ServiceProcesses implements AutoCloseable {
 
   /** System calls that wrote to a file or socket so far. */
   long writes() {
-    return count("io", "syscw:");
+    return count("io", "syscw:.*");
   }
 
-  private long count(String file, String name) {
+  private long count(String file, String line) {
     return concerned().stream()
-        .mapToLong(process -> count(Path.of("/proc/" + process.pid(), file), name))
+        .mapToLong(process -> count(Path.of("/proc/" + process.pid(), file), line))
         .sum();
   }
 
-  private static long count(Path file, String name) {
+  private static long count(Path file, String pattern) {
     try {
       return Files.readAllLines(file).stream()
-          .filter(line -> line.contains(name))
+          .filter(line -> line.matches(pattern))
           .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
           .sum();
     } catch (IOException ended) {
@@ -167,7 +176,7 @@ final class ServiceProcesses implements AutoCloseable {
 
   /** Memory that all processes but the bystander occupy, as Linux counts it. */
   double residentMebibytes() {
-    return (double) count("status", "VmRSS:") / KIB;
+    return (double) count("status", "VmRSS:.*") / KIB;
   }
 
   /** Asks the processes to stop, and ends those that do not. */
