@@ -9,6 +9,7 @@ import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +23,6 @@ import java.util.function.Supplier;
  */
 final class Announcer implements DeadlineListener {
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
-  private static final Duration LOOK_INTERVAL = Duration.ofSeconds(1);
 
   private final Supplier<Announcement> announcement;
   private final Consumer<Announcement> audience;
@@ -72,7 +72,8 @@ final class Announcer implements DeadlineListener {
     } else if (!latest.workTypes().equals(workTypes) || !latest.variants().equals(variants)) {
       announce(latest);
     }
-    Instant look = now.plus(LOOK_INTERVAL);
+    // On the full second, as RecentActivity, so that an idle loop wakes once for both.
+    Instant look = now.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
     next = min(look, due);
   }
 

@@ -2,6 +2,7 @@ package io.grapevine.coordination.peer;
 
 import static java.time.Duration.ZERO;
 import static java.time.temporal.ChronoUnit.MINUTES;
+import static java.time.temporal.ChronoUnit.SECONDS;
 
 import io.grapevine.coordination.Activity;
 import io.grapevine.coordination.CoordinationListener;
@@ -23,7 +24,6 @@ import java.util.function.IntSupplier;
 /** The activity of the last hour, in memory. The loop thread records; any thread may read. */
 final class RecentActivity implements CoordinationListener, DeadlineListener {
   private static final Duration KEPT = Duration.ofHours(1);
-  private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(1);
   private static final int BATCH_JOBS_MAX = 100_000;
 
   private final InstantSource clock;
@@ -68,7 +68,7 @@ final class RecentActivity implements CoordinationListener, DeadlineListener {
 
   @Override
   public void deadlineReached(Instant now) {
-    nextSample = now.plus(SAMPLE_INTERVAL);
+    nextSample = now.truncatedTo(SECONDS).plusSeconds(1);
     record(queueDepth.getAsInt(), 0, 0, ZERO);
   }
 

@@ -47,8 +47,11 @@ public final class Discovery implements AutoCloseable {
   private static final Duration LINKS_INTERVAL = Duration.ofMinutes(1);
   private static final Duration CLOSE_WAIT = Duration.ofSeconds(3);
 
-  /** Longest pause between two evaluations of the table. */
+  /** Longest pause between two evaluations of the table after a change. */
   private static final Duration TURN_MAX = Duration.ofSeconds(5);
+
+  /** That pause doubles up to this one while nothing changes. */
+  private static final Duration TURN_IDLE = Duration.ofSeconds(40);
 
   /** Shortest pause, so that many candidates cannot keep a core busy. */
   private static final Duration TURN_MIN = Duration.ofMillis(100);
@@ -256,11 +259,13 @@ public final class Discovery implements AutoCloseable {
   }
 
   private void dialLoop() {
+    long longest = TURN_MAX.toNanos();
     try {
       do {
         changes.drainPermits();
-        long nanos = Math.min(dialDue(wantedTopics()).toNanos(), TURN_MAX.toNanos());
-        boolean _ = changes.tryAcquire(nanos, TimeUnit.NANOSECONDS);
+        long nanos = Math.min(dialDue(wantedTopics()).toNanos(), longest);
+        boolean hasChanged = changes.tryAcquire(nanos, TimeUnit.NANOSECONDS);
+        longest = hasChanged ? TURN_MAX.toNanos() : Math.min(2 * longest, TURN_IDLE.toNanos());
       } while (pause(TURN_MIN));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -290,7 +295,7 @@ public final class Discovery implements AutoCloseable {
     if (closed.getCount() > 0) {
       table.due(connected, now).forEach(this::startDial);
     }
-    return table.nextDue(now).map(now::until).orElse(TURN_MAX);
+    return table.nextDue(now).map(now::until).orElse(TURN_IDLE);
   }
 
   DialTable.Connected connected(Map<String, Set<PeerId>> wanted) {

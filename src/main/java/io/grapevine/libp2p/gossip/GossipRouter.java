@@ -107,6 +107,25 @@ public final class GossipRouter {
     return Optional.of(nextHeartbeat);
   }
 
+  /**
+   * Whether a heartbeat would only age counters and caches, so that the driver may delay it until
+   * the next event. That is so in a small network, where all subscribers are in the mesh.
+   */
+  public boolean isSettled() {
+    return state.promises.size() == 0
+        && state.peers.size() <= state.config.mesh().meshSizeMax()
+        && state.peers.values().stream().allMatch(this::isSettled);
+  }
+
+  private boolean isSettled(PeerState peer) {
+    return !peer.isSlow
+        && peer.slowBeats == 0
+        && state.score(peer) >= 0
+        && state.meshes.values().stream()
+            .allMatch(
+                mesh -> !peer.topics.contains(mesh.topic()) || mesh.members().contains(peer.id));
+  }
+
   /** Topics subscribed to, in the order of subscription. */
   public Set<String> topics() {
     return new LinkedHashSet<>(state.meshes.keySet());

@@ -14,11 +14,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The recurring task of a host. It closes connections that time out, that are surplus, or whose
- * peer was removed from the network, and sends Identify pushes.
+ * peer was removed from the network, and sends Identify pushes. It runs four times a second while
+ * connections are busy or changing, and otherwise once.
  */
 final class Maintenance implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);
   private static final long INTERVAL_MILLIS = 250;
+  private static final long IDLE_INTERVAL_MILLIS = 1_000;
+
+  /** Fewer bytes between two runs, such as pings and gossip, fill no window of a stream. */
+  private static final long IDLE_BYTES_MAX = 128 << 10;
+
+  /** Runs without activity after which the longer interval begins. */
+  private static final int RUNS_UNTIL_IDLE = 8;
 
   /** A relayed connection drains this many times longer: it costs less than a broken transfer. */
   private static final int RELAYED_PATIENCE = 20;
@@ -35,6 +43,8 @@ final class Maintenance implements AutoCloseable {
   private final Trimmer trimmer;
   private final List<LongConsumer> tasks = new CopyOnWriteArrayList<>();
   private final CountDownLatch closed = new CountDownLatch(1);
+  private long bytesMoved;
+  private int idleRuns;
 
   Maintenance(HostContext host, PrivateNetwork network, Identify identify, Trimmer trimmer) {
     this.host = host;
@@ -49,12 +59,13 @@ final class Maintenance implements AutoCloseable {
   }
 
   void start() {
-    Thread.ofVirtual().name("libp2p-maintenance").start(this::run);
+    // The timer of a virtual thread would wake three threads each time.
+    Thread.ofPlatform().daemon().name("libp2p-maintenance").start(this::run);
   }
 
   private void run() {
     try {
-      while (!closed.await(INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+      while (!closed.await(nextPauseMillis(), TimeUnit.MILLISECONDS)) {
         try {
           once(System.nanoTime());
         } catch (RuntimeException e) {
@@ -65,6 +76,25 @@ final class Maintenance implements AutoCloseable {
     } catch (InterruptedException e) {
       LOG.debug("maintenance was interrupted");
     }
+  }
+
+  private long nextPauseMillis() {
+    List<PeerLink> links = host.table().all();
+    long before = bytesMoved;
+    bytesMoved = links.stream().mapToLong(link -> link.connection().bytesMoved()).sum();
+    boolean isIdle =
+        Math.abs(bytesMoved - before) < IDLE_BYTES_MAX
+            && links.size() == host.table().peers().size()
+            && links.stream().allMatch(Maintenance::isSettled);
+    idleRuns = isIdle ? Math.min(idleRuns + 1, RUNS_UNTIL_IDLE) : 0;
+    // A ping must leave well before its connection counts as unresponsive.
+    long idle =
+        Math.clamp(host.times().keepAlive().toMillis() / 10, INTERVAL_MILLIS, IDLE_INTERVAL_MILLIS);
+    return idleRuns == RUNS_UNTIL_IDLE ? idle : INTERVAL_MILLIS;
+  }
+
+  private static boolean isSettled(PeerLink link) {
+    return link.connection().usable() && link.connection().inDoubt().isZero();
   }
 
   private void once(long now) {

@@ -226,7 +226,12 @@ final class OutgoingQueue {
           return nextBatch();
         }
       }
-      boolean _ = wakeUps.tryAcquire(wait, TimeUnit.NANOSECONDS);
+      if (wait == Long.MAX_VALUE) {
+        // Each timed wait of a virtual thread wakes the JDK's timer thread.
+        wakeUps.acquire();
+      } else {
+        boolean _ = wakeUps.tryAcquire(wait, TimeUnit.NANOSECONDS);
+      }
     }
   }
 

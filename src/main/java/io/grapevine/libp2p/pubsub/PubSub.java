@@ -180,6 +180,9 @@ public final class PubSub implements GossipService {
             .limit(1)
             .anyMatch(ConnectionSnapshot::outbound);
     router.post(new Event.PeerConnected(peer, outbound));
+    // Peers that meet often dial each other, and a heartbeat moves the stream off the surplus
+    // connection.
+    router.keepAwake();
     OutgoingStream stream =
         new OutgoingStream(peer, host, router, config, observer, this::removePeer);
     outgoing.put(peer, stream);

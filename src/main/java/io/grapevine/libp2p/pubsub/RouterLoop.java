@@ -5,6 +5,7 @@ import io.grapevine.libp2p.gossip.Event;
 import io.grapevine.libp2p.gossip.GossipRouter;
 import io.grapevine.libp2p.gossip.QueueLimits;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -28,6 +29,12 @@ final class RouterLoop {
 
   private static final Logger LOG = LoggerFactory.getLogger(RouterLoop.class);
 
+  /** An idle peer delays a heartbeat by this time if the router has no need of it. */
+  private static final Duration SETTLED_DELAY = Duration.ofSeconds(9);
+
+  /** Heartbeats are punctual for this time after {@link #keepAwake}. */
+  private static final Duration AWAKE_TIME = Duration.ofMinutes(1);
+
   private final GossipRouter router;
   private final InstantSource clock;
   private final Duration callWait;
@@ -39,6 +46,7 @@ final class RouterLoop {
   private final Semaphore room;
   private final Semaphore bytes;
   private final Thread thread;
+  private Instant awakeUntil = Instant.MIN;
 
   /**
    * @param effects carries out an effect on the router's thread; returns to how many peers a
@@ -68,6 +76,11 @@ final class RouterLoop {
 
   void close() {
     thread.interrupt();
+  }
+
+  /** Keeps heartbeats punctual for a while, for work of theirs that the router does not know. */
+  void keepAwake() {
+    mailbox.add(() -> awakeUntil = clock.instant().plus(AWAKE_TIME));
   }
 
   /** Posts a local event. */
@@ -117,11 +130,12 @@ final class RouterLoop {
     List<Runnable> batch = new ArrayList<>();
     try {
       while (true) {
+        long delay = mayRest() ? SETTLED_DELAY.toNanos() : 0;
+        Runnable first = mailbox.poll(timeLeft() + delay, TimeUnit.NANOSECONDS);
         if (timeLeft() <= 0) {
           runSafely(() -> handle(new Event.DeadlineReached()));
           runSafely(heartbeat);
         }
-        Runnable first = mailbox.poll(timeLeft(), TimeUnit.NANOSECONDS);
         if (first != null) {
           batch.add(first);
           mailbox.drainTo(batch);
@@ -134,6 +148,10 @@ final class RouterLoop {
     }
     // Callers that still wait get an answer.
     mailbox.forEach(RouterLoop::runSafely);
+  }
+
+  private boolean mayRest() {
+    return mailbox.isEmpty() && clock.instant().isAfter(awakeUntil) && router.isSettled();
   }
 
   /** Nanoseconds until the router's next deadline. */

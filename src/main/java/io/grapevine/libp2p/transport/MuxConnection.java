@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -49,9 +50,9 @@ import org.jspecify.annotations.Nullable;
  * or a reset for the writer. Otherwise two peers whose TCP send buffers are both full would each
  * wait for the other to read.
  *
- * <p>Reads and writes on the socket do not time out by themselves. The host calls {@link #tick}
- * several times a second, which pings a silent remote, and closes the connection if the remote
- * stays silent or a write stays blocked for {@link ConnectionTimes#unresponsive}.
+ * <p>Reads and writes on the socket do not time out by themselves. The host calls {@link #tick} at
+ * least once a second, which pings a silent remote, and closes the connection if the remote stays
+ * silent or a write stays blocked for {@link ConnectionTimes#unresponsive}.
  */
 public final class MuxConnection {
   private static final int EXPECTED_CONTROL_BYTES = 512;
@@ -79,6 +80,7 @@ public final class MuxConnection {
   private volatile long lastOpened = startedAt;
   private volatile long lastReceived = startedAt;
   private volatile long doubtedAt = startedAt;
+  private final LongAdder bytesMoved = new LongAdder();
 
   /** When the current write to the socket began; 0 between writes. */
   private volatile long writingSince;
@@ -288,6 +290,11 @@ public final class MuxConnection {
         });
   }
 
+  /** Bytes that were sent and received so far. */
+  public long bytesMoved() {
+    return bytesMoved.sum();
+  }
+
   /** Asks the remote for a sign of life, unless it has been asked already. */
   public void ping() {
     change(() -> session.ping((int) TimeUnit.NANOSECONDS.toMillis(System.nanoTime())));
@@ -331,6 +338,7 @@ public final class MuxConnection {
       while (count >= 0) {
         count = channel.receive(this::feed);
         lastReceived = System.nanoTime();
+        bytesMoved.add(Math.max(0, count));
         listener.bytesIn(Math.max(0, count));
       }
       terminate(CloseReason.Kind.REMOTE, "closed by the remote");
@@ -377,6 +385,7 @@ public final class MuxConnection {
         writingSince = System.nanoTime();
         int count = channel.send(end);
         writingSince = 0;
+        bytesMoved.add(count);
         listener.bytesOut(count);
       }
       channel.endOutput();

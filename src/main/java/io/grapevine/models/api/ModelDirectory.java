@@ -38,13 +38,13 @@ final class ModelDirectory implements WorkTypeCustomizer, AutoCloseable {
   private static final int NAMED_MAX = 20;
 
   private static final Duration RETRY_AFTER = Duration.ofSeconds(20);
-  private static final long READ_SECONDS = 2;
+  private static final long READ_SECONDS = 5;
 
   private final CoordinationService service;
   private final RecentModels recent;
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
-          Thread.ofVirtual().name("grapevine-models").factory());
+          Thread.ofPlatform().daemon().name("grapevine-models").factory());
 
   private List<KnownPeer> peers = List.of();
   private List<Entry> served = List.of();

@@ -3,6 +3,7 @@ package io.grapevine.network.ledgersync;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.libp2p.host.ConnectionSnapshot;
+import io.grapevine.libp2p.host.PeerListener;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -34,7 +36,13 @@ import org.slf4j.LoggerFactory;
 public final class LedgerSync implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LedgerSync.class);
   private static final int FORGERS_MAX = 1_000;
-  private static final Duration TICK = Duration.ofSeconds(1);
+
+  /** Time between two looks at the clock, while no connection begins or ends. */
+  private static final Duration TICK = Duration.ofSeconds(10);
+
+  /** Wait after a change of the connections, in which further ones follow and Identify ends. */
+  private static final Duration SETTLING = Duration.ofMillis(500);
+
   private static final Duration WINDOW_MAX = Duration.ofMinutes(5);
 
   /** Peers that have to answer for one window. */
@@ -66,6 +74,8 @@ public final class LedgerSync implements AutoCloseable {
   private final LedgerClient client;
   private final Set<PeerId> forgers = Collections.newSetFromMap(new BoundedMap<>(FORGERS_MAX));
   private final CountDownLatch closed = new CountDownLatch(1);
+  private final Semaphore changes = new Semaphore(0);
+  private final Duration tick;
   private final Thread thread;
   private Window window;
   private boolean disconnected = true;
@@ -105,7 +115,9 @@ public final class LedgerSync implements AutoCloseable {
       InstantSource clock,
       InstantSource wall,
       NetworkObserver observer,
-      Duration readLimit) {
+      Duration readLimit,
+      Duration tick) {
+    this.tick = tick;
     this.network = network;
     this.wall = wall;
     this.observer = observer;
@@ -118,7 +130,21 @@ public final class LedgerSync implements AutoCloseable {
             .orElse(now.minus(FIRST_WINDOW));
     this.window = new Window(since, now);
     network.host().register(new LedgerServer(ledger, clock).binding(observer));
-    this.thread = Thread.ofVirtual().name("grapevine-ledger-sync").start(this::run);
+    network
+        .host()
+        .addListener(
+            new PeerListener() {
+              @Override
+              public void peerConnected(PeerId peer) {
+                changes.release();
+              }
+
+              @Override
+              public void peerDisconnected(PeerId peer) {
+                changes.release();
+              }
+            });
+    this.thread = Thread.ofPlatform().daemon().name("grapevine-ledger-sync").start(this::run);
   }
 
   /**
@@ -128,17 +154,25 @@ public final class LedgerSync implements AutoCloseable {
    */
   public static LedgerSync start(
       PeerNetwork network, OutcomeLedger ledger, InstantSource clock, NetworkObserver observer) {
-    return new LedgerSync(network, ledger, clock, InstantSource.system(), observer, READ_LIMIT);
+    return new LedgerSync(
+        network, ledger, clock, InstantSource.system(), observer, READ_LIMIT, TICK);
   }
 
   private void run() {
     try {
       do {
+        changes.drainPermits();
         tick();
-      } while (!closed.await(TICK.toMillis(), TimeUnit.MILLISECONDS));
+      } while (awaitTick());
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Waits for the next tick or a change of the connections; false if this is closed. */
+  private boolean awaitTick() throws InterruptedException {
+    boolean hasChanged = changes.tryAcquire(tick.toMillis(), TimeUnit.MILLISECONDS);
+    return !closed.await(hasChanged ? SETTLING.toMillis() : 0, TimeUnit.MILLISECONDS);
   }
 
   private void tick() {
@@ -191,6 +225,7 @@ public final class LedgerSync implements AutoCloseable {
   @Override
   public void close() {
     closed.countDown();
+    changes.release();
     try {
       if (!thread.join(CLOSE_LIMIT)) {
         thread.interrupt();

@@ -20,6 +20,7 @@ final class Contacts {
   private final NetworkMembers members;
   private final HandOverStore store;
   private final Instant start;
+  private final Runnable onGreetingDue;
   private final Map<PeerId, Contact> contacts = new ConcurrentHashMap<>();
 
   /** One member. Until it says otherwise, it may be a requester. */
@@ -45,7 +46,13 @@ final class Contacts {
     }
   }
 
-  Contacts(PeerId self, NetworkMembers members, HandOverStore store, Instant start) {
+  Contacts(
+      PeerId self,
+      NetworkMembers members,
+      HandOverStore store,
+      Instant start,
+      Runnable onGreetingDue) {
+    this.onGreetingDue = onGreetingDue;
     this.self = self;
     this.members = members;
     this.store = store;
@@ -66,8 +73,14 @@ final class Contacts {
   void disconnected(PeerId peer) {
     Contact known = contacts.get(peer);
     if (known != null) {
-      known.isGreeted = false;
+      greetAgain(known);
     }
+  }
+
+  /** The peer may have missed something, which the next hello makes up for. */
+  void greetAgain(Contact other) {
+    other.isGreeted = false;
+    onGreetingDue.run();
   }
 
   /** The other members, also those that are off. */

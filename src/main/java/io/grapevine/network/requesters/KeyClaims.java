@@ -339,7 +339,7 @@ final class KeyClaims {
     } catch (IOException failed) {
       LOG.debug("Peer {} did not answer for a key", other.peer, failed);
       other.isSilent = true;
-      other.isGreeted = false;
+      context.contacts().greetAgain(other);
       return Optional.empty();
     }
   }

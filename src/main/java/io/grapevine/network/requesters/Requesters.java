@@ -79,6 +79,11 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Requesters.class);
 
   private static final Duration TICK = Duration.ofSeconds(1);
+
+  /** After so many ticks with nothing to do, each of the next ones takes ten times as long. */
+  private static final int TICKS_UNTIL_IDLE = 30;
+
+  private static final Duration IDLE_TICK = TICK.multipliedBy(10);
   private static final int STREAMS_PER_PEER = 4;
   private static final int PROOFS_MAX = 16;
 
@@ -105,12 +110,14 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
   /** Held while transfers are sent or settled. */
   private final ReentrantLock sending = new ReentrantLock();
 
-  private final Semaphore wakeUps = new Semaphore(0);
+  private final Semaphore wakeUps;
+  private int idleTicks;
   private volatile boolean isClosed;
   private volatile boolean hasHandedOver;
   private volatile boolean mayBeUnsettled = true;
 
-  private Requesters(RequestersContext context, NetworkMembers members) {
+  private Requesters(RequestersContext context, NetworkMembers members, Semaphore wakeUps) {
+    this.wakeUps = wakeUps;
     this.context = context;
     this.host = context.host();
     this.members = members;
@@ -136,12 +143,15 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
       NetworkMembers members,
       PeerNames names) {
     InstantSource clock = InstantSource.system();
-    Contacts contacts = new Contacts(host.peerId(), members, store, clock.instant());
+    Semaphore wakeUps = new Semaphore(0);
+    Contacts contacts =
+        new Contacts(host.peerId(), members, store, clock.instant(), wakeUps::release);
     HandOverChains chains = new HandOverChains(host.peerId(), members, store);
     Requesters started =
         new Requesters(
             new RequestersContext(host, config, local, store, names, contacts, chains, clock),
-            members);
+            members,
+            wakeUps);
     host.register(started.claims.binding());
     host.register(
         new ProtocolBinding(Topics.REQUESTERS_PROTOCOL, STREAMS_PER_PEER, started::serve));
@@ -163,7 +173,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
             contacts.disconnected(peer);
           }
         });
-    Thread.ofVirtual().name("grapevine-requesters").start(started::run);
+    Thread.ofPlatform().daemon().name("grapevine-requesters").start(started::run);
     return started;
   }
 
@@ -171,10 +181,13 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
     try {
       while (awaitTick()) {
         try {
-          var _ = greetAll(false);
+          if (!greetAll(false).isEmpty() || mayBeUnsettled) {
+            idleTicks = 0;
+          }
           directory.maintain(host::isConnected, this::isMember);
           settle();
         } catch (JournalException unreachable) {
+          idleTicks = 0;
           LOG.debug("The store is not available for other requesters", unreachable);
         }
       }
@@ -183,9 +196,11 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
     }
   }
 
-  /** Waits for the next tick or a new peer; false if this is closed. */
+  /** Waits for the next tick or a change of the peers; false if this is closed. */
   private boolean awaitTick() throws InterruptedException {
-    boolean _ = wakeUps.tryAcquire(TICK.toNanos(), TimeUnit.NANOSECONDS);
+    Duration pause = idleTicks < TICKS_UNTIL_IDLE ? TICK : IDLE_TICK;
+    boolean hasChanged = wakeUps.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
+    idleTicks = hasChanged ? 0 : Math.min(idleTicks + 1, TICKS_UNTIL_IDLE);
     wakeUps.drainPermits();
     return !isClosed;
   }
@@ -476,6 +491,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
             "The job is over, or not one that this peer has stored. It stays where it is.");
       }
       mayBeUnsettled = true;
+      wakeUps.release();
       sender.handOver(jobs, successor, end);
     } finally {
       sending.unlock();

@@ -52,6 +52,7 @@ class LedgerSyncTest {
   private static final KeyPair REQUESTER = KeyPair.generate(new SecureRandom());
   private static final KeyPair WORKER = KeyPair.generate(new SecureRandom());
   private static final Duration DAY = Duration.ofDays(1);
+  private static final Duration TICK = Duration.ofSeconds(1);
   private static final InstantSource CLOCK = InstantSource.system();
 
   private final PeerNetwork away = Networks.OWN.start();
@@ -157,7 +158,13 @@ class LedgerSyncTest {
     try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE);
         LedgerSync _ =
             new LedgerSync(
-                away, own, processor, wall::get, NetworkObserver.NONE, Duration.ofMinutes(1))) {
+                away,
+                own,
+                processor,
+                wall::get,
+                NetworkObserver.NONE,
+                Duration.ofMinutes(1),
+                TICK)) {
       away.host()
           .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
       await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 10);
@@ -208,7 +215,8 @@ class LedgerSyncTest {
     away.host().connect(hostile.id(), hostile.host.addresses(), Duration.ofSeconds(5));
     heard(theirs, 30, Instant.now());
     try (LedgerSync _ =
-            new LedgerSync(away, own, CLOCK, CLOCK, NetworkObserver.NONE, Duration.ofMillis(500));
+            new LedgerSync(
+                away, own, CLOCK, CLOCK, NetworkObserver.NONE, Duration.ofMillis(500), TICK);
         LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
       away.host()
           .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
