@@ -78,7 +78,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   private final Set<Execution> running = ConcurrentHashMap.newKeySet();
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
-          Thread.ofVirtual().name("grapevine-runs").factory());
+          Thread.ofPlatform().daemon().name("grapevine-runs").factory());
   private final IdleSlots idle = new IdleSlots(timer);
 
   /**

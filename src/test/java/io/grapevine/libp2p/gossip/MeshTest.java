@@ -16,6 +16,15 @@ class MeshTest {
   private final MeshSizes sizes = bench.config.mesh();
 
   @Test
+  void routerIsSettledOnlyWhileAllSubscribersAreInTheMesh() {
+    bench.subscribe().connect(1, 3).join(1, 3);
+    assertThat(bench.router.isSettled()).isTrue();
+
+    bench.receive(3, rpc -> rpc.prune(TOPIC, 60));
+    assertThat(bench.router.isSettled()).isFalse();
+  }
+
+  @Test
   void graftsAreAcceptedUpToTheMaximum() {
     bench.subscribe().connect(1, 20).join(1, 20);
     graftAll(20);
