@@ -1,6 +1,12 @@
 package io.grapevine.rest;
 
 import java.nio.channels.SocketChannel;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.coyote.Processor;
 import org.apache.coyote.http11.Http11NioProtocol;
 import org.apache.tomcat.util.net.NioEndpoint;
@@ -13,8 +19,8 @@ import org.apache.tomcat.util.net.SocketWrapperBase;
  * <p>Tomcat creates this class by its name, so it is public and has no arguments.
  */
 public class QuietHttpProtocol extends Http11NioProtocol {
-  private final Object timer = new Object();
-  private boolean isTimerAllowed;
+  private final Set<Processor> waiting = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean isScheduled = new AtomicBoolean();
 
   /** Creates the protocol with its endpoint. */
   public QuietHttpProtocol() {
@@ -24,31 +30,35 @@ public class QuietHttpProtocol extends Http11NioProtocol {
   @Override
   public void addWaitingProcessor(Processor processor) {
     super.addWaitingProcessor(processor);
-    synchronized (timer) {
-      if (isTimerAllowed) {
-        super.startAsyncTimeout();
-      }
-    }
+    waiting.add(processor);
+    startAsyncTimeout();
   }
 
-  /** Tomcat calls this at the start and then once a minute, which ends a needless timer. */
+  @Override
+  public void removeWaitingProcessor(Processor processor) {
+    super.removeWaitingProcessor(processor);
+    waiting.remove(processor);
+  }
+
+  /** Replaces Tomcat's own timer, which cannot be started again after a stop. */
   @Override
   protected void startAsyncTimeout() {
-    synchronized (timer) {
-      isTimerAllowed = true;
-      if (getWaitingProcessorCount() > 0) {
-        super.startAsyncTimeout();
-      } else {
-        super.stopAsyncTimeout();
+    if (!waiting.isEmpty() && getEndpoint().isRunning() && isScheduled.compareAndSet(false, true)) {
+      try {
+        Future<?> _ = getUtilityExecutor().schedule(this::checkTimeouts, 1, TimeUnit.SECONDS);
+      } catch (RejectedExecutionException stopping) {
+        isScheduled.set(false);
       }
     }
   }
 
-  @Override
-  protected void stopAsyncTimeout() {
-    synchronized (timer) {
-      isTimerAllowed = false;
-      super.stopAsyncTimeout();
+  private void checkTimeouts() {
+    try {
+      long now = System.currentTimeMillis();
+      waiting.forEach(processor -> processor.timeoutAsync(now));
+    } finally {
+      isScheduled.set(false);
+      startAsyncTimeout();
     }
   }
 

@@ -42,8 +42,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -78,12 +76,6 @@ import org.slf4j.LoggerFactory;
 public final class Requesters implements OtherRequesters, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Requesters.class);
 
-  private static final Duration TICK = Duration.ofSeconds(1);
-
-  /** After so many ticks with nothing to do, each of the next ones takes ten times as long. */
-  private static final int TICKS_UNTIL_IDLE = 30;
-
-  private static final Duration IDLE_TICK = TICK.multipliedBy(10);
   private static final int STREAMS_PER_PEER = 4;
   private static final int PROOFS_MAX = 16;
 
@@ -110,14 +102,13 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
   /** Held while transfers are sent or settled. */
   private final ReentrantLock sending = new ReentrantLock();
 
-  private final Semaphore wakeUps;
-  private int idleTicks;
+  private final Ticks ticks;
   private volatile boolean isClosed;
   private volatile boolean hasHandedOver;
   private volatile boolean mayBeUnsettled = true;
 
-  private Requesters(RequestersContext context, NetworkMembers members, Semaphore wakeUps) {
-    this.wakeUps = wakeUps;
+  private Requesters(RequestersContext context, NetworkMembers members, Ticks ticks) {
+    this.ticks = ticks;
     this.context = context;
     this.host = context.host();
     this.members = members;
@@ -143,15 +134,14 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
       NetworkMembers members,
       PeerNames names) {
     InstantSource clock = InstantSource.system();
-    Semaphore wakeUps = new Semaphore(0);
-    Contacts contacts =
-        new Contacts(host.peerId(), members, store, clock.instant(), wakeUps::release);
+    Ticks ticks = new Ticks();
+    Contacts contacts = new Contacts(host.peerId(), members, store, clock.instant(), ticks::wake);
     HandOverChains chains = new HandOverChains(host.peerId(), members, store);
     Requesters started =
         new Requesters(
             new RequestersContext(host, config, local, store, names, contacts, chains, clock),
             members,
-            wakeUps);
+            ticks);
     host.register(started.claims.binding());
     host.register(
         new ProtocolBinding(Topics.REQUESTERS_PROTOCOL, STREAMS_PER_PEER, started::serve));
@@ -163,7 +153,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
           @Override
           public void peerIdentified(PeerId peer, Set<String> protocols) {
             if (protocols.contains(Topics.REQUESTERS_PROTOCOL) && identified.add(peer)) {
-              started.wakeUps.release();
+              started.ticks.wake();
             }
           }
 
@@ -179,30 +169,21 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
 
   private void run() {
     try {
-      while (awaitTick()) {
+      for (ticks.await(); !isClosed; ticks.await()) {
         try {
           if (!greetAll(false).isEmpty() || mayBeUnsettled) {
-            idleTicks = 0;
+            ticks.noteBusy();
           }
           directory.maintain(host::isConnected, this::isMember);
           settle();
         } catch (JournalException unreachable) {
-          idleTicks = 0;
+          ticks.noteBusy();
           LOG.debug("The store is not available for other requesters", unreachable);
         }
       }
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  /** Waits for the next tick or a change of the peers; false if this is closed. */
-  private boolean awaitTick() throws InterruptedException {
-    Duration pause = idleTicks < TICKS_UNTIL_IDLE ? TICK : IDLE_TICK;
-    boolean hasChanged = wakeUps.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
-    idleTicks = hasChanged ? 0 : Math.min(idleTicks + 1, TICKS_UNTIL_IDLE);
-    wakeUps.drainPermits();
-    return !isClosed;
   }
 
   /** Without a list of members, no peer can be removed. */
@@ -399,7 +380,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
     Instant begin = context.clock().instant();
     try {
       receiver.awaitTransfer();
-      Calls.await(greetAll(false), TICK);
+      Calls.await(greetAll(false), Ticks.INTERVAL);
       if (isStoreShared()) {
         return;
       }
@@ -483,7 +464,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
             "%s does not answer. Start it, or use another machine."
                 .formatted(context.names().label(successor)));
       }
-      Calls.await(greetAll(true), TICK);
+      Calls.await(greetAll(true), Ticks.INTERVAL);
       List<SizedJob> jobs =
           store.unfinished().stream().filter(job -> only == null || job.id().equals(only)).toList();
       if (only != null && jobs.isEmpty()) {
@@ -491,7 +472,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
             "The job is over, or not one that this peer has stored. It stays where it is.");
       }
       mayBeUnsettled = true;
-      wakeUps.release();
+      ticks.wake();
       sender.handOver(jobs, successor, end);
     } finally {
       sending.unlock();
@@ -599,6 +580,6 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
-    wakeUps.release();
+    ticks.wake();
   }
 }
