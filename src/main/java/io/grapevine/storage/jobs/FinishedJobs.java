@@ -2,8 +2,10 @@ package io.grapevine.storage.jobs;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Optional;
 import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
@@ -16,11 +18,24 @@ final class FinishedJobs {
   private static final int JOBS_MAX = 1_000;
   private static final long BYTES_MAX = 16L << 20;
 
+  /** Longer histories are rare, and their memory is not counted. */
+  private static final int ENTRIES_MAX = 8;
+
   private final SequencedMap<JobId, Finished> jobs = new LinkedHashMap<>();
   private long bytes;
 
-  synchronized void add(Job job, @Nullable Content result) {
-    Finished finished = new Finished(job, result);
+  /**
+   * @param job without the bytes of its payload
+   * @param history is kept only for a share, whose batch and whose clients read it next
+   */
+  synchronized void add(Job job, @Nullable Content result, List<JobEvent> history) {
+    boolean isKept =
+        job.spec().batch() != null
+            && history.size() <= ENTRIES_MAX
+            && history.stream().noneMatch(JobEvent.Narrowed.class::isInstance);
+    Finished finished =
+        new Finished(
+            job, result, isKept ? List.copyOf(JobEvent.withSpec(history, job.spec())) : null);
     if (finished.size() > BYTES_MAX) {
       return;
     }
@@ -44,8 +59,9 @@ final class FinishedJobs {
   /**
    * @param job without the bytes of its payload
    * @param result absent if there is none
+   * @param history absent if it is not kept
    */
-  record Finished(Job job, @Nullable Content result) {
+  record Finished(Job job, @Nullable Content result, @Nullable List<JobEvent> history) {
     private static final int OVERHEAD_BYTES = 1_024;
 
     long size() {

@@ -330,7 +330,7 @@ public final class SqlJobJournal implements JobJournal {
   private void written(UnfinishedJob job, Entry entry, @Nullable Content result) {
     job.written(entry);
     if (entry.after().status().isFinal()) {
-      finished.add(job.withoutPayload(), result);
+      finished.add(job.withoutPayload(), result, job.history());
       unfinished.remove(entry.after().id());
       concluded(entry.after());
     }
@@ -387,7 +387,10 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public List<JobEvent> history(JobId id) {
-    return stored(id).map(UnfinishedJob::history).orElseGet(() -> read(() -> tables.history(id)));
+    return stored(id)
+        .map(UnfinishedJob::history)
+        .or(() -> finished.find(id).map(FinishedJobs.Finished::history))
+        .orElseGet(() -> read(() -> tables.history(id)));
   }
 
   @Override
