@@ -127,12 +127,8 @@ final class ShareLog {
     }
   }
 
-  /**
-   * Ends the log. Later entries are dropped.
-   *
-   * @param isKept whether the share is resumed after the next start
-   */
-  void close(boolean isKept) {
+  /** Ends the log. Later entries are dropped. */
+  void close() {
     isBroken = true;
     try {
       if (out != null) {
@@ -141,8 +137,9 @@ final class ShareLog {
     } catch (IOException failed) {
       LOG.debug("{} cannot be closed", file, failed);
     }
-    if (!isKept) {
-      boolean _ = file.toFile().delete();
-    }
+  }
+
+  void delete() {
+    boolean _ = file.toFile().delete();
   }
 }

@@ -18,6 +18,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -42,6 +44,9 @@ final class ShareRunner {
 
   /** After this time an ordinary share of several items ends, also if one of them hangs. */
   static final Duration OVERDUE = Duration.ofSeconds(2);
+
+  /** The log outlasts its share until the result is acknowledged or stored, in case of a crash. */
+  private static final Duration LOG_KEPT = Duration.ofSeconds(10);
 
   /** The bytes of a result, its characters, its text, and its line. */
   private static final int COPIES = 6;
@@ -205,7 +210,11 @@ final class ShareRunner {
 
   private synchronized void closeLog() {
     if (log != null) {
-      log.close(run.isSuspended());
+      log.close();
+      if (!run.isSuspended()) {
+        CompletableFuture.delayedExecutor(LOG_KEPT.toSeconds(), TimeUnit.SECONDS)
+            .execute(log::delete);
+      }
     }
   }
 

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
@@ -71,7 +72,6 @@ class LongRunningShareTest {
 
     assertThat(result()).containsExactly("2 DEFERRED", "3 DEFERRED", "1 SUCCEEDED");
     assertThat(calls).containsExactly("1");
-    assertThat(logs).isEmptyDirectory();
   }
 
   @Test
@@ -144,13 +144,36 @@ class LongRunningShareTest {
     assertThat(calls).isEmpty();
   }
 
+  @Test
+  void shareWhoseResultWasLostInACrashMakesItAgainFromItsLog() throws Exception {
+    end.countDown();
+    runner(this::waitForTheEnd).start(START, requester);
+    List<String> lost = result();
+    calls.clear();
+
+    runner(this::waitForTheEnd).resume(START, requester);
+
+    assertThat(result()).isEqualTo(lost);
+    assertThat(calls).isEmpty();
+  }
+
+  @Test
+  void logsOfSharesThatDoNotRunAreDeleted() {
+    logFirstItem(true);
+
+    ShareLog.deleteOthers(logs, Set.of(SHARE));
+    assertThat(logs).isNotEmptyDirectory();
+    ShareLog.deleteOthers(logs, Set.of());
+    assertThat(logs).isEmptyDirectory();
+  }
+
   private void logFirstItem(boolean hasSecondBegun) {
     ShareLog log = new ShareLog(logs, SHARE);
     log.add(ItemResult.succeeded(1, Runs.json("\"Å\"")));
     if (hasSecondBegun) {
       assertThat(log.begin()).isTrue();
     }
-    log.close(true);
+    log.close();
   }
 
   private WorkResult waitForTheEnd(JobContext job) throws InterruptedException {
