@@ -34,6 +34,9 @@ public final class Parallel {
    * @throws IOException the first failure, or an {@link InterruptedIOException}
    */
   public static <T> void forEach(List<T> items, Task<T> task) throws IOException {
+    if (items.isEmpty()) {
+      return;
+    }
     AtomicInteger next = new AtomicInteger();
     AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     Runnable work =

@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.ByteArrayOutputStream;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -84,7 +85,13 @@ final class Linux {
   /** Reads a file of the kernel, also in a thread that is interrupted; empty if it is missing. */
   static String read(Path file) {
     try (InputStream in = new FileInputStream(file.toFile())) {
-      return new String(in.readAllBytes(), UTF_8);
+      // The kernel's files have no size, and readAllBytes would ask for it in five system calls.
+      ByteArrayOutputStream all = new ByteArrayOutputStream();
+      byte[] piece = new byte[2048];
+      for (int count; (count = in.read(piece)) >= 0; ) {
+        all.write(piece, 0, count);
+      }
+      return all.toString(UTF_8);
     } catch (IOException missing) {
       return "";
     }

@@ -316,7 +316,9 @@ final class Slot {
     if (resident == null) {
       return OptionalInt.empty();
     }
-    OptionalInt status = resident.shell().awaitCleanEnd(() -> job.signal().isPresent());
+    RunDisk disk = machine.folders().disk();
+    OptionalInt status =
+        resident.shell().awaitCleanEnd(() -> job.signal().isPresent() || disk.shortage().isPresent());
     if (status.isEmpty()) {
       detach();
       console.prepare();

@@ -459,8 +459,9 @@ final class Supervisor {
 
   private IntStream statuses(String kind) throws IOException {
     try (InputStream file = new FileInputStream(folder.resolve(STATUS).toFile())) {
+      byte[] bytes = new byte[STATUS_BYTES_MAX];
       return STATUS_LINE
-          .matcher(new String(file.readNBytes(STATUS_BYTES_MAX), UTF_8))
+          .matcher(new String(bytes, 0, Math.max(0, file.read(bytes)), UTF_8))
           .results()
           .filter(line -> line.group(1).equals(kind))
           .mapToInt(line -> Integer.parseInt(line.group(2)));
