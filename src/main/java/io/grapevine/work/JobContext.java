@@ -10,7 +10,6 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.Supplier;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -26,19 +25,6 @@ public interface JobContext {
   /** For an item of a batch, the job in which it came to this worker. */
   default Optional<JobId> share() {
     return Optional.empty();
-  }
-
-  /**
-   * A resource that is costly to set up, such as a sandbox, and that the items of one {@linkplain
-   * #share share} use one after another. The first call for a class makes it, and later calls
-   * return the same object. A job that is no item has its resources for itself.
-   *
-   * <p>The resource is closed on the handler's thread after the last item, however the share ends,
-   * and before its slot is free. That includes a {@linkplain #isSuspended suspension}. The thread
-   * is not interrupted meanwhile. The default, which is for tests, keeps and closes nothing.
-   */
-  default <T extends AutoCloseable> T shared(Class<T> kind, Supplier<T> factory) {
-    return factory.get();
   }
 
   /**

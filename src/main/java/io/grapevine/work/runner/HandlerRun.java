@@ -45,7 +45,6 @@ final class HandlerRun {
   private final long startedNanos = System.nanoTime();
   private final CountDownLatch reported = new CountDownLatch(1);
   private final AttemptChannels channels = new AttemptChannels();
-  private final SharedResources resources = new SharedResources();
   private final AtomicLong sent = new AtomicLong();
   private volatile Optional<TraceParent> trace = Optional.empty();
   private volatile Runnable onReconnect = () -> {};
@@ -95,10 +94,6 @@ final class HandlerRun {
 
   AttemptChannels channels() {
     return channels;
-  }
-
-  SharedResources resources() {
-    return resources;
   }
 
   Content payload() {

@@ -211,7 +211,6 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
       run.leave();
       // An interrupt that came too late must not reach the listener's queue.
       Thread.interrupted();
-      run.resources().close();
       if (!finish(run, ending)) {
         abandoned.decrementAndGet();
       }

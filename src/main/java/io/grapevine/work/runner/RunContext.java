@@ -77,11 +77,6 @@ final class RunContext implements JobContext, AutoCloseable {
   }
 
   @Override
-  public <T extends AutoCloseable> T shared(Class<T> kind, Supplier<T> factory) {
-    return run.resources().get(kind, factory);
-  }
-
-  @Override
   public Content payload() {
     return item == null ? run.payload() : Content.of(Content.JSON, item.payload().array());
   }
