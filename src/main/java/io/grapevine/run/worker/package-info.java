@@ -4,6 +4,11 @@
  * <p>{@link io.grapevine.run.worker.Lending} says for which peers. A command is no child that needs
  * this process: a small shell script supervises it, and all its state is in files. So it survives a
  * restart of the peer.
+ *
+ * <p>To read the code, begin with {@code Execution}, which takes one attempt from its start to its
+ * result. It runs in a {@code Slot}, which has the workspace, the sandbox and the {@code
+ * Supervisor}. The items of a sweep pass a slot on through {@code IdleSlots}, and start through its
+ * {@code ItemShell}.
  */
 @NullMarked
 package io.grapevine.run.worker;
