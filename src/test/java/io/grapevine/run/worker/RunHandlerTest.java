@@ -702,9 +702,9 @@ class RunHandlerTest {
     /** Prints what an item inherits or can find. */
     private static final String LOOK =
         """
-        ls -A . ${TMPDIR:+$TMPDIR/}; cat in; echo "$LEFT"; umask; ulimit -n; nice
+        ls -A; [ -z "$TMPDIR" ] || ls -A "$TMPDIR/"; cat in; echo "$LEFT"; umask; ulimit -n; nice
         ls /proc/$$/fd; grep -h flags /proc/$$/fdinfo/2; : >/dev/stdout
-        [ $HOME != /sandbox/home ] || { ls -A /dev /dev/shm /dev/mqueue; cat /proc/sysvipc/*; }
+        [ "$HOME" != /sandbox/home ] || { ls -A /dev /dev/shm /dev/mqueue; cat /proc/sysvipc/*; }
         """;
 
     private final SandboxLevel level;
