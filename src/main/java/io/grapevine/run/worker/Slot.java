@@ -318,7 +318,9 @@ final class Slot {
     }
     RunDisk disk = machine.folders().disk();
     OptionalInt status =
-        resident.shell().awaitCleanEnd(() -> job.signal().isPresent() || disk.shortage().isPresent());
+        resident
+            .shell()
+            .awaitCleanEnd(() -> job.signal().isPresent() || disk.shortage().isPresent());
     if (status.isEmpty()) {
       detach();
       console.prepare();
