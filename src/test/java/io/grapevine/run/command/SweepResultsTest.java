@@ -104,6 +104,8 @@ class SweepResultsTest {
       for (String id : ids) {
         call.getResponseBody().write(blocks.get(id));
       }
+    } else if (call.getRequestURI().getPath().endsWith("/fetch")) {
+      call.getResponseBody().write("{\"complete\":true}".getBytes(UTF_8));
     }
   }
 
