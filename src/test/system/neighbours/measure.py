@@ -1,15 +1,19 @@
 #!/usr/bin/env python3
-"""Measures what else people use for such jobs, with the figures of Grapevine's ServiceBenchmark.
+"""Measures short jobs with Grapevine and with what else people use for them, in one run, and prints a table in Markdown.
 
 Each system gets one machine, three workers and jobs that return their payload of 1 KiB. A job is on disk before its caller hears of it, except
 with Ray, which keeps nothing. The callers are Python programs on the same processors.
 
-Usage: measure.py [celery] [nats] [ray]    Needs redis-server, nats-server and the packages celery, redis, nats-py and ray; skips what is missing.
+Run it from the root of the repository. It needs target/grapevine.jar and a Java 25 (in JAVA_HOME or on the path), redis-server, nats-server 2.10
+or later, and the packages celery, redis, nats-py and ray, and skips a system for which something is missing. The plot needs matplotlib.
 """
 
+import argparse
 import asyncio
 import concurrent.futures
+import http.client
 import importlib.util
+import json
 import multiprocessing
 import os
 import pathlib
@@ -25,13 +29,17 @@ import time
 PAYLOAD = "x" * 1024
 WORKERS = 3
 FIRST_JOBS = 500
+WARM_JOBS = 1500
 CALLERS = 64
 CLIENTS = 4  # processes, since threads of Python share one processor
-LOAD_SECONDS = 15
-IDLE_SECONDS = 10
+CONNECT_SECONDS = 5  # for these processes to start
+LOAD_SECONDS = 10
+IDLE_SECONDS = 5
 START_SECONDS_MAX = 60
-MARK = "GRAPEVINE_NEIGHBOUR"  # in the environment of each process of a system
+MARK = "MEASURED_SYSTEM"  # in the environment of each process of a system
 TICKS = os.sysconf("SC_CLK_TCK")
+JAR = pathlib.Path(os.environ.get("JAR", "target/grapevine.jar")).resolve()
+JAVA = f"{os.environ['JAVA_HOME']}/bin/java" if "JAVA_HOME" in os.environ else "java"
 
 
 def free_port():
@@ -61,8 +69,10 @@ def echo(payload):
 class System:
     """The processes of one system. Subclasses start them and do one job."""
 
+    title = ""
     programs = ()
     packages = ()
+    warm_up_seconds = 3  # of full load, before the figures of a warm system are taken
 
     def __init__(self, directory):
         self.directory = pathlib.Path(directory)
@@ -124,9 +134,34 @@ class System:
                 time.sleep(0.1)
 
 
+class Grapevine(System):
+    """A requester and its workers in one process, connected over TCP. Jobs are submitted over HTTP, and signed."""
+
+    title = "Grapevine"
+    programs = (JAVA,)
+    warm_up_seconds = 70  # Java compiles for that long
+
+    def start(self):
+        self.launch(JAVA, "-jar", str(JAR), f"--server.port={self.port}", "--spring.profiles.active=local", f"--grapevine.local.workers={WORKERS}")
+
+    @staticmethod
+    def client():
+        own = threading.local()
+        body = json.dumps({"type": "echo", "payload": PAYLOAD}).encode()
+
+        def job():
+            if not hasattr(own, "connection"):
+                own.connection = http.client.HTTPConnection("127.0.0.1", int(os.environ["PORT"]), timeout=60)
+            own.connection.request("POST", "/api/v1/jobs", body, {"Content-Type": "application/json", "Prefer": "wait=30"})
+            return json.load(own.connection.getresponse())["result"]["json"]
+
+        return job
+
+
 class Celery(System):
     """Redis writes each command to disk before it answers; a job is acknowledged when it is done."""
 
+    title = "Celery with Redis"
     programs = ("redis-server",)
     packages = ("celery", "redis")
 
@@ -157,6 +192,7 @@ class Celery(System):
 class Nats(System):
     """A work queue of JetStream that is synchronized with the disk after each message."""
 
+    title = "NATS JetStream"
     programs = ("nats-server",)
     packages = ("nats",)
 
@@ -212,6 +248,7 @@ class Nats(System):
 class Ray(System):
     """Tasks of a cluster with one machine; nothing is kept on disk."""
 
+    title = "Ray"
     programs = ("ray",)
     packages = ("ray",)
 
@@ -231,7 +268,7 @@ class Ray(System):
         return lambda: ray.get(task.remote(PAYLOAD), timeout=30)
 
 
-SYSTEMS = {"celery": Celery, "nats": Nats, "ray": Ray}
+SYSTEMS = {"grapevine": Grapevine, "celery": Celery, "nats": Nats, "ray": Ray}
 
 
 def checked(job):
@@ -254,28 +291,43 @@ def first_client(system):
             time.sleep(0.05)
 
 
-def load(name, callers):
-    """Calls for some seconds from that many threads; returns the times of all jobs."""
+def timed(job):
+    began = time.monotonic()
+    checked(job)
+    return time.monotonic() - began
+
+
+def load(name, callers, begin):
+    """Calls from that many threads. Returns the times of the jobs that ended within LOAD_SECONDS after begin."""
     job = first_client(SYSTEMS[name])
-    end = time.monotonic() + LOAD_SECONDS
 
     def call():
         times = []
-        while time.monotonic() < end:
-            began = time.monotonic()
-            checked(job)
-            times.append(time.monotonic() - began)
-        return times
+        while True:
+            took = timed(job)
+            if time.monotonic() > begin + LOAD_SECONDS:
+                return times
+            if time.monotonic() > begin:
+                times.append(took)
 
     with concurrent.futures.ThreadPoolExecutor(callers) as threads:
         return [took for calls in [threads.submit(call) for _ in range(callers)] for took in calls.result()]
 
 
-def quantile(times, part):
-    return 1000 * sorted(times)[int(part * (len(times) - 1))]
+def under_load(name):
+    begin = time.monotonic() + CONNECT_SECONDS + SYSTEMS[name].warm_up_seconds
+    with concurrent.futures.ProcessPoolExecutor(CLIENTS, multiprocessing.get_context("spawn")) as clients:
+        parts = [clients.submit(load, name, CALLERS // CLIENTS, begin) for _ in range(CLIENTS)]
+        return [took for part in parts for took in part.result()]
+
+
+def percentiles(times):
+    """The median and the 99th percentile, in milliseconds."""
+    return [1000 * sorted(times)[int(part * (len(times) - 1))] for part in (0.5, 0.99)]
 
 
 def measure(name):
+    """The figures of one system, by the keys of ROWS."""
     with tempfile.TemporaryDirectory(prefix=name, ignore_cleanup_errors=True) as directory:
         system = SYSTEMS[name](directory)
         os.environ["PORT"] = str(system.port)
@@ -283,29 +335,70 @@ def measure(name):
         system.start()
         try:
             job = first_client(system)
-            first = time.monotonic() - began
-            cpu = system.cpu_seconds()
-            times = []
-            for _ in range(FIRST_JOBS):
-                called = time.monotonic()
-                checked(job)
-                times.append(time.monotonic() - called)
-            cpu_each = (system.cpu_seconds() - cpu) / FIRST_JOBS
+            figures = {"start": [time.monotonic() - began]}
+            figures["first"] = percentiles([timed(job) for _ in range(FIRST_JOBS)])
             time.sleep(3)
             cpu = system.cpu_seconds()
             time.sleep(IDLE_SECONDS)
-            idle, memory = (system.cpu_seconds() - cpu) / IDLE_SECONDS, system.mebibytes()
-            cpu = system.cpu_seconds()
-            with concurrent.futures.ProcessPoolExecutor(CLIENTS, multiprocessing.get_context("spawn")) as clients:
-                parts = [clients.submit(load, name, CALLERS // CLIENTS) for _ in range(CLIENTS)]
-                loaded = [took for part in parts for took in part.result()]
-            cpu_loaded = (system.cpu_seconds() - cpu) / len(loaded)
-            print(f"{name}: first job {first:.1f} s; jobs 1-{FIRST_JOBS} p50 {quantile(times, 0.5):.1f} ms, p99 {quantile(times, 0.99):.1f} ms, "
-                  f"CPU {1000 * cpu_each:.1f} ms each; idle {100 * idle:.1f} % of a core, {memory:.0f} MiB; {CALLERS} callers "
-                  f"{len(loaded) / LOAD_SECONDS:.0f} jobs/s, p50 {quantile(loaded, 0.5):.0f} ms, p99 {quantile(loaded, 0.99):.0f} ms, "
-                  f"CPU {1000 * cpu_loaded:.1f} ms each; after load {system.mebibytes():.0f} MiB", flush=True)
+            figures["idle"] = [100 * (system.cpu_seconds() - cpu) / IDLE_SECONDS]
+            figures["idle memory"] = [system.mebibytes()]
+            loaded = under_load(name)
+            figures.update({"rate": [len(loaded) / LOAD_SECONDS], "loaded": percentiles(loaded), "memory": [system.mebibytes()]})
+            # The first connection may have been closed for its silence.
+            job = first_client(system) if name == "grapevine" else job
+            figures["warm"] = percentiles([timed(job) for _ in range(WARM_JOBS)])
+            print(name, figures, file=sys.stderr)
+            return figures
+        except Exception:
+            print((system.directory / "log").read_text(errors="replace")[-2000:], file=sys.stderr)
+            raise
         finally:
             system.stop()
+
+
+ROWS = {
+    "start": "start to first job, s",
+    "first": f"jobs 1–{FIRST_JOBS}, one caller, p50 / p99, ms",
+    "warm": "warm, one caller, p50 / p99, ms",
+    "rate": f"warm, {CALLERS} callers, jobs/s",
+    "loaded": f"warm, {CALLERS} callers, p50 / p99, ms",
+    "idle": "processor when idle, % of a core",
+    "idle memory": "memory when idle, MiB",
+    "memory": "memory under load, MiB",
+}
+
+
+def number(value):
+    return f"{value:.1f}" if value < 10 else f"{value:.0f}"
+
+
+def print_table(results):
+    print("| |", " | ".join(results), "|")
+    print("|---" * (len(results) + 1) + "|")
+    for key, title in ROWS.items():
+        print("|", title, "|", " | ".join(" / ".join(map(number, figures[key])) for figures in results.values()), "|")
+
+
+def plot(results, file):
+    from matplotlib import pyplot
+
+    pyplot.rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "grapevine", "font.family": "sans-serif"})
+    panels = {
+        "first": f"First {FIRST_JOBS} jobs, one caller\nmedian ms, less is better",
+        "warm": "Warm, one caller\nmedian ms, less is better",
+        "rate": f"Warm, {CALLERS} callers\njobs/s, more is better",
+    }
+    figure, axes = pyplot.subplots(1, len(panels), figsize=(9, 2.2), sharey=True, layout="constrained")
+    colours = ["#6b3fa0" if title == Grapevine.title else "#b0b0b0" for title in results]
+    for axis, (key, title) in zip(axes, panels.items()):
+        values = [figures[key][0] for figures in results.values()]
+        axis.bar_label(axis.barh(list(results), values, color=colours), list(map(number, values)), padding=3)
+        axis.set_title(title, loc="left", fontsize=10)
+        axis.set(xticks=[], xlim=(0, 1.25 * max(values)))
+        axis.tick_params(left=False)
+        axis.spines[:].set_visible(False)
+    axes[0].invert_yaxis()
+    figure.savefig(file, metadata={"Creator": None, "Date": None})
 
 
 def main():
@@ -313,21 +406,23 @@ def main():
         await_server()
         SYSTEMS[sys.argv[2]].work()
         return
-    for name in sys.argv[1:] or SYSTEMS:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--only", nargs="+", choices=SYSTEMS, default=list(SYSTEMS), help="the systems to measure")
+    parser.add_argument("--plot", metavar="FILE.svg", help="where to draw the main figures")
+    options = parser.parse_args()
+    results = {}
+    for name in options.only:
         system = SYSTEMS[name]
         missing = [it for it in system.programs if not shutil.which(it)] + [it for it in system.packages if not importlib.util.find_spec(it)]
         if missing:
-            print(f"{name}: skipped, {', '.join(missing)} is not installed")
-        else:
-            # A process of its own, since a client cannot leave one cluster and join the next.
-            child = os.fork()
-            if child == 0:
-                try:
-                    measure(name)
-                finally:
-                    sys.stdout.flush()
-                    os._exit(0)
-            os.waitpid(child, 0)
+            print(f"{name}: skipped, {', '.join(missing)} is not installed", file=sys.stderr)
+            continue
+        # A process of its own, since a client cannot leave one cluster and join the next.
+        with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as child:
+            results[system.title] = child.submit(measure, name).result()
+    print_table(results)
+    if options.plot:
+        plot(results, options.plot)
 
 
 if __name__ == "__main__":
