@@ -217,7 +217,7 @@
         <groupId>org.springframework.boot</groupId><artifactId>spring-boot-maven-plugin</artifactId>
         <configuration>
           <profiles>local</profiles>
-          <jvmArguments>"@${project.basedir}/src/main/resources/io/grapevine/cli/options" --enable-native-access=ALL-UNNAMED</jvmArguments>
+          <jvmArguments>"@${project.basedir}/src/main/resources/io/grapevine/cli/options" -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED</jvmArguments>
         </configuration>
         <executions>
           <execution><goals><goal>build-info</goal></goals></execution>

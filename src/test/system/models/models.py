@@ -142,7 +142,7 @@ class Machine:
         if Machine.all:
             options.append(f"--grapevine.network.bootstrap={Machine.all[0].address}")
         with open(home / "log", "w") as log:
-            self.process = subprocess.Popen([java(), f"@{OPTIONS}", "-jar", JAR, *options], cwd=home, stdout=log, stderr=log)
+            self.process = subprocess.Popen([java(), f"@{OPTIONS}", "-XX:TieredStopAtLevel=1", "-jar", JAR, *options], cwd=home, stdout=log, stderr=log)
         Machine.all.append(self)
 
     @property

@@ -16,6 +16,7 @@ import io.grapevine.cli.commands.ServiceCommand;
 import io.grapevine.cli.launcher.ClassArchive;
 import io.grapevine.cli.launcher.Installer;
 import io.grapevine.cli.launcher.JavaOptions;
+import io.grapevine.cli.launcher.JavaOptions.Role;
 import io.grapevine.cli.launcher.QuitSignal;
 import io.grapevine.cli.launcher.Signals;
 import java.io.IOException;
@@ -47,7 +48,8 @@ public final class CommandLine {
         // First of all, since only a folder without data is known to be the user's own.
         new PeerFolders(terminal).remember();
       }
-      JavaOptions.apply();
+      // A person starts a peer by a command, and an operator by the jar and its settings alone.
+      JavaOptions.apply(first(List.of(words)).isPresent() ? Role.PERSONAL : Role.SERVER);
     } else {
       QuitSignal.watch();
     }

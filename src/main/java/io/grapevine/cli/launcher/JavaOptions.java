@@ -30,17 +30,28 @@ import java.util.stream.Stream;
 
 /**
  * Gives a peer that was started by {@code java -jar} the options that suit it. Java's defaults are
- * for programs that run the same code for hours; with them, a peer starts and does its first
- * thousand jobs in twice the time. A jar cannot name such options, so the process replaces itself
- * with the same program and the options (POSIX {@code execv}). It keeps its id, and whatever
- * watches it notices nothing. It then runs from a copy of the jar, so the jar may be replaced.
+ * slow to warm up on few cores, and keep much memory. A jar cannot name such options, so the
+ * process replaces itself with the same program and the options (POSIX {@code execv}). It keeps its
+ * id, and whatever watches it notices nothing. It then runs from a copy of the jar, so the jar may
+ * be replaced.
  */
 public final class JavaOptions {
+  /** What a peer is for. No choice of compilers suits both; see docs/develop/benchmarks.md. */
+  public enum Role {
+    /** Does jobs all day. The optimising compiler C2 pays for itself after some 20 000 jobs. */
+    SERVER,
+
+    /** Shares a person's machine. With C1 alone it is quick from its first job, and smaller. */
+    PERSONAL
+  }
+
   /** Options that decide the same matter. If the operator has set one, the others are left out. */
   private static final List<Pattern> MATTERS =
       Stream.of(
               "-XX:[+-]Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC|-XX:\\+AggressiveHeap",
-              "-XX:[+-]?(Tiered|CompileThreshold|CompilationMode).*|-Xint|-Xcomp",
+              "-XX:[+-]?(Tiered|CompilationMode).*|-Xint|-Xcomp",
+              "-XX:(Tier\\d|CompileThreshold).*",
+              "-XX:(FreqInlineSize|InlineSmallCode|MaxInlineLevel).*",
               // Java does not start with a first heap that is larger than the operator's limit.
               "-Xm[sxn].*|-XX:(Max|Min|Initial)(HeapSize|RAM).*",
               "-XX:(Max)?MetaspaceSize.*",
@@ -69,7 +80,7 @@ public final class JavaOptions {
    * Starts this process anew with each option that the operator has not set. Returns if none is
    * missing, or if the system does not allow it: then the peer runs as it is.
    */
-  public static void apply() {
+  public static void apply(Role role) {
     ProcessHandle.Info self = ProcessHandle.current().info();
     List<String> given = new ArrayList<>(List.of(self.arguments().orElse(new String[0])));
     int jar = given.indexOf("-jar");
@@ -78,7 +89,7 @@ public final class JavaOptions {
     }
     // With those from files and from variables such as JAVA_TOOL_OPTIONS.
     List<String> chosen = ManagementFactory.getRuntimeMXBean().getInputArguments();
-    List<String> missing = missing(chosen);
+    List<String> missing = missing(role, chosen);
     if (!missing.isEmpty()) {
       List<String> command = new ArrayList<>();
       command.add(self.command().get());
@@ -100,11 +111,14 @@ public final class JavaOptions {
   }
 
   /** The options to add to those that Java was started with. */
-  static List<String> missing(List<String> chosen) {
+  static List<String> missing(Role role, List<String> chosen) {
     if (has(chosen, ATTACHED)) {
       return List.of();
     }
     List<String> missing = new ArrayList<>(options());
+    if (role == Role.PERSONAL) {
+      missing.add("-XX:TieredStopAtLevel=1");
+    }
     missing.removeAll(chosen);
     MATTERS.stream()
         .filter(matter -> has(chosen, matter))
@@ -164,7 +178,11 @@ public final class JavaOptions {
     }
   }
 
-  /** The file is for {@code java @options}, too. */
+  /**
+   * The options of a server. The file is for {@code java @options}, too. It lets C1 compile twenty
+   * times earlier than usual, put off profiling while C2 has a queue, and C2 inline less, so that
+   * C2 has done most of its work after a minute of load on two cores.
+   */
   private static List<String> options() {
     try (InputStream file = JavaOptions.class.getResourceAsStream("/io/grapevine/cli/options")) {
       return new String(Objects.requireNonNull(file).readAllBytes(), UTF_8).lines().toList();
