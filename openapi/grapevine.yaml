@@ -1009,7 +1009,9 @@ paths:
       description: >-
         Only for the submitter, at the peer that has the job. Binary messages of at most 65536 bytes carry the bytes,
         and an empty one ends its direction. A text message from the peer is JSON with status and detail, and ends the
-        channel with that error. The call waits ten seconds for a job that has not started.
+        channel with that error. The call waits ten seconds for a job that has not started. The channel socket of a run
+        is a connection to the Unix socket at GRAPEVINE_SOCKET. It waits ten seconds for the command to listen, and
+        then answers 503.
       security: [{key: [run]}]
       parameters:
         - $ref: "#/components/parameters/Id"

@@ -5,12 +5,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins a TCP connection to a channel. Each direction ends by itself, so a half-close passes. A
- * break on one side resets the other, so that a cut download never passes for a whole one.
+ * Joins a socket to a channel. Each direction ends by itself, so a half-close passes. A break on
+ * one side resets the other, so that a cut download never passes for a whole one.
  */
 public final class Tunnel {
   /** The kind of the channel. Its argument is the port; without one it gives a NetworkId. */
@@ -18,13 +20,13 @@ public final class Tunnel {
 
   private static final int BUFFER_SIZE = 64 << 10;
 
-  private final Socket socket;
   private final Channel channel;
+  private final Runnable reset;
   private final AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
 
-  private Tunnel(Socket socket, Channel channel) {
-    this.socket = socket;
+  private Tunnel(Channel channel, Runnable reset) {
     this.channel = channel;
+    this.reset = reset;
   }
 
   /**
@@ -33,24 +35,11 @@ public final class Tunnel {
    * @throws IOException if either side has broken
    */
   public static void join(Socket socket, Channel channel) throws IOException, InterruptedException {
-    Tunnel tunnel = new Tunnel(socket, channel);
     boolean isOrderly = false;
     try {
       socket.setTcpNoDelay(true);
-      InputStream fromChannel = channel.input();
-      OutputStream toChannel = channel.output();
-      InputStream fromSocket = socket.getInputStream();
-      OutputStream toSocket = socket.getOutputStream();
-      Thread other =
-          Thread.ofVirtual()
-              .name("grapevine-port")
-              .start(() -> tunnel.copy(fromChannel, toSocket, socket::shutdownOutput));
-      tunnel.copy(fromSocket, toChannel, channel::closeWrite);
-      other.join();
-      IOException failed = tunnel.failure.get();
-      if (failed != null) {
-        throw failed;
-      }
+      new Tunnel(channel, () -> reset(socket))
+          .run(socket.getInputStream(), socket.getOutputStream(), socket::shutdownOutput);
       isOrderly = true;
     } finally {
       if (isOrderly) {
@@ -58,6 +47,37 @@ public final class Tunnel {
       } else {
         reset(socket);
       }
+    }
+  }
+
+  /**
+   * As {@link #join(Socket, Channel)} for a Unix socket in blocking mode. It has no reset, so its
+   * other end cannot tell a break from an end.
+   */
+  public static void join(SocketChannel socket, Channel channel)
+      throws IOException, InterruptedException {
+    try (socket) {
+      new Tunnel(channel, () -> close(socket))
+          .run(
+              Channels.newInputStream(socket),
+              Channels.newOutputStream(socket),
+              socket::shutdownOutput);
+    }
+  }
+
+  private void run(InputStream fromSocket, OutputStream toSocket, End endOfOutput)
+      throws IOException, InterruptedException {
+    InputStream fromChannel = channel.input();
+    OutputStream toChannel = channel.output();
+    Thread other =
+        Thread.ofVirtual()
+            .name("grapevine-port")
+            .start(() -> copy(fromChannel, toSocket, endOfOutput));
+    copy(fromSocket, toChannel, channel::closeWrite);
+    other.join();
+    IOException failed = failure.get();
+    if (failed != null) {
+      throw failed;
     }
   }
 
@@ -76,7 +96,7 @@ public final class Tunnel {
         count = from.read(buffer);
       } catch (IOException broken) {
         failure.compareAndSet(null, broken);
-        reset(socket);
+        reset.run();
         channel.close();
         return;
       }
@@ -89,6 +109,14 @@ public final class Tunnel {
       } catch (IOException closed) {
         return;
       }
+    }
+  }
+
+  private static void close(SocketChannel socket) {
+    try {
+      socket.close();
+    } catch (IOException closed) {
+      // It is closed either way.
     }
   }
 

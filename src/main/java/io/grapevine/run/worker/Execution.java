@@ -115,6 +115,9 @@ final class Execution {
     console.output().onWrite(Supervisor.STATUS, events::release);
     RunPorts ports = new RunPorts(awarded.toString(), payload.ports(), engine(), slot::processes);
     job.serve(Tunnel.KIND, ports);
+    if (payload.socket()) {
+      job.serve(RunSocket.KIND, new RunSocket(space.temporary(), RunSocket.PATIENCE));
+    }
     if (!hasStarted()) {
       space.prepare(
           payload.keep().isEmpty()

@@ -76,6 +76,7 @@ final class IsolatedSandbox implements Sandbox {
     return new Entrance(
         wrapper,
         project,
+        TMP,
         Map.of("HOME", HOME.toString(), "TMPDIR", TMP.toString()),
         new Confinement(SeccompFilter.ISOLATED, rules));
   }

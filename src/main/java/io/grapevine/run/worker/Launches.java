@@ -21,6 +21,9 @@ final class Launches {
   static final List<String> CONTAINER_TERMINAL =
       List.of("--tty", "--detach-keys=ctrl-@,ctrl-^,ctrl-_");
 
+  /** A second, short path of the temporary directory in a container, for the {@link RunSocket}. */
+  private static final Path CONTAINER_SOCKETS = Path.of("/run/grapevine");
+
   private Launches() {}
 
   /** Outside of a container, through the entrance of a sandbox. */
@@ -56,6 +59,7 @@ final class Launches {
   static CommandScript command(
       RunPayload payload, OptionalInt threads, List<Integer> gpus, Sandbox.Entrance entrance) {
     Map<String, String> variables = variables(payload, threads, entrance.variables());
+    variables.putAll(socketVariable(payload, entrance.temporary()));
     variables.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
     variables.put("CUDA_VISIBLE_DEVICES", joined(gpus));
     return new CommandScript(payload.command(), variables, payload.umask());
@@ -83,6 +87,12 @@ final class Launches {
     return variables;
   }
 
+  private static Map<String, String> socketVariable(RunPayload payload, Path temporary) {
+    return payload.socket()
+        ? Map.of(RunSocket.VARIABLE, temporary.resolve(RunSocket.FILE_NAME).toString())
+        : Map.of();
+  }
+
   private static String joined(List<Integer> numbers) {
     return numbers.stream().map(String::valueOf).collect(Collectors.joining(","));
   }
@@ -102,11 +112,9 @@ final class Launches {
       throws IOException {
     Map<String, String> directories =
         Map.of("HOME", space.home().toString(), "TMPDIR", space.temporary().toString());
-    Files.write(
-        variableFile,
-        variables(payload, affinity.threads(), directories).entrySet().stream()
-            .map(Object::toString)
-            .toList());
+    Map<String, String> variables = variables(payload, affinity.threads(), directories);
+    variables.putAll(socketVariable(payload, CONTAINER_SOCKETS));
+    Files.write(variableFile, variables.entrySet().stream().map(Object::toString).toList());
     List<String> command = new ArrayList<>();
     command.add(Programs.find(engine.program()).map(Path::toString).orElse(engine.program()));
     command.addAll(List.of("run", "--name=" + name, "--interactive", "--init"));
@@ -123,6 +131,9 @@ final class Launches {
     command.addAll(RunPorts.publishing(payload.ports()));
     Stream.of(space.work(), space.temporary(), space.home())
         .forEach(folder -> command.add("--volume=%s:%<s".formatted(folder)));
+    if (payload.socket()) {
+      command.add("--volume=" + space.temporary() + ":" + CONTAINER_SOCKETS);
+    }
     if (payload.memoryMb() > 0) {
       command.add("--memory=" + payload.memoryMb() + "m");
       command.add("--memory-swap=" + payload.memoryMb() + "m");

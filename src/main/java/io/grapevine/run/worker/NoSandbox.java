@@ -9,6 +9,7 @@ final class NoSandbox implements Sandbox {
     return new Entrance(
         Entrance.NEW_SESSION,
         layout.project(),
+        RestrictedSandbox.shortTemporary(layout),
         Map.of("HOME", System.getProperty("user.home")),
         Confinement.NONE);
   }

@@ -41,10 +41,12 @@ final class RestrictedSandbox implements Sandbox {
       rules.close();
       throw refused;
     }
+    Path temporary = shortTemporary(layout);
     return new Entrance(
         Entrance.NEW_SESSION,
         layout.project(),
-        variables(layout.home(), shortTemporary(layout)),
+        temporary,
+        variables(layout.home(), temporary),
         new Confinement(SeccompFilter.RESTRICTED, rules));
   }
 
@@ -63,7 +65,7 @@ final class RestrictedSandbox implements Sandbox {
    * A symlink to the temporary directory. The path of a Unix socket has at most 107 bytes, of which
    * Chromium needs 46 below {@code TMPDIR}. The files stay on the disk that the peer watches.
    */
-  private static Path shortTemporary(Layout layout) {
+  static Path shortTemporary(Layout layout) {
     removeLink(layout.name());
     try {
       return Files.createSymbolicLink(link(layout.name()), layout.temporary());

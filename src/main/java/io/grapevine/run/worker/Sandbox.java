@@ -47,10 +47,15 @@ interface Sandbox {
    *
    * @param wrapper a program with options that runs its further arguments in a new session
    * @param project the root of the workspace, as the command sees it
+   * @param temporary a short path of the temporary directory, as the command sees it
    * @param variables those that tell the command where its directories are
    */
   record Entrance(
-      List<String> wrapper, Path project, Map<String, String> variables, Confinement confinement) {
+      List<String> wrapper,
+      Path project,
+      Path temporary,
+      Map<String, String> variables,
+      Confinement confinement) {
     /** The wrapper that adds nothing but the session. */
     static final List<String> NEW_SESSION = List.of("setsid");
   }

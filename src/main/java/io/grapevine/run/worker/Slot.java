@@ -130,6 +130,7 @@ final class Slot {
         && payload.image().isEmpty()
         && payload.terminal().isEmpty()
         && payload.ports().isEmpty()
+        && !payload.socket()
         && !payload.stdin()
         && !payload.fresh();
   }
