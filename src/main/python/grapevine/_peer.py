@@ -2,15 +2,27 @@
 
 from __future__ import annotations
 
+import base64
+import collections
+import contextlib
 import http.client
+import io
 import json
 import os
+import socket
 import sys
 import time
 import urllib.parse
+import weakref
+from collections.abc import Iterable
 from pathlib import Path
+from typing import Any, NamedTuple
+
+from ._channel import Channel
 
 _PATIENCE_SECONDS = 120
+_SILENCE_SECONDS = 60
+_IDLE_CONNECTIONS_MAX = 8
 _LOCKED_BYTE = 4096
 
 
@@ -23,9 +35,14 @@ class GrapevineError(Exception):
 class PeerError(GrapevineError):
     """The peer refused a request. The status is 0 if it did not answer."""
 
-    def __init__(self, text: str, status: int = 0):
+    def __init__(self, text: str, status: int = 0) -> None:
         super().__init__(text)
         self.status = status
+
+    @property
+    def is_temporary(self) -> bool:
+        """Whether the same request may succeed later."""
+        return self.status in (0, 429, 502, 503, 504)
 
 
 class Peer:
@@ -35,54 +52,181 @@ class Peer:
         self._url = os.environ.get("GRAPEVINE_URL")
         self._key = os.environ.get("GRAPEVINE_KEY")
         self._key_file = _find_key_file()
+        self._idle: collections.deque[_Connection] = collections.deque()
+        weakref.finalize(self, _close_all, self._idle)
 
-    def json(self, method: str, path: str, value: object = None, **options):
-        if value is not None:
-            options.update(body=json.dumps(value).encode(), media_type="application/json")
-        return json.loads(self.request(method, path, **options)[0])
+    def json(
+        self,
+        method: str,
+        path: str,
+        value: object = None,
+        *,
+        key: str | None = None,
+        patience: float = _PATIENCE_SECONDS,
+    ) -> Any:
+        """As `request`, with JSON in both directions."""
+        body = None if value is None else json.dumps(value).encode()
+        media_type = None if value is None else "application/json"
+        return json.loads(self.request(method, path, body, media_type, key, patience)[0])
 
-    def request(self, method, path, body=None, media_type=None, key=None, patience=_PATIENCE_SECONDS):
-        """Returns body and headers. It repeats the request while the peer restarts or is overloaded."""
-        headers = {name: value for name, value in [("Content-Type", media_type), ("Idempotency-Key", key)] if value}
+    def request(
+        self,
+        method: str,
+        path: str,
+        body: bytes | None = None,
+        media_type: str | None = None,
+        key: str | None = None,
+        patience: float = _PATIENCE_SECONDS,
+    ) -> tuple[bytes, http.client.HTTPMessage]:
+        """Returns the body and the headers of the answer. The request may arrive more than once.
+
+        Args:
+            path: The part after `/api/v1/`.
+            key: The idempotency key.
+            patience: For how many seconds to try again while the peer restarts or is overloaded.
+
+        Raises:
+            PeerError: The peer refused, or was silent for a minute.
+        """
+        named = {"Content-Type": media_type, "Idempotency-Key": key}
+        headers = {name: value for name, value in named.items() if value}
         deadline = time.monotonic() + patience
         while True:
             try:
                 return self._request_once(method, path, body, headers)
             except PeerError as failed:
-                if failed.status not in (0, 429, 502, 503, 504) or time.monotonic() >= deadline:
+                if not failed.is_temporary or time.monotonic() >= deadline:
                     raise
             time.sleep(1)
 
-    def _request_once(self, method, path, body, headers):
-        url, key = self._locate()
-        parts = urllib.parse.urlsplit(url)
-        kind = http.client.HTTPSConnection if parts.scheme == "https" else http.client.HTTPConnection
-        connection = kind(parts.netloc, timeout=60)
-        if key:
-            headers = {**headers, "Authorization": "Bearer " + key.strip()}
+    def open_channel(self, job_id: str, name: str) -> Channel:
+        """Opens a channel of a running job. It tries once.
+
+        The peer waits ten seconds for a job to start. For the channel `socket`, the worker then
+        waits ten seconds for the command to listen.
+
+        Raises:
+            PeerError: There is no channel. If `is_temporary`, try again; the status 409 says that
+                the job is over or refuses.
+        """
+        nonce = base64.b64encode(os.urandom(16)).decode()
+        headers = {
+            "Connection": "Upgrade",
+            "Upgrade": "websocket",
+            "Sec-WebSocket-Version": "13",
+            "Sec-WebSocket-Key": nonce,
+        }
+        path = f"jobs/{job_id}/channel?name={urllib.parse.quote(name)}"
+        with contextlib.closing(_Connection(self._locate())) as connection:
+            connection.http.response_class = _UnbufferedResponse
+            response, answer = connection.exchange("GET", path, None, headers)
+            if response.status != http.HTTPStatus.SWITCHING_PROTOCOLS:
+                raise self._refusal(response.status, answer)
+            upgraded, connection.http.sock = connection.http.sock, None
+        return Channel(upgraded, int(response.headers.get("Grapevine-Attempt", 0)))
+
+    def _request_once(
+        self, method: str, path: str, body: bytes | None, headers: dict[str, str]
+    ) -> tuple[bytes, http.client.HTTPMessage]:
+        connection = self._take_connection()
         try:
-            connection.request(method, parts.path.rstrip("/") + "/api/v1/" + path, body, headers)
-            response = connection.getresponse()
-            answer = response.read()
-        except (OSError, http.client.HTTPException) as broken:
-            raise PeerError(f"The peer at {url} does not answer: {broken}. Look at its log.") from None
-        finally:
+            response, answer = connection.exchange(method, path, body, headers)
+        except BaseException:
             connection.close()
-        if response.status == 401 and self._url:
-            raise PeerError(f"The peer at {url} needs one of its keys. Put it into GRAPEVINE_KEY.", 401)
+            raise
+        if len(self._idle) < _IDLE_CONNECTIONS_MAX:
+            self._idle.append(connection)
+        else:
+            connection.close()
         if response.status >= 300:
-            raise PeerError(_problem(answer) or f"The peer answers with status {response.status}.", response.status)
+            raise self._refusal(response.status, answer)
         return answer, response.headers
 
-    def _locate(self):
-        """Looks anew each time: while the peer is off, a program of another user can have its port."""
+    def _take_connection(self) -> _Connection:
+        endpoint = self._locate()
+        while True:
+            try:
+                connection = self._idle.pop()
+            except IndexError:
+                return _Connection(endpoint)
+            if connection.serves(endpoint):
+                return connection
+            connection.close()
+
+    def _refusal(self, status: int, answer: bytes) -> PeerError:
+        if status == 401 and self._url:
+            text = f"The peer at {self._url} needs one of its keys. Put it into GRAPEVINE_KEY."
+        else:
+            text = _problem(answer) or f"The peer answers with status {status}."
+        return PeerError(text, status)
+
+    def _locate(self) -> _Endpoint:
+        """Looks anew each time: while the peer is off, another user's program can have its port."""
         if self._url:
-            return self._url, self._key
+            return _Endpoint(self._url, self._key)
         url = _address(self._key_file)
-        if not url:
-            raise PeerError("Your peer is not running. Start it: grapevine start")
-        # Not the key: the token dies with the peer, which may end before the request arrives.
-        return url, self._key_file.with_name("address.token").read_text()
+        if url:
+            # Not the key: the token dies with the peer, which may end before the request arrives.
+            with contextlib.suppress(FileNotFoundError):
+                return _Endpoint(url, self._key_file.with_name("address.token").read_text())
+        raise PeerError("Your peer is not running. Start it: grapevine start")
+
+
+class _Endpoint(NamedTuple):
+    url: str
+    key: str | None
+
+
+class _Connection:
+    """An HTTP connection that carries one request after another. For one thread at a time."""
+
+    def __init__(self, endpoint: _Endpoint) -> None:
+        parts = urllib.parse.urlsplit(endpoint.url)
+        is_tls = parts.scheme == "https"
+        kind = http.client.HTTPSConnection if is_tls else http.client.HTTPConnection
+        self.http = kind(parts.netloc, timeout=_SILENCE_SECONDS)
+        self._endpoint = endpoint
+        self._prefix = parts.path.rstrip("/") + "/api/v1/"
+        self._process = os.getpid()
+
+    def serves(self, endpoint: _Endpoint) -> bool:
+        """False after a restart of the peer, and in a forked child, which shares the socket."""
+        return endpoint == self._endpoint and os.getpid() == self._process
+
+    def exchange(
+        self, method: str, path: str, body: bytes | None, headers: dict[str, str]
+    ) -> tuple[http.client.HTTPResponse, bytes]:
+        url, key = self._endpoint
+        if key:
+            headers = {**headers, "Authorization": "Bearer " + key.strip()}
+        while True:
+            is_reused = self.http.sock is not None
+            try:
+                self.http.request(method, self._prefix + path, body, headers)
+                response = self.http.getresponse()
+                return response, response.read()
+            except (OSError, http.client.HTTPException) as broken:
+                self.close()
+                # The peer closes a connection that has been idle for a while.
+                if not is_reused or isinstance(broken, socket.timeout):
+                    text = f"The peer at {url} does not answer: {broken}. Look at its log."
+                    raise PeerError(text) from None
+
+    def close(self) -> None:
+        self.http.close()
+
+
+class _UnbufferedResponse(http.client.HTTPResponse):
+    """Reads no byte beyond its end, where the frames of a WebSocket begin."""
+
+    def __init__(self, sock: socket.socket, *args: Any, **options: Any) -> None:
+        super().__init__(sock, *args, **options)
+        self.fp = io.BufferedReader(self.fp.detach(), buffer_size=1)
+
+
+def _close_all(connections: Iterable[_Connection]) -> None:
+    for connection in list(connections):
+        connection.close()
 
 
 def _problem(answer: bytes) -> str:
@@ -116,7 +260,7 @@ def _address(key_file: Path) -> str | None:
         return None
 
 
-def _is_held_by_own_peer(file) -> bool:
+def _is_held_by_own_peer(file: io.FileIO) -> bool:
     try:
         if sys.platform == "win32":
             file.seek(_LOCKED_BYTE)
