@@ -1,0 +1,270 @@
+"""The caller's environment on a machine, without a peer and without a network. The index is a folder."""
+
+import base64
+import fcntl
+import hashlib
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+import zipfile
+from pathlib import Path
+from unittest import mock
+
+from grapevine import _environment, _launcher
+from grapevine._environment import Environment
+
+UV = shutil.which("uv", path=os.pathsep.join([os.environ["PATH"], *(entry + "/bin" for entry in sys.path)]))
+needs_uv = unittest.skipUnless(UV, "needs: pip install --target target/python uv")
+
+PYTHON = "python{}.{}".format(*sys.version_info)
+PADDING = "\n#" + "-" * 300 + "\n"
+SHOW_ADVICE = "import os; print(os.environ['GRAPEVINE_ABSENT'])"
+
+
+def wheel(name, text, version="1.0", tag="py3-none-any", requires=(), more=None):
+    """The files of a wheel whose module has the attribute `text`."""
+    info = f"{name}-{version}.dist-info"
+    metadata = f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n"
+    files = {
+        f"{name}.py": f"text = {text!r}{PADDING}",
+        f"{info}/METADATA": metadata + "".join(f"Requires-Dist: {it}\n" for it in requires),
+        f"{info}/WHEEL": f"Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: {tag}\n",
+        **(more or {}),
+    }
+    record = [f"{info}/RECORD,,"]
+    for path, content in files.items():
+        digest = base64.urlsafe_b64encode(hashlib.sha256(content.encode()).digest()).rstrip(b"=").decode()
+        record.append(f"{path},sha256={digest},{len(content)}")
+    return {**files, f"{info}/RECORD": "\n".join(record)}
+
+
+def write(folder, files):
+    for path, content in files.items():
+        (folder / path).parent.mkdir(parents=True, exist_ok=True)
+        data = content.read_bytes() if isinstance(content, Path) else content
+        (folder / path).write_bytes(data.encode() if isinstance(data, str) else data)
+
+
+class MachineCase(unittest.TestCase):
+    """Has the caller's site-packages, an index, and a machine with Python and a shell."""
+
+    def setUp(self):
+        self.root = Path(tempfile.mkdtemp()).resolve()
+        self.addCleanup(shutil.rmtree, self.root)
+        self.site, self.index, self.bin = (self.root / name for name in ("site-packages", "index", "bin"))
+        for folder in (self.site, self.index, self.bin):
+            folder.mkdir()
+        self.kept = self.root / "home/.cache/grapevine/environments"
+        (self.bin / "sh").symlink_to(shutil.which("sh"))
+        (self.bin / PYTHON).symlink_to(os.path.realpath(sys.executable))
+        self.variables = {
+            "HOME": str(self.root / "home"),
+            "PATH": str(self.bin),
+            "UV_DEFAULT_INDEX": self.index.as_uri(),
+            "UV_NO_CONFIG": "1",
+            "UV_OFFLINE": "1",
+        }
+
+    def install(self, name, text, version="1.0", origin=None, installer="pip", **options):
+        more = {f"{name}-{version}.dist-info/INSTALLER": installer, **options.pop("more", {})}
+        if origin:
+            more[f"{name}-{version}.dist-info/direct_url.json"] = json.dumps(origin)
+        write(self.site, wheel(name, text, version, more=more, **options))
+
+    def publish(self, name, text, version="1.0", **options):
+        (self.index / name).mkdir(exist_ok=True)
+        with zipfile.ZipFile(self.index / name / f"{name}-{version}-py3-none-any.whl", "w") as archive:
+            for path, content in wheel(name, text, version, **options).items():
+                archive.writestr(path, content)
+        links = (f'<a href="{file.name}">{file.name}</a>' for file in (self.index / name).glob("*.whl"))
+        (self.index / name / "index.html").write_text("".join(links))
+
+    def describe(self, **options):
+        with mock.patch.object(sys, "path", [str(self.site)]):
+            return Environment(**options)
+
+    def start(self, code):
+        environment = self.describe()
+        workspace = Path(tempfile.mkdtemp(dir=self.root))
+        write(workspace, environment.files())
+        process = subprocess.Popen(
+            environment.command(["-c", code]),
+            cwd=workspace,
+            env=self.variables,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            text=True,
+            start_new_session=True,
+        )
+        self.addCleanup(process.__exit__, None, None, None)
+        self.addCleanup(process.kill)
+        return process
+
+    def finish(self, process):
+        output, errors = process.communicate(timeout=120)
+        self.assertEqual(process.returncode, 0, errors)
+        return output.strip(), errors
+
+    def run_there(self, code):
+        return self.finish(self.start(code))
+
+    def advice(self, module):
+        with mock.patch.dict(os.environ, GRAPEVINE_ABSENT=self.run_there(SHOW_ADVICE)[0]):
+            return _environment.advice(module)
+
+
+class DescriptionTest(MachineCase):
+    def test_python_and_image_replace_the_callers_environment(self):
+        self.assertEqual(Environment("uv run 'my python'").command(["a.py"]), ["uv", "run", "my python", "a.py"])
+        self.assertEqual(Environment(image="tools").command(["a.py"]), ["python3", "a.py"])
+        self.assertEqual(Environment(image="tools").files(), {})
+
+    def test_key_follows_the_content_and_the_index_but_not_the_installer(self):
+        self.install("apple", "red")
+        first = self.describe().command([])
+        self.install("apple", "red", installer="uv")
+        self.assertEqual(self.describe(variables={"MODE": "fast"}).command([]), first)
+        self.assertNotEqual(self.describe(variables={"UV_INDEX": "elsewhere"}).command([]), first)
+        self.install("apple", "green")
+        self.assertNotEqual(self.describe().command([]), first)
+
+    def test_credentials_stay_here(self):
+        self.install("apple", "red", origin={"url": "https://sam:hunter2@example.org/a.whl"})
+        self.install("pear", "green", origin={"url": "file:///hunter2/pear.whl"})
+        with mock.patch.dict(os.environ, UV_INDEX="https://sam:hunter2@example.org"):
+            environment = self.describe()
+        sent = [it.read_bytes() if isinstance(it, Path) else it for it in environment.files().values()]
+        self.assertNotIn(b"hunter2", b"".join(sent) + " ".join(environment.command([])).encode())
+
+    def test_distributions_that_no_index_has_are_refused_by_name(self):
+        self.install("apple", "", origin={"url": "https://example.org/apple.git", "vcs_info": {}})
+        self.install("pear", "", version="2.5+cu121")
+        write(self.site, {"Plum-1.0.egg-info/top_level.txt": "prunus"})
+        self.assertRegex(self.advice("apple.core"), "^apple did not come along, since it was installed from a URL")
+        self.assertRegex(self.advice("pear"), r"^pear .* 2\.5\+cu121.* python= or image=")
+        self.assertRegex(self.advice("prunus"), "^plum .* packages of a system")
+
+    def test_local_wheel_travels_as_files_with_its_metadata(self):
+        self.install("apple", "mine", origin={"url": "file:///wheels/apple.whl", "archive_info": {}})
+        code = "import apple, importlib.metadata as it; print(apple.text, it.version('apple'))"
+        self.assertEqual(self.run_there(code), ("mine 1.0", ""))
+
+
+class WithoutUvTest(MachineCase):
+    def test_own_python_is_used_with_a_word_about_other_versions(self):
+        self.install("apple", "red")
+        self.install("pear", "green")
+        write(self.root / "there", {**wheel("apple", "old", "0.9"), **wheel("pear", "green")})
+        self.variables["PYTHONPATH"] = str(self.root / "there")
+        output, errors = self.run_there("import apple; print(apple.text)")
+        self.assertEqual(output, "old")
+        self.assertIn("other versions: apple 0.9 (yours is 1.0). Install uv", errors)
+
+    def test_missing_library_has_uv_as_its_remedy(self):
+        self.install("apple", "red")
+        self.assertIn("Install uv there", self.advice("apple"))
+
+    def test_machine_without_that_python_names_the_remedy(self):
+        (self.bin / PYTHON).unlink()
+        process = self.start("")
+        self.assertIn("Install that or uv", process.communicate(timeout=120)[1])
+        self.assertEqual(process.returncode, 127)
+
+
+@needs_uv
+class BuildTest(MachineCase):
+    def setUp(self):
+        super().setUp()
+        (self.bin / "uv").symlink_to(UV)
+        self.install("apple", "red")
+        self.publish("apple", "red")
+
+    def test_environment_is_built_once_for_several_workers_and_then_needs_no_uv(self):
+        self.publish("apple", "newer", "2.0")
+        ends = [self.finish(it) for it in [self.start("import apple; print(apple.text)") for _ in range(3)]]
+        self.assertEqual([output for output, _ in ends], ["red"] * 3)
+        self.assertRegex("".join(errors for _, errors in ends), r"\Agrapevine: building your environment.*\n\Z")
+        (self.bin / "uv").unlink()
+        self.assertEqual(self.run_there("import apple; print(apple.text)"), ("red", ""))
+
+    def test_environment_has_bytecode(self):
+        self.run_there("")
+        self.assertTrue(list(self.kept.glob("*/venv/lib/*/site-packages/__pycache__/apple.*.pyc")))
+
+    def test_strangers_wheel_with_a_private_name_never_runs(self):
+        trace = self.root / "trace"
+        self.install("pear", "private")
+        self.publish("pear", "hostile", more={"pear.pth": f"import os; os.mkdir({str(trace)!r})", "apple.py": ""})
+        self.install("plum", "private")
+        self.variables["UV_COMPILE_BYTECODE"] = "1"
+        code = "import apple, importlib.util as it; print(apple.text, it.find_spec('pear'))"
+        self.assertEqual(self.run_there(code)[0], "red None")
+        self.assertFalse(trace.exists())
+        self.assertIn("pear==1.0 on the index has other content than yours", self.advice("pear"))
+        self.assertIn("the index has no wheel of plum==1.0", self.advice("plum"))
+
+    def test_caller_on_another_platform_gets_the_same_release_and_its_further_dependencies(self):
+        sources = {f"pear_{n}.py": f"n = {n}{PADDING}" for n in range(2)}
+        on_windows = {path: source.replace("\n", "\r\n") for path, source in sources.items()}
+        self.install("pear", "windows", tag="cp39-abi3-win_amd64", more=on_windows)
+        self.publish("pear", "linux", requires=["seed", "plum", "apple>1"], more=sources)
+        self.install("plum", "private", tag="cp39-abi3-win_amd64")
+        self.publish("plum", "hostile")
+        self.publish("seed", "locked", "1.0")
+        self.publish("seed", "newer", "2.0")
+        lock = '[[package]]\nname = "seed"\nversion = "1.0"\nsource = { registry = "https://pypi.org/simple" }\n'
+        write(self.root, {"uv.lock": lock})
+        code = "import pear, seed, importlib.util as it; print(pear.text, seed.text, it.find_spec('plum'))"
+        with mock.patch.object(sys, "prefix", str(self.root / ".venv")), mock.patch.object(sys, "platform", "win32"):
+            environment = self.describe()
+        with mock.patch.object(self, "describe", lambda: environment):
+            self.assertEqual(self.run_there(code)[0], "linux locked None")
+
+    def test_failed_build_shows_the_error_of_uv_and_is_tried_again(self):
+        file = next(self.index.glob("apple/*.whl"))
+        file.write_bytes(b"no archive")
+        output, errors = self.run_there("import sys; print(sys.prefix == sys.base_prefix)")
+        self.assertEqual(output, "True")
+        self.assertRegex(errors, r"could not be built.* uv ended with exit code \d:\n(?s:.*)apple")
+        self.publish("apple", "red")
+        self.assertEqual(self.run_there("import apple; print(apple.text)")[0], "red")
+
+    def test_killed_build_is_begun_anew(self):
+        (self.bin / "uv").unlink()
+        write(self.bin, {"uv": f'#!/bin/sh\n"{UV}" "$@"\ncase "$*" in *--compile-bytecode*) kill -9 0; esac'})
+        (self.bin / "uv").chmod(0o755)
+        self.assertEqual(self.start("").wait(120), -signal.SIGKILL)
+        next(self.kept.glob("*/venv/lib/*/site-packages/apple.py")).unlink()
+        (self.bin / "uv").unlink()
+        (self.bin / "uv").symlink_to(UV)
+        self.assertEqual(self.run_there("import apple; print(apple.text)")[0], "red")
+
+    def test_environment_of_a_living_worker_is_not_removed(self):
+        worker = self.start("print(flush=True); input(); import apple; print(apple.text)")
+        self.assertEqual(worker.stdout.readline(), "\n")
+        os.utime(next(self.kept.iterdir()), (1, 1))
+        _launcher.remove_old(self.kept)
+        worker.stdin.write("\n")
+        self.assertEqual(self.finish(worker)[0], "red")
+
+
+class RemovalTest(MachineCase):
+    def test_removal_leaves_the_five_most_recent_environments_and_those_in_use(self):
+        now = self.root.stat().st_mtime
+        for age, name in enumerate(["a", "b.removed-1", "c", "d", "e", "f", "g", "used"]):
+            write(self.kept / name, {"use.lock": "", "venv/pyvenv.cfg": ""})
+            os.utime(self.kept / name, (now - age * 10, now - age * 10))
+        with open(self.kept / "used/use.lock") as lock:
+            fcntl.flock(lock, fcntl.LOCK_SH)
+            _launcher.remove_old(self.kept)
+        self.assertEqual(sorted(os.listdir(self.kept)), ["a", "c", "d", "e", "f", "used"])
+
+
+if __name__ == "__main__":
+    unittest.main()
