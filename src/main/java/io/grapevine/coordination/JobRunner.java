@@ -65,6 +65,9 @@ public interface JobRunner extends AutoCloseable {
   /** The requester of a run has presented the award again, on a stream that has no output yet. */
   default void reconnected(Assignment assignment) {}
 
+  /** Tells the handler of a run whether other jobs wait for its slot. */
+  default void askToYield(Assignment assignment, boolean isAsked) {}
+
   /** Passes a signal to the handler of a run. One that handles no signals is stopped. */
   default void signal(Assignment assignment, StopSignal signal) {
     stop(assignment);

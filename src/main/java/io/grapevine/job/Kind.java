@@ -4,8 +4,20 @@ import java.util.List;
 
 /** Jobs for which the same slots are good: of one type, with the same hard requirements. */
 public record Kind(WorkType type, List<Requirement> requirements) {
+  /**
+   * The attribute that jobs require if they end on request when others wait for their slots. Its
+   * value names their pool. A pool is thus a kind of its own: it gets its own share of a worker,
+   * and the lifetimes of its jobs stay out of the run times of other jobs.
+   */
+  public static final String YIELDS = "yields";
+
   /** The kind of this job. */
   public static Kind of(JobSpec job) {
     return new Kind(job.type(), job.options().requirements().hard());
+  }
+
+  /** Whether these jobs give up their slots on request; see {@link #YIELDS}. */
+  public boolean yields() {
+    return requirements.stream().anyMatch(each -> each.attribute().equals(YIELDS));
   }
 }

@@ -1,6 +1,7 @@
 package io.grapevine.job;
 
 import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -17,6 +18,7 @@ import java.util.TreeSet;
  * @param sample the part of the workers that may answer
  * @param requirements conditions that a worker must meet; at most {@value Requirements#COUNT_MAX}
  * @param workers the only ones that may answer; empty for any
+ * @param waited for how long such jobs have waited without a break; zero in the first offer
  */
 public record Offer(
     long id,
@@ -25,7 +27,8 @@ public record Offer(
     int jobs,
     Sample sample,
     List<Requirement> requirements,
-    Set<PeerId> workers) {
+    Set<PeerId> workers,
+    Duration waited) {
   /** Most jobs that an offer tells of; there may be more. */
   public static final int JOBS_MAX = 1_000_000;
 
@@ -43,5 +46,17 @@ public record Offer(
     if (requirements.size() > Requirements.COUNT_MAX || workers.size() > JobOptions.WORKERS_MAX) {
       throw new IllegalArgumentException("an offer has too many requirements or workers");
     }
+  }
+
+  /** The first offer for jobs that have just begun to wait. */
+  public Offer(
+      long id,
+      WorkType type,
+      PeerId requester,
+      int jobs,
+      Sample sample,
+      List<Requirement> requirements,
+      Set<PeerId> workers) {
+    this(id, type, requester, jobs, sample, requirements, workers, Duration.ZERO);
   }
 }

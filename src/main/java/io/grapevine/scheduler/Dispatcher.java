@@ -325,8 +325,10 @@ final class Dispatcher {
     latestOffer = Math.max(latestOffer + 1, now.toEpochMilli() * 1_000);
     offers.put(latestOffer, new Asked(kind, first, now, null));
     int told = Math.min(count, Offer.JOBS_MAX);
+    Duration waited = pool(kind).offers().waited();
     Offer offer =
-        new Offer(latestOffer, kind.type(), self, told, sample, kind.requirements(), workers);
+        new Offer(
+            latestOffer, kind.type(), self, told, sample, kind.requirements(), workers, waited);
     effects.add(new SchedulerEffect.PublishOffer(offer));
   }
 

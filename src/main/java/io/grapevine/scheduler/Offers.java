@@ -9,6 +9,7 @@ import io.grapevine.job.Sample;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -72,6 +73,7 @@ final class Offers {
   private final Map<PeerId, Refusal> refusals = new LinkedHashMap<>();
   private Instant askedAt = Instant.EPOCH;
   private Instant firstAskedAt = Instant.MAX;
+  private Instant waitingSince = Instant.EPOCH;
   private Instant unheardAt = Instant.EPOCH;
   private Duration pause = Duration.ZERO;
   private int jobs;
@@ -137,6 +139,7 @@ final class Offers {
     boolean isWidest = sample == null || width == Sample.RING || wanted == ASKED_MAX;
     Instant answeredAt = now.plus(PAUSE_MIN.among(audience));
     growsUntil = isWidest ? min(growsUntil, answeredAt) : Instant.MAX;
+    waitingSince = isRepeated ? waitingSince : now;
     askedAt = now;
     firstAskedAt = min(firstAskedAt, now);
     jobs = waiting;
@@ -165,6 +168,11 @@ final class Offers {
   /** The workers that offers will have found soon if jobs keep waiting; 0 if they find no more. */
   int inReach(Instant now) {
     return now.isBefore(growsUntil) ? Math.min(suitable > 0 ? suitable : audience, ASKED_MAX) : 0;
+  }
+
+  /** For how long jobs had waited without a break at the latest offer. */
+  Duration waited() {
+    return Duration.between(waitingSince, askedAt).truncatedTo(ChronoUnit.MILLIS);
   }
 
   /** No job waits any more: the next one gets an offer at once. */

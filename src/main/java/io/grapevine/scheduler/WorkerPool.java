@@ -3,6 +3,7 @@ package io.grapevine.scheduler;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.Kind;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.RunTimes;
 import io.grapevine.job.Sample;
@@ -147,9 +148,14 @@ final class WorkerPool {
     }
   }
 
-  /** The client of a live job may read slowly, and a worker may do only some items of a share. */
+  /**
+   * The client of a live job may read slowly, a worker may do only some items of a share, and a job
+   * that yields lives for as long as it is needed.
+   */
   private static boolean isTelling(JobSpec job) {
-    return !job.isLive() && (job.batch() == null || ShareFormat.count(job.payload()) == 1);
+    return !job.isLive()
+        && !Kind.of(job).yields()
+        && (job.batch() == null || ShareFormat.count(job.payload()) == 1);
   }
 
   private void learn(KnownWorker worker, Stopwatch stopwatch, Instant now) {

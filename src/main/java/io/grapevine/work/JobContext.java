@@ -67,8 +67,17 @@ public interface JobContext {
   }
 
   /**
-   * Calls a listener after each change of {@link #signal} from now on, in place of an earlier one.
-   * The listener must not block.
+   * Whether other jobs wait for the slot of this one, so that it should end as soon as it loses
+   * nothing by that. Only a job that requires the attribute {@link io.grapevine.job.Kind#YIELDS} is
+   * asked. The request is withdrawn when the others no longer wait.
+   */
+  default boolean isAskedToYield() {
+    return false;
+  }
+
+  /**
+   * Calls a listener after each change of {@link #signal} or {@link #isAskedToYield} from now on,
+   * in place of an earlier one. The listener must not block.
    */
   default void onSignal(Runnable listener) {}
 

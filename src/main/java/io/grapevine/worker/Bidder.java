@@ -23,6 +23,8 @@ import io.grapevine.worker.Reservation.Purpose;
 import io.grapevine.worker.WorkerReport.SkipReason;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -38,6 +40,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,13 +59,16 @@ import org.jspecify.annotations.Nullable;
  * preferred, since fewer machines can run them.
  *
  * <p>For example, requester A has a long queue and uses all eight slots. Requester B sends an offer
- * for ten jobs, and is answered {@code BUSY}. Nothing is preempted. But when one of A's jobs ends,
- * its slot is not kept for A's next job as usual: B has the smaller share, and gets a bid. This
- * repeats until both have four.
+ * for ten jobs, and is answered {@code BUSY}. Nothing is killed. But when one of A's jobs ends, its
+ * slot is not kept for A's next job as usual: B has the smaller share, and gets a bid. This repeats
+ * until both have four.
  *
  * <p>Two rules prevent waste and starvation. A slot that is reserved but not used is released early
  * when another demand needs it. And a large job that does not fit yet keeps its turn while smaller
  * ones drain, unless a single job that may run for days is in its way.
+ *
+ * <p>Jobs that yield would never end by themselves. {@link Preemption} asks some of them to, and
+ * the slots that they free go first to the demands for which they were asked.
  */
 final class Bidder {
   /** The most demands that are remembered, and the most kinds of jobs whose run times are kept. */
@@ -80,6 +86,9 @@ final class Bidder {
    */
   private static final Duration BLOCKED_MAX = Duration.ofSeconds(2);
 
+  /** While attempts are asked to yield, the requests are reconsidered at least this often. */
+  private static final Duration REPLAN_PAUSE = Duration.ofSeconds(1);
+
   private static final int DETAIL_LENGTH_MAX = 200;
 
   private final WorkerContext context;
@@ -95,6 +104,10 @@ final class Bidder {
   private final Set<Demand> holders = new LinkedHashSet<>();
 
   private final BoundedMap<Kind, RunTimes> runTimes = new BoundedMap<>(DEMANDS_MAX);
+
+  /** A demand for each slot that attempts are asked to yield, in the order of their turns. */
+  private final List<Demand> claims = new ArrayList<>();
+
   private double cpu;
   private double memory;
 
@@ -221,6 +234,7 @@ final class Bidder {
     demand.readiness = readiness;
     demand.needs = Needs.of(offer.requirements(), attributes(readiness));
     demand.isRefused = false;
+    demand.waitingSince = context.now().minus(offer.waited());
     heard(demand, offer.jobs());
     boolean isAnswered = grantFree().contains(demand);
     if (demand.held == 0) {
@@ -345,6 +359,18 @@ final class Bidder {
     return granted.keySet();
   }
 
+  /** Asks attempts to yield to the jobs that {@link #grantFree} has left waiting. */
+  void preempt(Collection<LiveAttempt> live) {
+    claims.clear();
+    claims.addAll(Preemption.plan(context, live, demands.values(), this::demandOf));
+  }
+
+  /** The position of a demand among the claims; the largest number if it has none. */
+  private int claimRank(Demand demand) {
+    int rank = claims.indexOf(demand);
+    return rank < 0 ? Integer.MAX_VALUE : rank;
+  }
+
   private void forgetSilent() {
     Instant limit = context.now().minus(DEMAND_LIFE);
     for (Iterator<Demand> all = demands.values().iterator(); all.hasNext(); ) {
@@ -390,7 +416,8 @@ final class Bidder {
         .filter(each -> each.readiness.slots() == 0 || room(each) > 0)
         .filter(each -> each.needs.room(holders) > 0 || keepsTurn(each, demand))
         .min(
-            Comparator.comparingDouble((Demand each) -> shares.getOrDefault(each.requester(), 0.0))
+            Comparator.comparingInt(this::claimRank)
+                .thenComparingDouble(each -> shares.getOrDefault(each.requester(), 0.0))
                 .thenComparing(each -> turns.getOrDefault(each.requester(), Instant.EPOCH))
                 .thenComparingInt(
                     each ->
@@ -404,11 +431,15 @@ final class Bidder {
    * Whether a large job that does not fit yet blocks smaller ones, so that resources drain for it.
    * It does if they need a resource that it lacks, and it would fit once the demands with queues
    * have finished their current jobs. It does not wait like this for a lone job, which may run for
-   * days while the rest of the machine stands idle.
+   * days while the rest of the machine stands idle. Jobs that yield drain if they are asked to,
+   * which a pool that has a slot cannot count on.
    */
   private boolean keepsTurn(Demand large, Demand small) {
-    List<Demand> singles = holders.stream().filter(each -> each.waiting == 0).toList();
-    return large.needs.lacksAnyOf(small.needs, holders) && large.needs.room(singles) > 0;
+    boolean mayPreempt = !large.yields() || large.slots() == 0;
+    List<Demand> lasting =
+        holders.stream().filter(each -> each.yields() ? !mayPreempt : each.waiting == 0).toList();
+    return large.needs.lacksAnyOf(small.needs, holders)
+        && (claims.contains(large) || large.needs.room(lasting) > 0);
   }
 
   private double share(Demand demand) {
@@ -419,6 +450,7 @@ final class Bidder {
   private void hold(Demand demand) {
     capacity.take(demand.type());
     holders.add(demand);
+    claims.remove(demand);
     demand.held++;
     demand.heldSince = context.now();
     demands.putLast(demand.purpose, demand);
@@ -491,7 +523,7 @@ final class Bidder {
     }
     if (demand.held == 0) {
       releaseUnused(other -> other == demand && room(demand) == 0);
-      if (room(demand) == 0) {
+      if (room(demand) == 0 || claimRank(firstRival(demand)) < claimRank(demand)) {
         heard(demand, waiting + 1);
         return false;
       }
@@ -531,10 +563,13 @@ final class Bidder {
   }
 
   /** The slot of an attempt is free. Returns the demand that had it. */
-  Demand freed(Reservation bid) {
+  Demand freed(LiveAttempt attempt) {
     forgetSilent();
-    Demand demand = demandOf(bid);
+    Demand demand = demandOf(attempt.bid);
     demand.running--;
+    if (demand.slots() == 0 && attempt.request != null && attempt.request.claimant().yields()) {
+      demand.displaced++;
+    }
     capacity.free(demand.type());
     return demand;
   }
@@ -629,13 +664,15 @@ final class Bidder {
   Optional<Instant> nextDeadline() {
     boolean isContested = demands.size() > 1 && sum(Demand::wantsSlot, _ -> 1) > 0;
     Duration shortest = min(AWARD_TIME, config.reservation());
-    return demands.values().stream()
-        .filter(each -> each.held > 0)
-        .map(
-            each ->
-                each.heldSince.plus(
-                    isContested && !isUnused(each) ? shortest : config.reservation()))
-        .min(Instant::compareTo);
+    Stream<Instant> releases =
+        demands.values().stream()
+            .filter(each -> each.held > 0)
+            .map(
+                each ->
+                    each.heldSince.plus(
+                        isContested && !isUnused(each) ? shortest : config.reservation()));
+    Stream<Instant> replan = claims.stream().limit(1).map(_ -> context.now().plus(REPLAN_PAUSE));
+    return Stream.concat(releases, replan).min(Instant::compareTo);
   }
 
   /** The number of slots of a type that wait for an award. */

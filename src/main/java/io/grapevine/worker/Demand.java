@@ -23,6 +23,12 @@ final class Demand {
 
   Instant heardAt;
 
+  /** Since when jobs have waited without a break, by the latest offer. */
+  Instant waitingSince = Instant.EPOCH;
+
+  /** How often these jobs have yielded their last slot to other jobs that yield. */
+  int displaced;
+
   /** Slots with an attempt. */
   int running;
 
@@ -45,6 +51,11 @@ final class Demand {
 
   WorkType type() {
     return offer.type();
+  }
+
+  /** Whether its attempts give up their slots on request, and otherwise keep them. */
+  boolean yields() {
+    return purpose.kind().yields();
   }
 
   int slots() {

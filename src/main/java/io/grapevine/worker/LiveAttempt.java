@@ -55,6 +55,9 @@ final class LiveAttempt {
   /** The progress that the requester does not know yet. */
   @Nullable Progress progress;
 
+  /** The request to yield; absent while there is none. */
+  Preemption.@Nullable Request request;
+
   /** How long the requester waits for a sign of life, and when it had the latest one. */
   private Duration lease = LEASE_MAX;
 
@@ -73,6 +76,11 @@ final class LiveAttempt {
 
   boolean isRunning() {
     return awaited == null;
+  }
+
+  /** Whether it runs, and gives up its slot on request. */
+  boolean yields() {
+    return isRunning() && bid.purpose().kind().yields();
   }
 
   /** The requester has presented the award. */

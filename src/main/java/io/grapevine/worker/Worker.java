@@ -81,6 +81,7 @@ public final class Worker {
     }
     dispatch(event);
     bidder.grantFree();
+    bidder.preempt(live.values());
     assert context.config.concurrency().keySet().stream().allMatch(this::isCountedRight)
         : context.capacity;
     nextDeadline =
@@ -322,9 +323,11 @@ public final class Worker {
   private void runCompleted(LiveAttempt attempt, WorkerEvent.RunCompleted done) {
     Content result = done.result();
     // A refusal is quick, as is a failure often. Neither says anything of the run time.
-    if (result.mediaType().equals(ShareFormat.RESULT_MEDIA_TYPE)
-        ? ItemResult.throttling(result).isEmpty()
-        : done.failure() == null) {
+    boolean hasSucceeded =
+        result.mediaType().equals(ShareFormat.RESULT_MEDIA_TYPE)
+            ? ItemResult.throttling(result).isEmpty()
+            : done.failure() == null;
+    if (hasSucceeded && !attempt.yields()) {
       int items = Math.max(1, attempt.items);
       bidder.succeeded(attempt.bid, attempt.startedAt, items);
       stalls.succeeded(attempt.startedAt, items, context.now());
@@ -438,6 +441,6 @@ public final class Worker {
     if (isStored(attempt)) {
       context.emit(new WorkerEffect.DeleteAttempt(attempt.assignment));
     }
-    return bidder.freed(attempt.bid);
+    return bidder.freed(attempt);
   }
 }

@@ -57,6 +57,13 @@ public sealed interface WorkerEffect {
   record SignalRun(Assignment assignment, StopSignal signal) implements WorkerEffect {}
 
   /**
+   * Tell the handler of a job that yields whether other jobs wait for its slot.
+   *
+   * @param isAsked false withdraws the request
+   */
+  record AskToYield(Assignment assignment, boolean isAsked) implements WorkerEffect {}
+
+  /**
    * Ask a requester that has lost its stream whether it still wants an attempt. Only a no is
    * answered, by {@link WorkerEvent.CancelReceived}.
    */

@@ -125,6 +125,7 @@ final class SimulatedWorker {
       case WorkerEffect.StoreAttempt(StoredAttempt one) -> attempts.put(one.assignment(), one);
       case WorkerEffect.DeleteAttempt(Assignment assignment) -> attempts.remove(assignment);
       case WorkerEffect.StopRun stop -> stopped(stop.assignment());
+      case WorkerEffect.AskToYield _ -> {}
       case WorkerEffect.SignalRun it -> signalled(it.assignment());
       case WorkerEffect.CheckAttempt(Assignment assignment) -> check(assignment);
       case WorkerEffect.SendHeartbeat heartbeat -> {

@@ -342,6 +342,8 @@ final class WorkerFixture {
       case WorkerEffect.StoreAttempt store -> "store attempt " + name(store.attempt().assignment());
       case WorkerEffect.DeleteAttempt delete -> "delete attempt " + name(delete.assignment());
       case WorkerEffect.SignalRun it -> it.signal() + " " + name(it.assignment());
+      case WorkerEffect.AskToYield it ->
+          (it.isAsked() ? "ask " : "withdraw ") + name(it.assignment());
       case WorkerEffect.StopRun stop -> "stop " + name(stop.assignment());
       case WorkerEffect.CheckAttempt check -> "check " + name(check.assignment());
       case WorkerEffect.SendHeartbeat heartbeat ->

@@ -299,6 +299,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
         case WorkerEffect.StartRun start -> start(start, false);
         case WorkerEffect.ResumeRun(WorkerEffect.StartRun run) -> start(run, true);
         case WorkerEffect.StopRun stop -> stop(stop.assignment());
+        case WorkerEffect.AskToYield it -> runner.askToYield(it.assignment(), it.isAsked());
         case WorkerEffect.SignalRun it -> runner.signal(it.assignment(), it.signal());
         case WorkerEffect.StorageEffect task -> carryOut(task);
         case WorkerEffect.Report(var report) ->

@@ -11,6 +11,7 @@ import io.grapevine.job.Sample;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
@@ -41,6 +42,7 @@ public final class OfferCodec {
         .setRefusalWidth(offer.sample().refusalWidth())
         .addAllRequirements(WireFields.requirements(offer.requirements()))
         .addAllWorkers(offer.workers().stream().map(WireFields::peerId).toList())
+        .setWaitedMs(Math.clamp(offer.waited().toMillis(), 0, Integer.MAX_VALUE))
         .setRequesterRecord(ByteString.copyFrom(requesterRecord))
         .build()
         .toByteArray();
@@ -75,7 +77,8 @@ public final class OfferCodec {
                     new Sample(
                         offer.getSampleStart(), offer.getSampleWidth(), offer.getRefusalWidth()),
                     WireFields.decodeRequirements(offer.getRequirementsList()),
-                    workers));
+                    workers,
+                    Duration.ofMillis(Integer.toUnsignedLong(offer.getWaitedMs()))));
     return new Decoded(decoded, Bytes.wrap(requesterRecord.toByteArray()));
   }
 }

@@ -263,6 +263,10 @@ final class Execution {
         slot.endProcesses(Duration.ZERO);
         return Slot.KILLED;
       }
+      if (payload.yields()) {
+        Path temporary = machine.folders().temporary(slot.state().folders().getFirst());
+        WantedFile.set(temporary, job.isAskedToYield());
+      }
       requireRoom();
       long now = System.nanoTime();
       if (now - checked >= SECOND || eviction != null) {

@@ -59,7 +59,7 @@ final class Launches {
   static CommandScript command(
       RunPayload payload, OptionalInt threads, List<Integer> gpus, Sandbox.Entrance entrance) {
     Map<String, String> variables = variables(payload, threads, entrance.variables());
-    variables.putAll(socketVariable(payload, entrance.temporary()));
+    variables.putAll(fileVariables(payload, entrance.temporary()));
     variables.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
     variables.put("CUDA_VISIBLE_DEVICES", joined(gpus));
     return new CommandScript(payload.command(), variables, payload.umask());
@@ -87,10 +87,16 @@ final class Launches {
     return variables;
   }
 
-  private static Map<String, String> socketVariable(RunPayload payload, Path temporary) {
-    return payload.socket()
-        ? Map.of(RunSocket.VARIABLE, temporary.resolve(RunSocket.FILE_NAME).toString())
-        : Map.of();
+  /** The variables that name the files through which the peer reaches the command. */
+  private static Map<String, String> fileVariables(RunPayload payload, Path temporary) {
+    Map<String, String> variables = new TreeMap<>();
+    if (payload.socket()) {
+      variables.put(RunSocket.VARIABLE, temporary.resolve(RunSocket.FILE_NAME).toString());
+    }
+    if (payload.yields()) {
+      variables.put(WantedFile.VARIABLE, temporary.resolve(WantedFile.FILE_NAME).toString());
+    }
+    return variables;
   }
 
   private static String joined(List<Integer> numbers) {
@@ -113,7 +119,7 @@ final class Launches {
     Map<String, String> directories =
         Map.of("HOME", space.home().toString(), "TMPDIR", space.temporary().toString());
     Map<String, String> variables = variables(payload, affinity.threads(), directories);
-    variables.putAll(socketVariable(payload, CONTAINER_SOCKETS));
+    variables.putAll(fileVariables(payload, CONTAINER_SOCKETS));
     Files.write(variableFile, variables.entrySet().stream().map(Object::toString).toList());
     List<String> command = new ArrayList<>();
     command.add(Programs.find(engine.program()).map(Path::toString).orElse(engine.program()));
@@ -131,7 +137,7 @@ final class Launches {
     command.addAll(RunPorts.publishing(payload.ports()));
     Stream.of(space.work(), space.temporary(), space.home())
         .forEach(folder -> command.add("--volume=%s:%<s".formatted(folder)));
-    if (payload.socket()) {
+    if (payload.socket() || payload.yields()) {
       command.add("--volume=" + space.temporary() + ":" + CONTAINER_SOCKETS);
     }
     if (payload.memoryMb() > 0) {

@@ -9,6 +9,7 @@ import io.grapevine.job.Attributes;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
+import io.grapevine.job.Kind;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
@@ -291,6 +292,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     values.put("gpus", Integer.toString(machine.gpus().count()));
     values.put(RunPayload.CONTAINERS, Boolean.toString(machine.lending().engine().isPresent()));
     valueOf(RunPayload.PROGRAM, wanted).ifPresent(name -> values.put(RunPayload.PROGRAM, name));
+    valueOf(Kind.YIELDS, wanted).ifPresent(pool -> values.put(Kind.YIELDS, pool));
     return Attributes.of(values);
   }
 

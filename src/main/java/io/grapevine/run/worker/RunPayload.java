@@ -2,6 +2,7 @@ package io.grapevine.run.worker;
 
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Comparison;
+import io.grapevine.job.Kind;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
 import io.grapevine.run.terminal.WindowSize;
@@ -40,6 +41,7 @@ record RunPayload(
     List<Integer> ports,
     boolean socket,
     boolean yields,
+    Optional<String> pool,
     OptionalInt cpus,
     OptionalInt items,
     int memoryMb,
@@ -107,6 +109,7 @@ record RunPayload(
         json.path("ports").valueStream().map(JsonNode::asInt).toList(),
         json.path("socket").asBoolean(false),
         json.path("yields").asBoolean(false),
+        text(json, "pool"),
         json.path("cpus").asIntOpt(),
         json.path("items").asIntOpt(),
         json.path("memoryMb").asInt(0),
@@ -156,6 +159,9 @@ record RunPayload(
             });
     os.ifPresent(name -> hard.add(new Requirement("os", Comparison.EQUALS, name)));
     arch.ifPresent(name -> hard.add(new Requirement("arch", Comparison.EQUALS, name)));
+    if (yields) {
+      hard.add(new Requirement(Kind.YIELDS, Comparison.EQUALS, pool.orElse("true")));
+    }
     if (image.isPresent()) {
       hard.add(new Requirement(CONTAINERS, Comparison.EQUALS, "true"));
     } else if (isProgramName(command.getFirst())) {

@@ -131,6 +131,7 @@ final class Slot {
         && payload.terminal().isEmpty()
         && payload.ports().isEmpty()
         && !payload.socket()
+        && !payload.yields()
         && !payload.stdin()
         && !payload.fresh();
   }
@@ -178,7 +179,8 @@ final class Slot {
   void book(JobContext job, RunPayload payload) {
     if (!isBooked) {
       isBooked = true;
-      int sharers = payload.items().orElse(job.share().isPresent() ? Integer.MAX_VALUE : 1);
+      boolean isOneOfMany = job.share().isPresent() || payload.yields();
+      int sharers = payload.items().orElse(isOneOfMany ? Integer.MAX_VALUE : 1);
       affinity.book(payload.cpus(), sharers);
     }
   }

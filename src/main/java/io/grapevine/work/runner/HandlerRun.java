@@ -54,6 +54,7 @@ final class HandlerRun {
   private @Nullable RunResult stopReason;
   private @Nullable StopSignal signal;
   private Runnable signalListener = () -> {};
+  private boolean isAskedToYield;
   private boolean over;
   private @Nullable Progress withheld;
   private boolean releaseDue;
@@ -173,6 +174,15 @@ final class HandlerRun {
   synchronized void signal(StopSignal next) {
     signal = signal == null || next.covers(signal) ? next : signal;
     signalListener.run();
+  }
+
+  synchronized void askToYield(boolean isAsked) {
+    isAskedToYield = isAsked;
+    signalListener.run();
+  }
+
+  synchronized boolean isAskedToYield() {
+    return isAskedToYield;
   }
 
   synchronized void onSignal(Runnable listener) {

@@ -336,6 +336,14 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
     }
   }
 
+  @Override
+  public void askToYield(Assignment assignment, boolean isAsked) {
+    HandlerRun run = runs.get(assignment);
+    if (run != null) {
+      run.askToYield(isAsked);
+    }
+  }
+
   private void stop(HandlerRun run, RunResult reason) {
     if (run.stop(reason)) {
       run.schedule(() -> abandon(run), config.stopGrace());

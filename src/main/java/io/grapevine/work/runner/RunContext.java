@@ -107,6 +107,11 @@ final class RunContext implements JobContext, AutoCloseable {
   }
 
   @Override
+  public boolean isAskedToYield() {
+    return run.isAskedToYield();
+  }
+
+  @Override
   public void onSignal(Runnable listener) {
     run.onSignal(listener);
   }

@@ -149,6 +149,40 @@ class RunHandlerTest {
   }
 
   @Test
+  void commandThatYieldsSeesTheRequestComeAndGo() throws Exception {
+    String script =
+        """
+        echo threads $OMP_NUM_THREADS
+        until [ -e "$GRAPEVINE_WANTED" ]; do sleep 0.1; done; echo asked
+        while [ -e "$GRAPEVINE_WANTED" ]; do sleep 0.1; done
+        """;
+    Context job = new Context(sh(script).put("yields", true));
+    Future<JsonNode> running = start(job);
+    assertThat(lines(job, 1)).containsExactly("threads 1");
+
+    job.isAskedToYield = true;
+    assertThat(lines(job, 2)).endsWith("asked");
+    job.isAskedToYield = false;
+
+    assertThat(running.get().path("exitCode").asInt()).isZero();
+  }
+
+  @Test
+  void requestToYieldFollowsNoSymlinkOfTheCommand() throws Exception {
+    Path temporary = Files.createDirectory(machine.resolve("tmp"));
+    Path link = temporary.resolve(WantedFile.FILE_NAME);
+
+    for (Path target : List.of(data.resolve("planted"), data.resolve("peer.key"))) {
+      Files.createSymbolicLink(link, target);
+      WantedFile.set(temporary, true);
+      WantedFile.set(temporary, false);
+    }
+
+    assertThat(data.resolve("planted")).doesNotExist();
+    assertThat(data.resolve("peer.key")).hasContent("the key");
+  }
+
+  @Test
   void argumentsAndVariablesArriveUnchanged() throws Exception {
     String odd = "it's $HOME * \"é\" `id`\n\\";
     ObjectNode payload = sh("printf '%s|%s|%s' \"$1\" \"$ODD\" \"$CUDA_VISIBLE_DEVICES\"");
@@ -1029,6 +1063,7 @@ class RunHandlerTest {
     final Map<String, ChannelHandler> channels = new ConcurrentHashMap<>();
     @Nullable JobId share;
     volatile @Nullable StopSignal signal;
+    volatile boolean isAskedToYield;
     volatile boolean isResumed;
     volatile boolean isSuspended;
     volatile boolean wasSuspended;
@@ -1077,6 +1112,11 @@ class RunHandlerTest {
     @Override
     public Optional<StopSignal> signal() {
       return Optional.ofNullable(signal);
+    }
+
+    @Override
+    public boolean isAskedToYield() {
+      return isAskedToYield;
     }
 
     @Override
