@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,8 +66,8 @@ final class Preemption {
   /** The slots that each demand has once the plan is carried out. */
   private final Map<Demand, Integer> slots = new LinkedHashMap<>();
 
-  private final Map<Demand, Map<String, Double>> uses = new HashMap<>();
-  private final Map<LiveAttempt, Demand> chosen = new HashMap<>();
+  private final Map<Demand, Map<String, Double>> uses = new LinkedHashMap<>();
+  private final Map<LiveAttempt, Demand> chosen = new LinkedHashMap<>();
   private final List<Demand> claims = new ArrayList<>();
 
   /** A request to an attempt to yield, for the jobs of a demand. */
@@ -226,7 +225,7 @@ final class Preemption {
     return uses.computeIfAbsent(
         demand,
         _ -> {
-          Map<String, Double> shares = new HashMap<>(demand.needs.shares());
+          Map<String, Double> shares = new LinkedHashMap<>(demand.needs.shares());
           shares.put("slots of " + demand.type(), 1.0 / context.capacity.limit(demand.type()));
           return shares;
         });
