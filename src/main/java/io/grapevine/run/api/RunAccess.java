@@ -23,6 +23,6 @@ final class RunAccess implements AccessRule {
 
   @Override
   public boolean isPublic(String path) {
-    return path.equals(PythonPackage.PATH);
+    return path.equals(PythonPackage.SOURCES) || path.equals(PythonPackage.WHEEL);
   }
 }

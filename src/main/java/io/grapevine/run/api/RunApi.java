@@ -30,6 +30,7 @@ public class RunApi {
 
   @Bean
   ServletRegistrationBean<PythonPackage> pythonPackage() {
-    return new ServletRegistrationBean<>(new PythonPackage(), PythonPackage.PATH);
+    return new ServletRegistrationBean<>(
+        new PythonPackage(), PythonPackage.SOURCES, PythonPackage.WHEEL);
   }
 }

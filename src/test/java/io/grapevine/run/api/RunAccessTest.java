@@ -99,7 +99,8 @@ class RunAccessTest extends RestTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"/python.zip", "/page/features.json", "/page/run/index.js"})
+  @ValueSource(
+      strings = {"/python.zip", PythonPackage.WHEEL, "/page/features.json", "/page/run/index.js"})
   void filesThatAreTheSameAtEveryPeerNeedNoKey(String path) throws Exception {
     assertThat(get(path).statusCode()).isEqualTo(200);
   }
