@@ -59,14 +59,14 @@ enum RunCommand implements Command {
       RunOption.TTY,
       RunOption.NO_TTY,
       RunOption.YES),
-  JOBS("", "Lists your runs", RunOption.ALL),
+  JOBS("", "Lists your runs, and the pools of Python", RunOption.ALL),
   LOGS("[RUN]", "Prints the output of a run, by default the latest", RunOption.FOLLOW),
   FETCH("[RUN]", "Brings back what a run has written so far; if nothing, waits for its end"),
   WAIT(
       "[RUN ...]",
       "Waits until runs are over and their files are here, and exits with their code",
       RunOption.WAIT_TIMEOUT),
-  CANCEL("RUN ...", "Ends runs"),
+  CANCEL("RUN ...", "Ends runs, or pools of Python"),
   RETRY("[RUN]", "Runs again what has failed, with the files as they are now", RunOption.DETACH),
   UNDO("RUN", "Restores what a run has overwritten or deleted, and removes what it has added"),
   CLEAN(

@@ -356,6 +356,10 @@ final class RunCommands {
       throw new UsageException("Name a run. The runs are listed by: grapevine jobs");
     }
     for (String number : numbers) {
+      if (Pools.isId(number)) {
+        new Pools(terminal, peer).cancel(number);
+        continue;
+      }
       RunRecord run = find(List.of(number));
       if (run.isClosed()) {
         terminal.say(run + " is over already");
@@ -394,9 +398,14 @@ final class RunCommands {
         runs.list(
             arguments.has(RunOption.ALL) ? Integer.MAX_VALUE : LISTED,
             damage -> terminal.say(CommandException.explain(damage)));
+    boolean hasPools = new Pools(terminal, peer).print();
     if (runs.latest().isEmpty()) {
-      terminal.out().println("There is no run yet. Start one: grapevine run -- COMMAND");
+      if (!hasPools) {
+        terminal.out().println("There is no run yet. Start one: grapevine run -- COMMAND");
+      }
       return Command.DONE;
+    } else if (hasPools) {
+      terminal.out().println();
     }
     DateTimeFormatter time = DateTimeFormatter.ofPattern("MM-dd HH:mm", Locale.ROOT);
     terminal.out().println(row("RUN", "STARTED", "COMMAND", "STATE"));
