@@ -7,8 +7,8 @@
 Results are unpickled here, so each machine that lends to this one can run code in this process.
 """
 
+from ._call import RemoteTraceback
 from ._executor import Executor
 from ._peer import GrapevineError
-from ._run import RemoteTraceback
 
 __all__ = ["Executor", "GrapevineError", "RemoteTraceback"]

@@ -1,59 +1,67 @@
-"""The executor: a queue of calls, and a thread for each run that is under way."""
+"""The public face of a pool: its options, `submit`, `map`, and its end."""
 
 from __future__ import annotations
 
-import atexit
 import collections
 import concurrent.futures
-import io
-import marshal
+import contextlib
+import functools
+import itertools
 import math
 import os
-import pickle
 import re
-import shlex
 import sys
 import threading
-import types
-from collections.abc import Iterable, Mapping, Sequence
-from concurrent.futures import CancelledError, Future
+import time
+import weakref
+from collections.abc import Callable, Generator, Hashable, Iterable, Iterator, Mapping, Sequence, Sized
+from concurrent.futures import BrokenExecutor, Future
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
-import cloudpickle
+from . import _pickling
+from ._call import Call, CallFuture
+from ._environment import Environment
+from ._peer import GrapevineError, Peer
+from ._pool import Pool, open_pools
+from ._progress import Progress
+from ._project import LIBRARY, Project
+from ._run import Launcher
 
-from ._files import OWN, Project, upload
-from ._peer import GrapevineError, Peer, PeerError
-from ._run import NoMachineError, Run
+if TYPE_CHECKING:
+    from typing_extensions import ParamSpec
 
-#: A run costs a fraction of a second. So short calls share one, and are spread only if each gets enough work.
-_RUN_SECONDS_MIN = 0.3
-_RUN_SECONDS_MAX = 3
-_RUN_CALLS_MAX = 2000
-_RUN_BYTES_MAX = 32 << 20
+    _P = ParamSpec("_P")
 
-#: More runs are submitted only as these find a machine. So their number follows the room that there is.
-_WAITING_MAX = 4
+_T = TypeVar("_T")
+
+_WORKERS_MAX = 256
 
 
 class Executor(concurrent.futures.Executor):
-    """Runs calls on the machines that lend to this one.
+    """Runs calls in living workers on the machines that lend to this one.
 
-    The modules in the current folder and beside the script go along. A call whose machine is lost starts again on
-    another one. Results are unpickled here, so these machines can run code in this process.
+    Workers start as calls need them, and keep their imports and globals from call to call. One ends after 30 idle
+    seconds, or between two calls when other jobs wait for its slot. A call whose machine is lost starts again on
+    another one, so it must be safe to repeat. Results are unpickled here, so the machines can run code in this process.
 
     Args:
-        max_workers: Most calls at once. By default as many as the machines have room for, up to 256.
-        cpus: Processors for each call.
-        gpu: GPUs for each call.
-        memory: Most memory for each call, such as "500M" or "16G". By default the share of its processors.
+        max_workers: Most workers, and so most calls at once. By default as many as there is room for, up to 256.
+        initializer: Each worker calls it before its first call. If it fails, the executor is broken: its futures and
+            `submit` raise `BrokenExecutor`.
+        initargs: The arguments of the initializer.
+        on: The name of the only machine to use, or several names.
+        cpus: Processors for each worker.
+        gpu: GPUs for each worker.
+        memory: Most memory for each worker, such as "500M" or "16G". By default the share of its processors.
         files: Further files and folders that go along. One outside the current folder appears under its name.
-        env: Variables of the calls.
-        python: The command that starts Python there, such as "uv run python". By default the program with this
-            version in its name, such as python3.13.
-        image: Runs the calls in a container of this image.
+        env: Environment variables of the workers.
+        python: The command that starts Python there, such as "uv run python".
+        image: Runs the workers in containers of this image.
         local: For debugging: `submit` makes the call itself, in this thread. No peer is needed.
 
     Raises:
-        GrapevineError: The peer is not running, or the key lacks the right `run`.
+        GrapevineError: The peer is not running, the key lacks the right `run`, or `on` names an unknown machine.
+        ValueError: A number or `memory` is not valid.
     """
 
     __module__ = "grapevine"
@@ -62,277 +70,266 @@ class Executor(concurrent.futures.Executor):
         self,
         max_workers: int | None = None,
         *,
+        initializer: Callable[..., object] | None = None,
+        initargs: Iterable[Any] = (),
+        on: str | Iterable[str] = (),
         cpus: int = 1,
         gpu: int = 0,
         memory: str | None = None,
-        files: Iterable[str | os.PathLike] = (),
+        files: Iterable[str | os.PathLike[str]] = (),
         env: Mapping[str, str] | None = None,
         python: str | Sequence[str] | None = None,
         image: str | None = None,
         local: bool = False,
     ) -> None:
-        if cpus < 1 or (max_workers is not None and max_workers < 1):
-            raise ValueError("cpus and max_workers must be at least 1.")
-        python = python or ("python3" if image else "python{}.{}".format(*sys.version_info))
-        payload = {
-            "command": [
-                *(shlex.split(python) if isinstance(python, str) else python),
-                OWN + "/lib/grapevine/_worker.py",
-            ],
-            "out": [OWN + "/outcomes"],
-            "cpus": cpus,
-            "gpus": int(gpu),
-            "memoryMb": memory and _megabytes(memory),
-            "env": env and dict(env),
-            "image": image,
-        }
-        self._payload = {name: value for name, value in payload.items() if value}
-        self._is_local = local
-        self._lock = threading.Condition()
-        self._queue: collections.deque[_Call] = collections.deque()
-        self._threads = 0
-        self._running: set[Run] = set()
-        self._seconds: dict[object, float] = {}
-        self._is_shut_down = self._is_terminated = self._has_explained = False
-        self._max_workers = max_workers or 256
-        if not local:
-            self._peer = Peer()
-            if "run" not in self._peer.json("GET", "session", patience=0)["rights"]:
-                raise GrapevineError("Your key lacks the right run. A peer that asks for no key runs no commands.")
-            self._project = Project(self._peer, files)
-            self._payload["files"] = upload(self._peer, self._project.files)
+        if max_workers is not None and max_workers < 1:
+            raise ValueError("max_workers must be greater than 0")
+        if cpus < 1 or gpu < 0:
+            raise ValueError("cpus must be at least 1, and gpu at least 0")
+        if initializer is not None and not callable(initializer):
+            raise TypeError("initializer must be a callable")
+        needs = {"cpus": cpus, "gpus": int(gpu), "memoryMb": memory and _megabytes(memory), "image": image}
+        # Libraries such as dask read this attribute of the standard executors.
+        self._max_workers = max_workers or _WORKERS_MAX
+        self._initializer = initializer and functools.partial(initializer, *initargs)
+        self._is_shut_down = False
+        self._pool: Pool | None = None
+        if local:
+            return
+        environment = Environment(python, image)
+        version = "{}.{}".format(*sys.version_info)
+        payload = {"command": environment.command([LIBRARY + "/grapevine/_worker.py", version]), "env": dict(env or {})}
+        self._payload = {name: it for name, it in {**payload, **needs}.items() if it}
+        self._on = [on] if isinstance(on, str) else list(on)
+        self._peer = Peer()
+        if "run" not in self._peer.json("GET", "session", patience=0)["rights"]:
+            raise GrapevineError("Your key lacks the right run. A peer that asks for no key runs no commands.")
+        self._project = Project(self._peer, files, environment.files())
+        self._pickled_initializer = _pickling.dumps(self._initializer) if initializer else b""
+        self._open_pool()
 
-    def submit(self, fn, /, *args, **kwargs) -> Future:
-        """Queues `fn(*args, **kwargs)`. The arguments are pickled later, so do not change them."""
-        call = _Call(fn, args, kwargs)
-        with self._lock:
-            if self._is_shut_down:
-                raise RuntimeError("cannot schedule new futures after shutdown")
-            if not self._is_local:
-                self._queue.append(call)
-                self._grow()
-                return call.future
-        try:
-            call.finish(fn(*args, **kwargs), None)
-        except Exception as error:
-            call.finish(None, error)
-        return call.future
+    def _open_pool(self) -> Pool:
+        launcher = Launcher(self._peer, self._project, self._payload, self._on)
+        self._pool = Pool(launcher, self._max_workers, self._pickled_initializer)
+        # Calls of an executor that is garbage collected still finish, and then its workers end.
+        weakref.finalize(self, _shut_down_own, self._pool).atexit = False
+        return self._pool
+
+    def submit(self, fn: Callable[_P, _T], /, *args: _P.args, **kwargs: _P.kwargs) -> Future[_T]:
+        """Queues `fn(*args, **kwargs)`. The function and the arguments are pickled now, so later changes do not count.
+
+        The future raises what the call or the pickling raised, or `GrapevineError` if no machine can run the call or
+        if it crashed Python. If its `cancel` returns True, the call never runs.
+
+        Raises:
+            RuntimeError: The executor is shut down.
+            BrokenExecutor: The initializer has failed.
+        """
+        return self._submitter(fn)(args, kwargs)
+
+    def map(
+        self,
+        fn: Callable[..., _T],
+        *iterables: Iterable[Any],
+        timeout: float | None = None,
+        chunksize: int = 1,
+        buffersize: int | None = None,
+        progress: bool = False,
+    ) -> Iterator[_T]:
+        """Returns the results of `fn` for the items, in their order. Closing the iterator cancels the queued calls.
+
+        Args:
+            timeout: Seconds from now, after which the iterator raises `TimeoutError` rather than wait for a result.
+            chunksize: Items for each call. Short calls are pipelined anyway, so this only pays for very many tiny ones.
+            buffersize: Most calls whose results were not yet read. By default all items are submitted at once.
+            progress: Shows on stderr how many calls are done; as a bar if tqdm is installed.
+
+        Raises:
+            ValueError: `chunksize` or `buffersize` is below 1.
+        """
+        if chunksize < 1:
+            raise ValueError("chunksize must be >= 1.")
+        if buffersize is not None and not isinstance(buffersize, int):
+            raise TypeError("buffersize must be an integer or None")
+        if buffersize is not None and buffersize < 1:
+            raise ValueError("buffersize must be None or > 0")
+        deadline = None if timeout is None else time.monotonic() + timeout
+        sizes = [len(it) for it in iterables if isinstance(it, Sized)]
+        display = Progress(min(sizes) if sizes and len(sizes) == len(iterables) else None) if progress else None
+        futures = self._submit_each(fn, zip(*iterables), chunksize, display)
+        results = _results(collections.deque(itertools.islice(futures, buffersize)), futures, deadline, display)
+        return cast("Iterator[_T]", results if chunksize == 1 else _flatten(results))
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """Takes no more calls. Ctrl+C during the wait ends those that run."""
-        with self._lock:
-            self._is_shut_down = True
-            cancelled = list(self._queue) if cancel_futures else []
-        for call in cancelled:
-            call.future.cancel()
-        if wait:
-            try:
-                self._join()
-            except KeyboardInterrupt:
-                self.terminate_workers()
-                raise
+        """Takes no more calls, and ends the workers when the calls are done.
+
+        Args:
+            wait: Returns only then, except in a done-callback. Ctrl+C during the wait ends the calls.
+            cancel_futures: Cancels the calls that have not started.
+        """
+        self._is_shut_down = True
+        if self._pool and self._pool.pid == os.getpid():
+            self._pool.shutdown(cancel_futures=cancel_futures)
+            if wait:
+                _join(self._pool)
 
     def terminate_workers(self) -> None:
-        """Shuts down, and ends the calls that run, too. Their futures raise `CancelledError`."""
-        self._is_terminated = True
-        self.shutdown(wait=False, cancel_futures=True)
-        self._join()
+        """Shuts down, and also ends the calls that run. Their futures raise `CancelledError`."""
+        self._is_shut_down = True
+        if self._pool and self._pool.pid == os.getpid():
+            self._pool.terminate()
+            self._pool.join()
 
-    def __exit__(self, kind, error, trace) -> None:
+    #: The other name that `ProcessPoolExecutor` has for it since Python 3.14.
+    kill_workers = terminate_workers
+
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
         """After an exception the results have no reader, so the machines are freed at once."""
         if kind is None:
             self.shutdown()
         else:
             self.terminate_workers()
 
-    def _join(self) -> None:
-        with self._lock:
-            self._lock.wait_for(lambda: self._threads == 0)
+    def _submit_each(
+        self, fn: Callable[..., Any], items: Iterator[tuple[Any, ...]], chunksize: int, display: Progress | None
+    ) -> Iterator[Future[Any]]:
+        submit = self._submitter(fn if chunksize == 1 else functools.partial(_call_each, fn))
+        while chunk := list(itertools.islice(items, chunksize)):
+            future = submit(chunk[0] if chunksize == 1 else (chunk,), {})
+            if display:
+                future.add_done_callback(functools.partial(_count, display, len(chunk)))
+            yield future
 
-    def _grow(self) -> None:
-        """Starts a thread if one more run can help. The caller has the lock."""
-        if self._queue and self._threads < min(self._max_workers, len(self._running) + _WAITING_MAX):
+    def _submitter(self, fn: Callable[..., _T]) -> Callable[[tuple[Any, ...], dict[str, Any]], Future[_T]]:
+        """Returns a function that submits calls of `fn`, which it pickles only once."""
+        kind = _kind(fn)
+        function = b""
+
+        def submit(args: tuple[Any, ...], kwargs: dict[str, Any]) -> Future[_T]:
+            nonlocal function
+            pool = self._usable_pool()
+            if pool is None:
+                return self._call_here(fn, args, kwargs)
             try:
-                threading.Thread(target=self._work, name="grapevine", daemon=True).start()
-            except RuntimeError:
-                # Python 3.12 starts none while it exits.
-                if self._threads == 0:
-                    raise
-            else:
-                self._threads += 1
-                _busy.add(self)
+                function = function or _pickling.dumps(fn)
+                call = Call(kind, function, _pickling.dumps((args, kwargs)), pool.withdraw)
+            except Exception as unpicklable:
+                failed: Future[_T] = Future()
+                failed.set_exception(unpicklable)
+                return failed
+            pool.submit(call)
+            return call.future
 
-    def _work(self) -> None:
-        while calls := self._take():
+        return submit
+
+    def _usable_pool(self) -> Pool | None:
+        if self._is_shut_down:
+            raise RuntimeError("cannot schedule new futures after shutdown")
+        if self._pool and _exiting_pid == os.getpid():
+            raise RuntimeError("cannot schedule new futures after interpreter shutdown")
+        if self._pool and self._pool.pid != os.getpid():
+            # A forked process has none of the pool's threads, so it gets workers of its own.
+            return self._open_pool()
+        return self._pool
+
+    def _call_here(self, fn: Callable[..., _T], args: tuple[Any, ...], kwargs: dict[str, Any]) -> Future[_T]:
+        if self._initializer:
             try:
-                self._run(calls)
-            except BaseException as error:
-                with self._lock:
-                    while isinstance(error, (NoMachineError, PeerError)) and self._queue:
-                        calls.append(self._queue.popleft())
-                for call in calls:
-                    call.finish(None, error)
-            with self._lock:
-                self._queue.extendleft(call for call in reversed(calls) if not call.is_finished)
-
-    def _take(self) -> list[_Call]:
-        """The calls of the next run. Without any, the thread counts as ended."""
-        with self._lock:
-            share = len(self._queue) / self._threads
-            calls, seconds = [], 0.0
-            while self._queue and len(calls) < _RUN_CALLS_MAX:
-                seconds += self._seconds.get(self._queue[0].kind, math.inf)
-                if calls and seconds > (_RUN_SECONDS_MAX if len(calls) < share else _RUN_SECONDS_MIN):
-                    break
-                calls.append(self._queue.popleft())
-            if calls:
-                self._grow()
-            else:
-                self._threads -= 1
-                if self._threads == 0:
-                    _busy.discard(self)
-                    self._lock.notify_all()
-            return calls
-
-    def _run(self, calls: list[_Call]) -> None:
-        """Finishes at least one of the calls."""
-        if self._is_terminated:
-            raise CancelledError()
-        calls, pickled = _pickle(calls)
-        if not calls:
-            return
-        run = self._submit(pickle.dumps((sys.version_info[:2], self._project.roots, pickled), protocol=4))
+                self._initializer()
+            except Exception as error:
+                raise BrokenExecutor("The initializer has failed.") from error
+            self._initializer = None
+        future: Future[_T] = Future()
         try:
-            if not self._await(run, calls):
-                return
-        finally:
-            with self._lock:
-                self._running.discard(run)
-            run.cancel()
-        outcomes, crash = run.collect()
-        for call, outcome in zip(calls, outcomes):
-            self._seconds[call.kind] = (self._seconds.get(call.kind, outcome.seconds) + outcome.seconds) / 2
-            try:
-                call.finish(*outcome.unpack(run.machine))
-            except Exception as unreadable:
-                call.finish(None, unreadable)
-        if crash and len(outcomes) < len(calls):
-            calls[len(outcomes)].finish(None, crash)
-
-    def _submit(self, calls: bytes) -> Run:
-        own = upload(self._peer, {OWN + "/calls": calls})
-        try:
-            return Run(self._peer, {**self._payload, "own": own})
-        except PeerError as refused:
-            if refused.status != 422:
-                raise
-        # The peer may drop files that no job has named for an hour.
-        self._payload["files"] = upload(self._peer, self._project.files)
-        return Run(self._peer, {**self._payload, "own": own})
-
-    def _await(self, run: Run, calls: list[_Call]) -> bool:
-        """False if a call was cancelled while the run waited for a machine."""
-        while run.is_open:
-            if self._is_terminated:
-                raise CancelledError()
-            if not run.has_begun and any(call.future.cancelled() for call in calls):
-                return False
-            reason = run.poll()
-            if run.has_begun:
-                self._has_explained = True
-                with self._lock:
-                    if run.is_open:
-                        self._running.add(run)
-                    self._grow()
-                for call in calls:
-                    call.begin()
-            elif reason and not self._has_explained:
-                self._has_explained = True
-                print(f"grapevine: the calls wait. {reason}", file=sys.stderr)
-        return True
-
-
-class _Call:
-    """A call and its future. Only the thread that has taken it from the queue changes it."""
-
-    def __init__(self, function, args, kwargs) -> None:
-        self.function = function
-        self.arguments = (args, kwargs)
-        self.future: Future = Future()
-        self.is_finished = False
-        self._has_begun = False
-        inner = getattr(function, "func", function)
-        #: Calls of one kind are expected to take equally long.
-        self.kind = getattr(inner, "__code__", None) or getattr(inner, "__qualname__", type(inner))
-
-    def begin(self) -> None:
-        if not self._has_begun:
-            self._has_begun = True
-            self.is_finished = not self.future.set_running_or_notify_cancel()
-
-    def finish(self, value, error: BaseException | None) -> None:
-        if isinstance(error, CancelledError):
-            self.future.cancel()
-        self.begin()
-        if not self.is_finished:
-            self.is_finished = True
-            if error is None:
-                self.future.set_result(value)
-            else:
-                self.future.set_exception(error)
-
-
-class _Pickler(cloudpickle.CloudPickler):
-    """Keeps the file names in code, which cloudpickle drops and tracebacks need."""
-
-    def reducer_override(self, value):
-        if isinstance(value, types.CodeType):
-            return marshal.loads, (marshal.dumps(value),)
-        return super().reducer_override(value)
-
-    @classmethod
-    def dumps(cls, value) -> bytes:
-        stream = io.BytesIO()
-        cls(stream).dump(value)
-        return stream.getvalue()
-
-
-def _pickle(calls: list[_Call]):
-    """The first calls that fit a run, and their bytes. It finishes those that are cancelled or cannot travel."""
-    functions: dict[int, bytes] = {}
-    fitting, pickled, size = [], [], 0
-    for call in calls:
-        if size > _RUN_BYTES_MAX:
-            break
-        try:
-            if call.future.cancelled():
-                raise CancelledError()
-            if id(call.function) not in functions:
-                functions[id(call.function)] = _Pickler.dumps(call.function)
-            pickled.append((functions[id(call.function)], _Pickler.dumps(call.arguments)))
+            future.set_result(fn(*args, **kwargs))
         except Exception as error:
-            call.finish(None, error)
-        else:
-            fitting.append(call)
-            size += len(pickled[-1][1]) + (len(pickled[-1][0]) if len(functions) > 1 else 0)
-    return fitting, pickled
+            future.set_exception(error)
+        return future
+
+
+def _results(
+    submitted: collections.deque[Future[Any]],
+    further: Iterator[Future[Any]],
+    deadline: float | None,
+    display: Progress | None,
+) -> Generator[Any, None, None]:
+    """Yields the results in order, and keeps no reference to them."""
+    try:
+        while submitted:
+            submitted[0].exception(None if deadline is None else deadline - time.monotonic())
+            submitted.extend(itertools.islice(further, 1))
+            yield submitted.popleft().result()
+    finally:
+        for future in reversed(submitted):
+            if isinstance(future, CallFuture):
+                future._cancel()
+        if display:
+            display.close()
+
+
+def _flatten(chunks: Generator[list[_T], None, None]) -> Iterator[_T]:
+    with contextlib.closing(chunks):
+        for chunk in chunks:
+            chunk.reverse()
+            while chunk:
+                yield chunk.pop()
+
+
+def _call_each(fn: Callable[..., _T], chunk: list[tuple[Any, ...]]) -> list[_T]:
+    return [fn(*arguments) for arguments in chunk]
+
+
+def _count(display: Progress, calls: int, future: Future[Any]) -> None:
+    if not future.cancelled():
+        display.advance(calls)
+
+
+def _kind(function: object) -> Hashable:
+    while isinstance(function, functools.partial):
+        function = function.args[0] if function.func is _call_each else function.func
+    return getattr(function, "__code__", None) or str(getattr(function, "__qualname__", type(function)))
 
 
 def _megabytes(text: str) -> int:
     size = re.fullmatch(r"(\d+(?:\.\d+)?) ?([MGT])(?:I?B)?", str(text).upper())
     if not size:
         raise ValueError('memory needs a size with its unit: "500M" or "16G"')
-    return math.ceil(float(size[1]) * 1024 ** "MGT".index(size[2]))
+    return math.ceil(float(size[1]) * (1 << 10 * "MGT".index(size[2])))
 
 
-_busy: set[Executor] = set()
+def _shut_down_own(pool: Pool) -> None:
+    if pool.pid == os.getpid():
+        pool.shutdown()
 
 
-@atexit.register
+def _join(pool: Pool) -> None:
+    try:
+        pool.join()
+    except KeyboardInterrupt:
+        pool.terminate()
+        pool.join()
+        raise
+
+
 def _finish_at_exit() -> None:
-    """A program waits for its calls, as with other executors. One that has failed ends them."""
-    for executor in list(_busy):
-        if hasattr(sys, "last_value"):
-            executor.terminate_workers()
-        else:
-            executor.shutdown()
+    """A program waits for its calls, as with other executors. One that has failed or is interrupted ends them."""
+    global _exiting_pid
+    _exiting_pid = os.getpid()
+    pools = [pool for pool in open_pools.copy() if pool.pid == os.getpid()]
+    try:
+        if not hasattr(sys, "last_value"):
+            for pool in pools:
+                pool.shutdown()
+            for pool in pools:
+                pool.join()
+    finally:
+        for pool in pools:
+            pool.terminate()
+            pool.join()
+
+
+_exiting_pid: int | None = None
+
+# The standard executors use this hook too. In `atexit`, Python 3.12 starts no thread, and so no further worker.
+with contextlib.suppress(RuntimeError):
+    threading._register_atexit(_finish_at_exit)  # type: ignore[attr-defined]

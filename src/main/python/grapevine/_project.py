@@ -29,7 +29,10 @@ class Project:
         self, peer: Peer, files: Iterable[str | os.PathLike[str]], own: Mapping[str, bytes | Path] | None = None
     ) -> None:
         self._peer = peer
-        self._files = {**_files.Project(peer, files).files, **(own or {})}
+        found = _files.Project(peer, files)
+        #: The folders that modules are imported from, each with its path from where a worker starts.
+        self.roots = found.roots
+        self._files = {**found.files, **(own or {})}
         self.upload()
 
     def upload(self) -> None:

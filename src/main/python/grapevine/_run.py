@@ -1,105 +1,156 @@
-"""One job of the type `run`, which makes one call or several."""
+"""The jobs of the type `run` in which the workers of a pool live."""
 
 from __future__ import annotations
 
 import codecs
-import io
-import pickle
-import struct
+import contextlib
+import os
 import sys
 import time
 import uuid
-from typing import NamedTuple
+from collections.abc import Collection, Mapping
+from typing import Any
 
-from ._files import OWN
 from ._peer import GrapevineError, Peer, PeerError
+from ._project import Project
+from ._watchdog import Watchdog
 
 _OPEN = {"QUEUED", "SOLICITING", "DIALING", "RUNNING"}
 _OTHER_PYTHON = "Calls need the same version of Python there. Install it, or choose one with python= or image=."
 
-#: Machines have answered an offer by then.
-_ANSWER_SECONDS = 5
-
-
-class RemoteTraceback(Exception):
-    """The `__cause__` of an exception that a call raised: its traceback on the other machine."""
-
-    __module__ = "grapevine"
+#: Machines have answered an offer after two such periods.
+_ANSWER_SECONDS = 2.5
+_TAIL_CHARACTERS = 2000
 
 
 class NoMachineError(GrapevineError):
-    """No machine will take the executor's runs until a person changes something."""
+    """No machine will take the executor's workers until a person changes something."""
 
 
-class Outcome(NamedTuple):
-    """What a call returned, or what it raised if there is a traceback."""
+class Launcher:
+    """Submits the jobs of one pool. Thread-safe.
 
-    pickled: bytes
-    trace: str | None
-    seconds: float
+    Args:
+        payload: The payload of each job, without the fields of the project.
+        on: The names or peer ids of the only machines to use; empty for all.
 
-    def unpack(self, machine: str):
-        """Returns the value and the exception."""
-        if self.trace is None:
-            return pickle.loads(self.pickled), None
+    Raises:
+        GrapevineError: No member of the network has one of these names.
+    """
+
+    def __init__(self, peer: Peer, project: Project, payload: Mapping[str, object], on: Collection[str]) -> None:
+        self.peer = peer
+        self.project = project
+        self.watchdog = Watchdog()
+        pool = uuid.uuid4().hex[:8]
+        self._payload = {**payload, "socket": True, "yields": True, "pool": pool}
+        # `grapevine jobs` and `grapevine cancel` find the pool by these labels.
+        self._labels = {"from": "python", "pool": pool, "name": _program_name()}
+        self._chosen = self._resolve(on) if on else []
+
+    def submit(self, avoided: Collection[str], key: str) -> Run:
+        """Submits a job for any machine but those with these peer ids. A repetition needs the same key."""
+        workers = self._others(avoided) if avoided else self._chosen
         try:
-            error = pickle.loads(self.pickled)
-        except Exception:
-            error = GrapevineError("The call raised an exception that cannot be pickled. Its traceback is above.")
-        advice = ""
-        if isinstance(error, ModuleNotFoundError):
-            advice = f"\n{machine} lacks this module. Install it there, or bring it with python='uv run …' or image=."
-        elif isinstance(error, FileNotFoundError):
-            advice = "\nOnly modules go along by themselves. Name other files: Executor(files=[…])"
-        error.__cause__ = RemoteTraceback(f"on {machine}\n{self.trace.rstrip()}{advice}")
-        return None, error
+            return self._post(workers, key)
+        except PeerError as refused:
+            if refused.status != 422:
+                raise
+        # The peer may drop files that no job has named for an hour.
+        self.project.upload()
+        return self._post(workers, uuid.uuid4().hex)
+
+    def close(self) -> None:
+        self.watchdog.close()
+
+    def _post(self, workers: list[str], key: str) -> Run:
+        payload = {**self._payload, **self.project.payload()}
+        request = {"type": "run", "payload": payload, "labels": self._labels, "workers": workers}
+        return Run(self.peer, self.watchdog, self.peer.json("POST", "jobs", request, key=key, patience=0))
+
+    def _resolve(self, names: Collection[str]) -> list[str]:
+        members = self.peer.json("GET", "members")["items"]
+        for name in names:
+            if not any(name in (it["name"], it["peerId"]) for it in members):
+                known = ", ".join(sorted(it["name"] or it["peerId"] for it in members))
+                raise GrapevineError(f"No machine has the name {name}. Choose from: {known}")
+        return [it["peerId"] for it in members if it["name"] in names or it["peerId"] in names]
+
+    def _others(self, avoided: Collection[str]) -> list[str]:
+        """Returns the other machines that are on. A call with a misspelt import must not wait for one that is off."""
+        allowed = self._chosen or self.peer.json("GET", "lenders", patience=0)["trusted"]
+        members = self.peer.json("GET", "members", patience=0)["items"]
+        usable = [it for it in members if it["self"] or it["connected"]]
+        others = {it["peerId"] for it in usable if it["peerId"] in allowed or (it["self"] and not self._chosen)}
+        lending = {it["peerId"] for it in self.peer.json("GET", "workers")["items"] if "run" in it["workTypes"]}
+        if found := sorted((others & lending).difference(avoided)):
+            return found
+        raise NoMachineError("No other machine can run the calls.")
+
+
+def _program_name() -> str:
+    script = getattr(sys.modules.get("__main__"), "__file__", None)
+    name = "notebook" if "ipykernel" in sys.modules else os.path.basename(script or "python")
+    return name.encode(errors="replace").decode()[:100]
 
 
 class Run:
-    """Submits the job. For one thread."""
+    """A job that was submitted. For one thread. Requests are tried once, and raise `PeerError`."""
 
-    def __init__(self, peer: Peer, payload: dict) -> None:
+    def __init__(self, peer: Peer, watchdog: Watchdog, job: dict[str, Any]) -> None:
+        self.id: str = job["id"]
         self._peer = peer
-        request = {"type": "run", "payload": payload, "labels": {"from": "python"}}
-        try:
-            self._job = peer.json("POST", "jobs", request, key=uuid.uuid4().hex)
-        except PeerError as failed:
-            if failed.status != 0 and failed.status < 500:
-                raise
-            advice = "The calls may run all the same. Look for jobs with the label from=python on your peer's page."
-            raise PeerError(f"{failed} {advice}", failed.status) from None
-        self._path = "jobs/" + self._job["id"]
-        self._outputs = [_Output(peer, self._path, name) for name in ("stdout", "stderr")]
-        self._submitted = self._explained = time.monotonic()
+        self._watchdog = watchdog
+        self._job = job
+        self._path = "jobs/" + self.id
+        self._explained_at = time.monotonic()
         self._was_hopeless = False
+        self._errors_read = 0
+        self._errors_tail = ""
+        self._decoder = codecs.getincrementaldecoder("utf-8")("replace")
+        watchdog.watch(self.id)
 
     @property
     def is_open(self) -> bool:
         return self._job["status"] in _OPEN
 
     @property
-    def has_begun(self) -> bool:
-        return self._job["status"] == "RUNNING" or bool(self._job.get("result"))
+    def is_running(self) -> bool:
+        return bool(self._job["status"] == "RUNNING")
+
+    @property
+    def machine_id(self) -> str | None:
+        """The peer id of the machine that has started the job, if one has."""
+        has_begun = self.is_running or self._job.get("result") or self._job["status"] == "FAILED"
+        return self._job.get("worker") if has_begun else None
 
     @property
     def machine(self) -> str:
         return self._job.get("workerName") or self._job.get("worker") or "the machine"
 
-    def poll(self) -> str | None:
-        """Waits up to a second, and passes prints on. Now and then it returns why the job waits."""
-        age = time.monotonic() - self._submitted
-        time.sleep(min(max(age / 10, 0.03), 1))
-        self._job = self._peer.json("GET", self._path)
-        if self._job["status"] == "RUNNING" and age > 1:
-            for output in self._outputs:
-                output.try_to_copy()
-        elif self._job["status"] == "SOLICITING" and time.monotonic() - self._explained > _ANSWER_SECONDS / 2:
-            self._explained = time.monotonic()
-            return self._explain()
-        return None
+    def refresh(self) -> None:
+        self._job = self._peer.json("GET", self._path, patience=0)
 
-    def _explain(self) -> str | None:
-        obstacles = self._peer.json("GET", self._path + "/obstacles")
+    def has_abandoned(self, attempt: int) -> bool:
+        """Whether the peer has given this attempt up, and has turned to other machines."""
+        attempts = self._job["attempts"]
+        return self.is_open and any(
+            it["number"] > attempt or (it["number"] == attempt and it["end"]) for it in attempts
+        )
+
+    def explain(self) -> str | None:
+        """Now and then returns why the job waits.
+
+        Raises:
+            NoMachineError: It would wait for ever.
+        """
+        if (
+            self._job["status"] not in ("QUEUED", "SOLICITING")
+            or time.monotonic() - self._explained_at < _ANSWER_SECONDS
+        ):
+            return None
+        self._explained_at = time.monotonic()
+        obstacles = self._peer.json("GET", self._path + "/obstacles", patience=0)
         is_hopeless = bool(obstacles["remedy"])
         if is_hopeless and self._was_hopeless:
             remedy = _OTHER_PYTHON if obstacles["lacksProgram"] else obstacles["remedy"]
@@ -107,78 +158,45 @@ class Run:
         self._was_hopeless = is_hopeless
         return None if is_hopeless else self._job.get("waitsFor")
 
-    def cancel(self) -> None:
-        """Does nothing if the job is over. A peer that is off keeps the job."""
-        if self.is_open:
-            try:
-                self._peer.request("POST", self._path + "/cancel?signal=NONE", patience=0)
-            except GrapevineError as failed:
-                if getattr(failed, "status", 0) != 409:
-                    print(f"grapevine: job {self._job['id']} may still be running. {failed}", file=sys.stderr)
-
-    def collect(self) -> tuple[list[Outcome], GrapevineError | None]:
-        """The outcomes of the first calls, and the error of the next one if its process ended."""
-        if not self._job.get("result"):
-            detail = (self._job.get("failure") or {}).get("detail", "")
-            raise GrapevineError(f"Job {self._job['id']} is {self._job['status'].lower()}. {detail}")
-        result = self._job["result"]["json"]
-        outcomes = list(_read_outcomes(self._fetch(result))) if "outputs" in result else []
-        for output in self._outputs:
-            if any(turn["stream"] == output.name for turn in result.get("console", ())):
-                output.copy()
-        if outcomes and result["exitCode"] == 0:
-            return outcomes, None
-        if result["outOfMemory"]:
-            return outcomes, GrapevineError(f"The call ran out of memory on {self.machine}. Ask for more: memory=")
-        text = f"Python ended with exit code {result['exitCode']} on {self.machine}.\n{self._outputs[1].tail}"
-        return outcomes, GrapevineError(text.rstrip())
-
-    def _fetch(self, result: dict) -> bytes:
-        tree = "trees/" + result["outputs"]
-        while not self._peer.json("POST", f"{tree}/fetch?from={result['peerId']}")["complete"]:
-            pass  # Each request waits two seconds.
-        paths = {entry["path"] for entry in self._peer.json("GET", tree)["items"]}
-        for output in self._outputs:
-            if output.name in paths:
-                output.copy()
-        path = f"files/{OWN}/outcomes"
-        return self._peer.request("GET", f"{tree}/file?path={path}")[0] if path in paths else b""
-
-
-def _read_outcomes(data: bytes):
-    stream = io.BytesIO(data)
-    while len(head := stream.read(8)) == 8:
-        (size,) = struct.unpack(">Q", head)
-        if size > len(data) - stream.tell():
-            return
-        yield Outcome(*pickle.loads(stream.read(size)))
-
-
-class _Output:
-    """Copies stdout or stderr of a job to that of this process."""
-
-    def __init__(self, peer: Peer, job_path: str, name: str) -> None:
-        self.name = name
-        self.tail = ""
-        self._peer = peer
-        self._path = f"{job_path}/{name}"
-        self._attempt = None
-        self._offset = 0
-        self._decoder = codecs.getincrementaldecoder("utf-8")("replace")
-
-    def copy(self, **options) -> None:
-        query = f"?offset={self._offset}&attempt={self._attempt}" if self._offset else ""
-        data, headers = self._peer.request("GET", self._path + query, **options)
-        if headers["Grapevine-Attempt"] != self._attempt:
-            self._attempt, self._offset = headers["Grapevine-Attempt"], 0
-        self._offset += len(data)
+    def read_errors(self) -> str:
+        """Returns what the job has written to stderr since the last time. Prints of calls take another way."""
+        data = b""
+        with contextlib.suppress(GrapevineError):
+            data = self._peer.request("GET", f"{self._path}/stderr?offset={self._errors_read}", patience=0)[0]
+        self._errors_read += len(data)
         text = self._decoder.decode(data)
-        self.tail = (self.tail + text)[-2000:]
-        if text:
-            print(text, end="", file=getattr(sys, self.name), flush=True)
+        self._errors_tail = (self._errors_tail + text)[-_TAIL_CHARACTERS:]
+        return text
 
-    def try_to_copy(self) -> None:
+    @property
+    def is_cancelled(self) -> bool:
+        return bool(self._job["status"] == "CANCELLED")
+
+    @property
+    def was_killed(self) -> bool:
+        """Whether the job is over through a fault of its process, and not through the loss of its machine."""
+        result = (self._job.get("result") or {}).get("json") or {}
+        return bool(result.get("exitCode") or result.get("outOfMemory"))
+
+    def failure(self) -> GrapevineError:
+        """Says why the job is over."""
+        result = (self._job.get("result") or {}).get("json")
+        if not result or self.is_cancelled:
+            detail = (self._job.get("failure") or {}).get("detail", "")
+            return GrapevineError(f"Job {self.id} is {self._job['status'].lower()}. {detail}".rstrip())
+        if result["outOfMemory"]:
+            return GrapevineError(f"The call ran out of memory on {self.machine}. Ask for more: memory=")
+        self.read_errors()
+        text = f"Python ended with exit code {result['exitCode']} on {self.machine}.\n{self._errors_tail}"
+        return GrapevineError(text.rstrip())
+
+    def close(self) -> None:
+        """Cancels the job unless it is over. If the peer is off, the watchdog tries again later."""
         try:
-            self.copy(patience=0)
-        except GrapevineError:
-            pass  # The worker may be out of reach. The next copy continues here.
+            if self.is_open:
+                self._peer.request("POST", self._path + "/cancel?signal=NONE", patience=0)
+        except PeerError as failed:
+            if failed.status not in (404, 409):
+                print(f"grapevine: job {self.id} may still be running. {failed}", file=sys.stderr)
+                return
+        self._watchdog.forget(self.id)

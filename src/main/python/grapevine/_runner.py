@@ -1,0 +1,162 @@
+"""The process of a worker that runs the user's code. It is a child of the supervisor, and gets one call at a time."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import linecache
+import logging
+import os
+import pickle
+import socket
+import sys
+import threading
+import time
+import traceback
+import types
+import warnings
+from typing import Any
+
+from . import _pickling
+from . import _protocol as protocol
+from ._protocol import Decoder, Message
+
+
+def serve(supervisor: socket.socket) -> None:
+    """Handles messages until the supervisor closes the socket."""
+    runner = _Runner(supervisor)
+    decoder = Decoder()
+    while data := supervisor.recv(1 << 18):
+        for message, _, _ in decoder.feed(data):
+            runner.handle(message)
+
+
+class _Runner:
+    def __init__(self, supervisor: socket.socket) -> None:
+        self._supervisor = supervisor
+        self._lock = threading.RLock()
+        self._pid = os.getpid()
+        self._roots: dict[str, str] = {}
+        self._levels = b""
+        self._last_function: tuple[bytes, Any] = (b"", None)
+        self._streams = [it for it in (sys.stdout, sys.stderr) if isinstance(it, io.TextIOWrapper)]
+        for stream in self._streams:
+            stream.reconfigure(encoding="utf-8", errors="backslashreplace", line_buffering=True)
+        logging.root.addHandler(_LogForwarder(self))
+        # The caller's filters decide which warnings are shown.
+        warnings.resetwarnings()
+        warnings.showwarning = self._forward_warning
+
+    def handle(self, message: Message) -> None:
+        # This also makes Python forget the warnings that it has shown, so each call reports its own.
+        warnings.simplefilter("default", append=True)
+        answer = self._set_up(message) if message.kind == protocol.SETUP else self._call(message)
+        for stream in self._streams:
+            with contextlib.suppress(OSError, ValueError):
+                stream.flush()
+        if not self.send(answer):
+            os._exit(0)  # The call has forked, and this is its child.
+
+    def send(self, message: Message) -> bool:
+        """Returns False in a process that a call has forked, whose writes would mix with those of the runner."""
+        if os.getpid() != self._pid:
+            return False
+        with self._lock:
+            for piece in protocol.encode(message):
+                self._supervisor.sendall(piece)
+        return True
+
+    def _set_up(self, message: Message) -> Message:
+        roots, levels = message.fields
+        try:
+            self._set_levels(levels)
+            self._roots = {here: os.path.abspath(there) for here, there in roots.items()}
+            sys.path[:0] = self._roots.values()
+            if message.body:
+                pickle.loads(message.body)()
+        except BaseException as error:
+            return self._failure(protocol.BROKEN, (), error)
+        return Message(protocol.READY)
+
+    def _call(self, message: Message) -> Message:
+        number, levels, pickled_function = message.fields
+        began = time.perf_counter()
+        try:
+            self._set_levels(levels)
+            function = self._load_function(pickled_function)
+            args, kwargs = pickle.loads(message.body)
+            value = _pickling.dumps(function(*args, **kwargs))
+        except BaseException as error:
+            return self._failure(protocol.RAISED, (number,), error)
+        return Message(protocol.RETURNED, (number, time.perf_counter() - began), value)
+
+    def _load_function(self, pickled: bytes) -> Any:
+        """Reuses the previous function, unless it has state that the previous call may have changed."""
+        if pickled == self._last_function[0]:
+            return self._last_function[1]
+        function = pickle.loads(pickled)
+        is_plain = isinstance(function, types.FunctionType) and not function.__closure__
+        self._last_function = (pickled, function) if is_plain else (b"", None)
+        return function
+
+    def _failure(self, kind: str, fields: tuple[int, ...], error: BaseException) -> Message:
+        lacks_module = isinstance(error, ModuleNotFoundError) or (
+            isinstance(error, ImportError) and isinstance(error.__cause__ or error.__context__, ModuleNotFoundError)
+        )
+        return Message(kind, (*fields, self._format(error), lacks_module), _try_to_pickle(error))
+
+    def _format(self, error: BaseException) -> str:
+        """Functions of the script name their file by the caller's path. Its lines are here under another one."""
+        for frame, _ in traceback.walk_tb(error.__traceback__):
+            name = frame.f_code.co_filename
+            for here, there in self._roots.items():
+                if name.startswith(here + os.sep):
+                    linecache.cache[name] = (0, None, linecache.getlines(there + name[len(here) :]), name)
+        frames = error.__traceback__.tb_next if error.__traceback__ else None
+        return "".join(traceback.format_exception(type(error), error, frames))
+
+    def _set_levels(self, pickled: bytes) -> None:
+        """Gives the loggers the caller's levels, so that only records travel that the caller wants."""
+        if pickled != self._levels:
+            previous = dict.fromkeys(pickle.loads(self._levels) if self._levels else (), logging.NOTSET)
+            for name, level in {**previous, **pickle.loads(pickled)}.items():
+                logging.getLogger(name).setLevel(level)
+            self._levels = pickled
+
+    def _forward_warning(
+        self,
+        message: Warning | str,
+        category: type[Warning],
+        filename: str,
+        lineno: int,
+        file: object = None,
+        line: str | None = None,
+    ) -> None:
+        if not self.send(Message(protocol.WARNED, (str(message), filename, lineno), _try_to_pickle(category))):
+            sys.stderr.write(warnings.formatwarning(message, category, filename, lineno, line))
+
+
+class _LogForwarder(logging.Handler):
+    """Sends records to the caller. Their messages are formatted here, since arguments need not be picklable."""
+
+    def __init__(self, runner: _Runner) -> None:
+        super().__init__()
+        self._runner = runner
+
+    def emit(self, record: logging.LogRecord) -> None:
+        try:
+            text = self.format(record)  # This sets `message` and `exc_text`.
+            values = {**vars(record), "msg": record.message, "args": None, "exc_info": None}
+            plain = (str, int, float, bool, type(None))
+            attributes = {name: it if type(it) in plain else str(it) for name, it in values.items()}
+            if not self._runner.send(Message(protocol.LOGGED, (attributes,))):
+                print(text, file=sys.stderr)
+        except Exception:
+            self.handleError(record)
+
+
+def _try_to_pickle(value: object) -> bytes:
+    try:
+        return _pickling.dumps(value)
+    except Exception:
+        return b""
