@@ -28,6 +28,8 @@ final class Residue {
   /** In {@code /proc/PID/stat}, counted from the state: nice value, real-time priority, policy. */
   private static final int[] SCHEDULING_FIELDS = {16, 37, 38};
 
+  private static final int IOPRIO_GET = Linux.IS_X86 ? 252 : 31;
+
   private final Processes processes;
   private final int shell;
   private final String inheritance;
@@ -130,7 +132,7 @@ final class Residue {
     }
   }
 
-  /** What another process can change, as with {@code prlimit} or {@code renice -g 0}. */
+  /** What another process can change, as with {@code prlimit}, {@code renice} or {@code ionice}. */
   private static String inheritanceOf(int process) {
     String stat = Linux.read(PROC.resolve(process + "/stat"));
     String[] fields = stat.substring(stat.lastIndexOf(')') + 1).strip().split(" ", -1);
@@ -138,6 +140,7 @@ final class Residue {
     for (int field : SCHEDULING_FIELDS) {
       all.append(' ').append(field < fields.length ? fields[field] : "");
     }
-    return all.toString();
+    all.append(' ').append(Linux.call("syscall", IOPRIO_GET, /* IOPRIO_WHO_PROCESS */ 1, process));
+    return all.append(' ').append(Linux.read(PROC.resolve(process + "/oom_score_adj"))).toString();
   }
 }

@@ -737,6 +737,7 @@ class RunHandlerTest {
     private static final String LOOK =
         """
         ls -A; [ -z "$TMPDIR" ] || ls -A "$TMPDIR/"; cat in; echo "$LEFT"; umask; ulimit -n; nice
+        cat /proc/$$/oom_score_adj; ionice
         ls /proc/$$/fd; grep -h flags /proc/$$/fdinfo/2; : >/dev/stdout
         [ "$HOME" != /sandbox/home ] || { ls -A /dev /dev/shm /dev/mqueue; cat /proc/sysvipc/*; }
         """;
@@ -800,6 +801,8 @@ class RunHandlerTest {
               "[ $HOME != /sandbox/home ] || ipcmk -Q",
               "dd oflag=nonblock count=0 >&2; chmod 0 /dev/stdout",
               "renice -n 19 -p $PPID",
+              "ionice -c 3 -P 0",
+              "echo 999 >/proc/$PPID/oom_score_adj",
               "prlimit --pid $PPID --nofile=99",
               "trap '' TERM; kill 0",
               "kill -KILL $PPID",
