@@ -181,7 +181,8 @@ final class ItemShell implements AutoCloseable {
    * @param isStopped ends the wait early, as an interrupt does
    */
   OptionalInt awaitCleanEnd(BooleanSupplier isStopped) throws IOException {
-    OptionalInt status = awaitStatus(ITEM_LIMIT, isStopped);
+    // A shell that the item has killed sends nothing.
+    OptionalInt status = awaitStatus(ITEM_LIMIT, () -> isStopped.getAsBoolean() || hasFailed());
     // The markers are on their way while the directories are looked at.
     boolean isClean =
         status.isPresent()
