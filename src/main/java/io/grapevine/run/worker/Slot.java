@@ -161,8 +161,10 @@ final class Slot {
    * most likely from a service manager, which ends all processes of a service.
    */
   boolean hasSurvived() throws IOException {
+    // In the other order, a command that ends between the two looks would seem to be lost.
+    boolean isRunning = isSupervised();
     return state.boot().equals(Processes.boot())
-        && supervisor.status().orElse(isSupervised() ? 0 : KILLED) <= 128;
+        && supervisor.status().orElse(isRunning ? 0 : KILLED) <= 128;
   }
 
   /** Whether the supervisor runs. */
