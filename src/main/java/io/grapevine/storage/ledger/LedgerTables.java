@@ -27,6 +27,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +54,9 @@ final class LedgerTables {
   private static final byte FIRST = 1;
 
   private static final byte CONFLICTING = 2;
+
+  /** The most envelopes that one search for jobs decodes. */
+  static final int COMPARED_MAX = 8;
 
   private final String ledger;
   private final JdbcClient reads;
@@ -265,8 +269,19 @@ final class LedgerTables {
     return found;
   }
 
-  /** The outcomes that a requester stated first for these jobs. */
-  List<LedgerEntry> find(PeerId requester, List<JobId> jobs) {
+  /**
+   * What the ledger has of some jobs.
+   *
+   * @param entries the outcomes that their requester stated first
+   * @param unread the jobs that have such an outcome too, in an envelope that was not decoded
+   */
+  record Found(List<LedgerEntry> entries, Set<JobId> unread) {}
+
+  /**
+   * Looks up jobs of a requester. It decodes only a few envelopes: a hostile requester could name
+   * one job from each of hundreds of full ones, again and again.
+   */
+  Found find(PeerId requester, List<JobId> jobs) {
     long scope = scope(requester);
     // Ids grow with time, so most jobs of a new envelope need no look-up.
     Set<JobId> wanted =
@@ -278,7 +293,7 @@ final class LedgerTables {
             .map(last -> jobs.stream().filter(job -> job.compareTo(last) <= 0).collect(toSet()))
             .orElse(Set.of());
     if (wanted.isEmpty()) {
-      return List.of();
+      return new Found(List.of(), Set.of());
     }
     WhereClause where =
         new WhereClause()
@@ -286,9 +301,19 @@ final class LedgerTables {
             .and(
                 "job IN (?" + ", ?".repeat(wanted.size() - 1) + ")",
                 wanted.stream().map(Columns::id).toArray());
+    SortedMap<Long, Set<JobId>> byEnvelope = new TreeMap<>();
+    reads
+        .sql("SELECT envelope, job FROM ledger_jobs" + where)
+        .params(where.values())
+        .query(
+            row -> {
+              byEnvelope
+                  .computeIfAbsent(row.getLong(1), _ -> new HashSet<>())
+                  .add(Columns.job(row.getBytes(2)));
+            });
     List<LedgerEntry> found = new ArrayList<>();
-    for (long envelope : numbers("SELECT DISTINCT envelope FROM ledger_jobs" + where, where)) {
-      for (LedgerEntry entry : entries(envelope)) {
+    for (int read = 0; read < COMPARED_MAX && !byEnvelope.isEmpty(); read++) {
+      for (LedgerEntry entry : entries(byEnvelope.pollLastEntry().getKey())) {
         Outcome outcome = entry.outcome();
         if (!entry.conflicting()
             && wanted.contains(outcome.job())
@@ -297,7 +322,7 @@ final class LedgerTables {
         }
       }
     }
-    return found;
+    return new Found(found, byEnvelope.values().stream().flatMap(Set::stream).collect(toSet()));
   }
 
   /** One entry more than the page has room for, if there is one. */

@@ -191,7 +191,8 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
   }
 
   /**
-   * The outcomes of an envelope that the ledger does not have.
+   * The outcomes of an envelope that the ledger does not have. One whose job is known, but whose
+   * first outcome was not read, is taken for a repetition.
    *
    * @param known first outcomes of jobs, also those that are not written yet; gets those of this
    *     envelope
@@ -201,12 +202,16 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
     PeerId requester = received.envelope().requester();
     List<Outcome> outcomes = received.envelope().outcomes();
     List<JobId> jobs = outcomes.stream().map(Outcome::job).toList();
-    for (LedgerEntry stored : retry(() -> tables.find(requester, jobs))) {
+    LedgerTables.Found found = retry(() -> tables.find(requester, jobs));
+    for (LedgerEntry stored : found.entries()) {
       known.put(new Key(requester, stored.outcome().job()), stored.outcome());
     }
     List<LedgerEntry> entries = new ArrayList<>();
     for (int place = 0; place < outcomes.size(); place++) {
       Outcome outcome = outcomes.get(place);
+      if (found.unread().contains(outcome.job())) {
+        continue;
+      }
       Outcome first = known.putIfAbsent(new Key(requester, outcome.job()), outcome);
       if (!outcome.equals(first)) {
         entries.add(
@@ -263,7 +268,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
 
   @Override
   public Optional<LedgerEntry> find(PeerId requester, JobId job) {
-    return tables.find(requester, List.of(job)).stream().findFirst();
+    return tables.find(requester, List.of(job)).entries().stream().findFirst();
   }
 
   @Override

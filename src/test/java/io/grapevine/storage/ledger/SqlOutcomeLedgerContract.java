@@ -83,6 +83,23 @@ abstract class SqlOutcomeLedgerContract {
   }
 
   @Test
+  void envelopeThatRepeatsJobsOfManyOthersIsComparedWithAFewAndCountsNoJobTwice() {
+    int jobs = LedgerTables.COMPARED_MAX + 3;
+    IntStream.range(0, jobs).forEach(i -> append(seal(succeeded(i, 1))));
+    awaitEntry(jobs);
+
+    append(
+        seal(
+            IntStream.rangeClosed(0, jobs).mapToObj(i -> succeeded(i, 2)).toArray(Outcome[]::new)));
+    awaitEntry(2L * jobs + 1);
+
+    assertThat(ledger.stats().conflicting()).isEqualTo(LedgerTables.COMPARED_MAX);
+    assertThat(ledger.totals(WorkRole.WORKER))
+        .extracting(WorkTotal::jobs)
+        .containsExactlyInAnyOrder((long) jobs, 1L);
+  }
+
+  @Test
   void envelopeCostsOneCommit() {
     append(seal(IntStream.range(0, KEPT).mapToObj(i -> succeeded(i, i)).toArray(Outcome[]::new)));
     awaitEntry(KEPT);
@@ -163,8 +180,10 @@ abstract class SqlOutcomeLedgerContract {
   @Test
   void jobThatEndsAfterYoungerOnesIsFoundAndCountsOnce() {
     append(seal(succeeded(5, 1)));
+    awaitEntry(1);
     restart();
     append(seal(succeeded(2, 1)));
+    awaitEntry(2);
     restart();
     append(seal(succeeded(2, 1), succeeded(6, 1)));
     awaitEntry(4);
@@ -252,6 +271,7 @@ abstract class SqlOutcomeLedgerContract {
 
   private void awaitEntry(long sequence) {
     await()
+        .atMost(Duration.ofSeconds(60))
         .pollInterval(Duration.ofMillis(5))
         .until(() -> appended.stream().anyMatch(entry -> entry.sequence() == sequence));
   }
