@@ -114,6 +114,7 @@ class LongRunningShareTest {
     HandlerRunner before = runner(this::waitForTheEnd);
     before.start(START, requester);
     awaitAhead("2 DEFERRED", "3 DEFERRED");
+    await().atMost(PATIENCE).until(() -> !calls.isEmpty());
     before.close();
     end.countDown();
 
