@@ -83,7 +83,12 @@ enum RunCommand implements Command {
       RunOption.NO_SANDBOX,
       RunOption.OFF),
   TRUST("[MACHINE]", "Lets a machine that lends get your runs, or shows which may", RunOption.OFF),
-  COLLECT("", "Brings back the files of runs that no terminal follows");
+  COLLECT("", "Brings back the files of runs that no terminal follows"),
+  UPLOAD(
+      "[PLACE=FOLDER ...]",
+      "Uploads the project and these folders for the Python package",
+      RunOption.WITH,
+      RunOption.YES);
 
   private final String operands;
   private final String summary;
@@ -99,7 +104,12 @@ enum RunCommand implements Command {
 
   @Override
   public String word() {
-    return this == COLLECT ? Collector.WORD : name().toLowerCase(Locale.ROOT);
+    // The usage does not list a word that begins with two dashes.
+    return switch (this) {
+      case COLLECT -> Collector.WORD;
+      case UPLOAD -> "--upload";
+      default -> name().toLowerCase(Locale.ROOT);
+    };
   }
 
   @Override
@@ -136,6 +146,7 @@ enum RunCommand implements Command {
       case LEND -> new LendCommand(terminal, peer).run(arguments);
       case TRUST -> new TrustCommand(terminal, peer).run(arguments);
       case COLLECT -> new Collector(terminal, peer).run();
+      case UPLOAD -> new UploadCommand(terminal, peer).run(arguments);
     }
     new Runs(terminal).expireUndoLogs(Instant.now());
     return status;

@@ -48,11 +48,15 @@ final class RunFiles {
   private @Nullable List<String> untouchable;
 
   RunFiles(Terminal terminal, PeerClient peer, RunRecord run) throws IOException {
+    this(terminal, peer, run, RunSources.with(run.project, run.arguments().all(RunOption.WITH)));
+  }
+
+  RunFiles(Terminal terminal, PeerClient peer, RunRecord run, List<RunSources.With> with) {
     this.terminal = terminal;
     this.peer = peer;
     this.run = run;
     project = run.project;
-    with = RunSources.with(project, run.arguments().all(RunOption.WITH));
+    this.with = with;
   }
 
   /** Tells what a result may touch in the project, given the tree from which it was made. */
@@ -114,6 +118,11 @@ final class RunFiles {
 
   /** Finds the files that would go. It sends nothing, and asks nothing. */
   RunSources scan() throws IOException {
+    return scanWithout(sweepFolder());
+  }
+
+  /** As {@link #scan}, but these paths of the project stay here too. */
+  RunSources scanWithout(List<String> paths) throws IOException {
     SendMemory memory = SendMemory.load(cached("memory", project.root()));
     Path gitCache = RunGit.cache(terminal);
     List<String> words = new ArrayList<>(run.words);
@@ -122,7 +131,7 @@ final class RunFiles {
         project,
         with,
         ownFolders(),
-        sweepFolder(),
+        paths,
         words,
         root -> new TrackedFiles(root, gitCache, terminal.environment()),
         memory);
@@ -138,7 +147,7 @@ final class RunFiles {
     }
   }
 
-  private RunGit git(RunSources sources) throws IOException {
+  RunGit git(RunSources sources) throws IOException {
     return new RunGit(terminal, sources, run.arguments().has(RunOption.GIT_HISTORY));
   }
 
@@ -147,14 +156,23 @@ final class RunFiles {
     RunSources sources = scan();
     Listing listing = sources.project().listing();
     boolean isHome = terminal.home().startsWith(run.folder);
-    if ((isHome || listing.size() > BYTES_UNASKED_MAX || listing.files().size() > FILES_UNASKED_MAX)
-        && Files.notExists(cached("agreed", project.root()))) {
+    if ((isHome || isLarge(listing)) && !hasAgreed()) {
       if (!run.arguments().has(RunOption.YES)) {
         ask(listing, isHome ? "Your home folder" : "The project " + project.root());
       }
       Files.write(cached("agreed", project.root()), new byte[0]);
     }
     return sources;
+  }
+
+  /** Whether a project is so large that it goes only if the user agrees. */
+  static boolean isLarge(Listing listing) {
+    return listing.size() > BYTES_UNASKED_MAX || listing.files().size() > FILES_UNASKED_MAX;
+  }
+
+  /** Whether the user has agreed to send this project although it is large, or the home. */
+  boolean hasAgreed() throws IOException {
+    return Files.exists(cached("agreed", project.root()));
   }
 
   private void ask(Listing listing, String subject) throws IOException {
@@ -187,9 +205,16 @@ final class RunFiles {
 
   private void uploadOnce(RunSources sources, StatusLine status) throws IOException {
     RunGit git = git(sources);
+    run.saveSentTree(uploadProject(git, status));
+    uploadWith(sources, status);
+    report(sources, git, status);
+  }
+
+  /** Gives the peer the files of the project and of its items, and returns them as one tree. */
+  Tree uploadProject(RunGit git, StatusLine status) throws IOException {
     Listing listing = git.listing();
     Upload upload = new Upload(peer);
-    TransferProgress bar = new ProgressBar(run + " sends", status::show);
+    TransferProgress bar = progressBar(status);
     Snapshot snapshot = snapshot(folder(), listing, upload, bar, status);
     git.requireAllIn(snapshot.tree());
     boolean hasResults = run.items.isSweep() && run.isRetry;
@@ -212,9 +237,11 @@ final class RunFiles {
     for (int i = 0; i < owners.size(); i++) {
       own.put(owners.get(i), ids.get(i + 1));
     }
-    run.saveSentTree(all);
-    uploadWith(sources, status);
-    report(sources, git, status);
+    return all;
+  }
+
+  private TransferProgress progressBar(StatusLine status) {
+    return new ProgressBar(run.number == 0 ? "sending" : run + " sends", status::show);
   }
 
   /** The command needs the directory in which it starts, even if the rules leave that out. */
@@ -231,12 +258,13 @@ final class RunFiles {
     return Tree.of(List.of(Tree.Entry.folder(path)), new byte[Digest.SIZE_BYTES]);
   }
 
-  private void uploadWith(RunSources sources, StatusLine status) throws IOException {
+  /** Gives the peer the files of {@code --with}. */
+  void uploadWith(RunSources sources, StatusLine status) throws IOException {
     List<BlobId> ids = new ArrayList<>();
     run.withSize = 0;
     for (RunSources.Source source : sources.with()) {
       Upload upload = new Upload(peer);
-      TransferProgress bar = new ProgressBar(run + " sends", status::show);
+      TransferProgress bar = progressBar(status);
       Folder folder = new Folder(source.real(), cached("with", source.real()));
       Snapshot snapshot = snapshot(folder, source.listing(), upload, bar, status);
       Tree tree = source.base().isEmpty() ? snapshot.tree() : snapshot.tree().under(source.base());
