@@ -21,7 +21,9 @@ from ._scheduler import Task
 _RECALL_SECONDS = 2
 
 _numbers = itertools.count()
-_shown_warnings: dict[Any, Any] = {}
+
+#: For each file, the registry by which `warnings` shows a warning only once.
+_shown_warnings: dict[str, dict[Any, Any]] = {}
 
 
 class RemoteTraceback(Exception):
@@ -144,10 +146,10 @@ def remote_error(failure: Message, machine: str) -> BaseException:
     """Returns the exception of a message RAISED or BROKEN, with its traceback as the cause."""
     trace, lacks_module = failure.fields[-2:]
     try:
-        error = pickle.loads(failure.body)
+        error: BaseException = pickle.loads(failure.body)
+        if not isinstance(error, BaseException):
+            raise TypeError
     except Exception:
-        error = None
-    if not isinstance(error, BaseException):
         error = GrapevineError("The call raised an exception that cannot be pickled. Its traceback is above.")
     advice = ""
     if lacks_module:
@@ -176,13 +178,13 @@ def show(message: Message, future: CallFuture | None) -> None:
 
 
 def _warn(message: Message, future: CallFuture | None) -> None:
-    text, file, line = message.fields
+    text, file, line, module = message.fields
     try:
         warning = pickle.loads(message.body)(text)
     except Exception:
         warning = UserWarning(text)
     try:
-        warnings.warn_explicit(warning, type(warning), file, line, registry=_shown_warnings)
+        warnings.warn_explicit(warning, type(warning), file, line, module, _shown_warnings.setdefault(file, {}))
     except Warning as escalated:
         if future is None:
             raise

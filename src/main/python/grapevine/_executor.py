@@ -197,7 +197,7 @@ class Executor(concurrent.futures.Executor):
         while chunk := list(itertools.islice(items, chunksize)):
             future = submit(chunk[0] if chunksize == 1 else (chunk,), {})
             if display:
-                future.add_done_callback(functools.partial(_count, display, len(chunk)))
+                display.track(future, len(chunk))
             yield future
 
     def _submitter(self, fn: Callable[..., _T]) -> Callable[[tuple[Any, ...], dict[str, Any]], Future[_T]]:
@@ -259,6 +259,8 @@ def _results(
             submitted[0].exception(None if deadline is None else deadline - time.monotonic())
             submitted.extend(itertools.islice(further, 1))
             yield submitted.popleft().result()
+        if display:
+            display.complete()
     finally:
         for future in reversed(submitted):
             if isinstance(future, CallFuture):
@@ -277,11 +279,6 @@ def _flatten(chunks: Generator[list[_T], None, None]) -> Iterator[_T]:
 
 def _call_each(fn: Callable[..., _T], chunk: list[tuple[Any, ...]]) -> list[_T]:
     return [fn(*arguments) for arguments in chunk]
-
-
-def _count(display: Progress, calls: int, future: Future[Any]) -> None:
-    if not future.cancelled():
-        display.advance(calls)
 
 
 def _kind(function: object) -> Hashable:

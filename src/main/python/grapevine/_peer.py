@@ -55,6 +55,11 @@ class Peer:
         self._idle: collections.deque[_Connection] = collections.deque()
         weakref.finalize(self, _close_all, self._idle)
 
+    def variables(self) -> dict[str, str]:
+        """Returns the environment variables that lead another process to the same peer."""
+        named = {"GRAPEVINE_URL": self._url, "GRAPEVINE_KEY": self._key, "GRAPEVINE_ACCESS_KEYFILE": self._key_file}
+        return {name: str(value) for name, value in named.items() if value}
+
     def json(
         self,
         method: str,

@@ -99,7 +99,7 @@ class Pool:
         self._post(self._abort, CancelledError())
 
     def join(self) -> None:
-        """Waits until all futures are done and all jobs are over. A callback does not wait, since it would block that."""
+        """Waits until all futures are done and all jobs are over, except in a callback, which would block that."""
         if threading.current_thread() is not self._deliverer:
             self._closed.wait()
 
@@ -198,7 +198,7 @@ class Pool:
         self._deliver(call.future._fail, error)
 
     def _report(self, worker: Worker[Call], event: Event) -> None:
-        """Runs on the thread that reads from the worker, and holds it up while this process cannot print fast enough."""
+        """Runs on the thread that reads from the worker, and pauses it while this process lags behind the prints."""
         self._post(self._handle, worker, event)
         if isinstance(event, list) and event[-1].kind in protocol.OUTPUT:
             while self._deliveries.qsize() > _DELIVERIES_MAX and not self._is_shut_down:

@@ -6,6 +6,8 @@ import importlib
 import sys
 import threading
 import time
+from concurrent.futures import Future
+from typing import Any
 
 
 class Progress:
@@ -18,7 +20,7 @@ class Progress:
     def __init__(self, total: int | None) -> None:
         self._lock = threading.RLock()
         self._total = total
-        self._done = 0
+        self._submitted = self._done = 0
         self._shown_at = 0.0
         self._is_closed = False
         try:
@@ -26,7 +28,18 @@ class Progress:
         except ImportError:
             self._bar = None
 
-    def advance(self, count: int) -> None:
+    def track(self, future: Future[Any], count: int) -> None:
+        """Counts a future as that many calls when it is done."""
+        self._submitted += count
+        future.add_done_callback(lambda it: self._advance(0 if it.cancelled() else count))
+
+    def complete(self) -> None:
+        """Counts all futures as done. Their results can be read before their callbacks have run."""
+        with self._lock:
+            self._advance(self._submitted - self._done)
+            self.close()
+
+    def _advance(self, count: int) -> None:
         with self._lock:
             if self._is_closed:
                 return

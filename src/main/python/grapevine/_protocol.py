@@ -31,7 +31,7 @@ RELEASED = "released"  #: (call ids,). The worker will not start these calls.
 LEAVING = "leaving"  #: The worker starts no further call, and waits for STOP.
 PRINTED = "printed"  #: ("stdout" or "stderr", text).
 LOGGED = "logged"  #: (attributes of the log record,).
-WARNED = "warned"  #: (text, file name, line number), and the pickled category.
+WARNED = "warned"  #: (text, file name, line number, module name), and the pickled category.
 
 OUTPUT = (PRINTED, LOGGED, WARNED)
 

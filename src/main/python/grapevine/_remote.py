@@ -83,6 +83,7 @@ class RemoteWorker:
         self._changed = threading.Condition()
         self._session = Session()
         self._channel: Channel | None = None
+        self._opening: Run | None = None
         self._process_id: bytes | None = None
         self._attempt = 0
         self._stopped = threading.Event()
@@ -104,6 +105,9 @@ class RemoteWorker:
                 self._channel.close()
             else:
                 self.send([Message(protocol.STOP)])
+            if self._opening:
+                # The peer waits for the process to listen, as while an environment is built. This ends that wait.
+                threading.Thread(target=self._opening.cancel, name="grapevine-cancel", daemon=True).start()
 
     def _live(self, avoided: Collection[str], delay: float) -> None:
         run = None
@@ -156,12 +160,9 @@ class RemoteWorker:
 
     def _converse(self, run: Run) -> bool:
         """Exchanges messages until the connection ends. Returns whether the worker has answered on it."""
-        try:
-            channel = self._launcher.peer.open_channel(run.id, "socket")
-        except PeerError as refused:
-            if refused.is_temporary or refused.status == 409:
-                return False
-            raise
+        channel = self._open(run)
+        if not channel:
+            return False
         with self._changed:
             self._session.reconnect()
             self._channel = channel
@@ -186,6 +187,20 @@ class RemoteWorker:
                 self._changed.notify_all()
             channel.close()
         return has_answered
+
+    def _open(self, run: Run) -> Channel | None:
+        with self._changed:
+            self._pause(0)
+            self._opening = run
+        try:
+            return self._launcher.peer.open_channel(run.id, "socket")
+        except PeerError as refused:
+            if refused.is_temporary or refused.status == 409:
+                return None
+            raise
+        finally:
+            with self._changed:
+                self._opening = None
 
     def _greet(self, channel: Channel, hello: Message) -> None:
         """Nothing is written before the process is known, since a job that was moved has a new one."""

@@ -41,7 +41,7 @@ class Launcher:
     def __init__(self, peer: Peer, project: Project, payload: Mapping[str, object], on: Collection[str]) -> None:
         self.peer = peer
         self.project = project
-        self.watchdog = Watchdog()
+        self.watchdog = Watchdog(peer)
         pool = uuid.uuid4().hex[:8]
         self._payload = {**payload, "socket": True, "yields": True, "pool": pool}
         # `grapevine jobs` and `grapevine cancel` find the pool by these labels.
@@ -190,13 +190,15 @@ class Run:
         text = f"Python ended with exit code {result['exitCode']} on {self.machine}.\n{self._errors_tail}"
         return GrapevineError(text.rstrip())
 
-    def close(self) -> None:
-        """Cancels the job unless it is over. If the peer is off, the watchdog tries again later."""
+    def cancel(self) -> bool:
+        """Returns whether the job is over now. Any thread may call it."""
         try:
-            if self.is_open:
-                self._peer.request("POST", self._path + "/cancel?signal=NONE", patience=0)
+            self._peer.request("POST", self._path + "/cancel?signal=NONE", patience=0)
         except PeerError as failed:
-            if failed.status not in (404, 409):
-                print(f"grapevine: job {self.id} may still be running. {failed}", file=sys.stderr)
-                return
-        self._watchdog.forget(self.id)
+            return failed.status in (404, 409)
+        return True
+
+    def close(self) -> None:
+        """Cancels the job unless it is over. If the peer is off, the watchdog tries again when the pool closes."""
+        if not self.is_open or self.cancel():
+            self._watchdog.forget(self.id)

@@ -132,7 +132,9 @@ class _Runner:
         file: object = None,
         line: str | None = None,
     ) -> None:
-        if not self.send(Message(protocol.WARNED, (str(message), filename, lineno), _try_to_pickle(category))):
+        files = {getattr(it, "__dict__", {}).get("__file__"): name for name, it in sys.modules.copy().items()}
+        fields = (str(message), filename, lineno, files.get(filename, "__main__"))
+        if not self.send(Message(protocol.WARNED, fields, _try_to_pickle(category))):
             sys.stderr.write(warnings.formatwarning(message, category, filename, lineno, line))
 
 

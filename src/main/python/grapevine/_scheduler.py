@@ -25,6 +25,10 @@ _WINDOW_MAX = 256
 _PIPELINED_BYTES_MAX = 1 << 16
 _KINDS_MAX = 100
 
+#: Rough costs of starting a worker, and of a pipelined call.
+_START_SECONDS = 0.5
+_OVERHEAD_SECONDS = 0.0001
+
 
 class Task:
     """What the scheduler knows of a call.
@@ -216,9 +220,18 @@ class Scheduler(Generic[T]):
             coming = self._coming(lane)
             waiting = sum(worker.machine is None for worker in coming)
             room = self._max_workers - len(self.workers)
-            for _ in range(min(len(self._lanes[lane]) - len(coming), WAITING_MAX - waiting, room)):
+            shortage = len(self._lanes[lane]) - len(coming) - self._throughput(lane)
+            for _ in range(min(shortage, WAITING_MAX - waiting, room)):
                 self.workers.append(Worker(lane | self._unfit))
                 yield Action("start", self.workers[-1])
+
+    def _throughput(self, lane: frozenset[str]) -> int:
+        """Returns how many tasks the pipelines finish before a new worker could be ready.
+
+        If a task is longer than expected, its worker releases the others, and no longer counts here.
+        """
+        pipelines = [it for it in self.workers if len(it.tasks) > 1 and it.serves(lane)]
+        return sum(int(_START_SECONDS / (it.mean_seconds + _OVERHEAD_SECONDS)) for it in pipelines)
 
     def _coming(self, lane: frozenset[str]) -> list[Worker[T]]:
         """Returns the workers that will serve a lane once they are ready, those with a machine first."""

@@ -13,6 +13,8 @@ import sys
 import threading
 import weakref
 
+from ._peer import GrapevineError, Peer
+
 #: It imports the package only if jobs are left. A line with an id adds that job, and the same line again removes it.
 _PROGRAM = """
 import sys
@@ -32,11 +34,10 @@ if jobs:
 class Watchdog:
     """Starts its process with the first job. If that is impossible, only the lease ends the workers. Thread-safe."""
 
-    def __init__(self) -> None:
+    def __init__(self, peer: Peer) -> None:
         self._lock = threading.Lock()
         self._process: subprocess.Popen[bytes] | None = None
-        self._folder = os.getcwd()
-        self._variables = dict(os.environ)
+        self._variables = {**os.environ, **peer.variables()}
         _watchdogs.add(self)
 
     def watch(self, job_id: str) -> None:
@@ -66,8 +67,6 @@ class Watchdog:
                     stdin=subprocess.PIPE,
                     stdout=subprocess.DEVNULL,
                     stderr=subprocess.DEVNULL,
-                    # These two lead it to the same peer.
-                    cwd=self._folder,
                     env=self._variables,
                     # Jupyter kills the whole process group of a kernel.
                     start_new_session=True,
@@ -78,8 +77,6 @@ class Watchdog:
 
 def cancel(job_ids: set[str]) -> None:
     """Runs in the watchdog's process."""
-    from ._peer import GrapevineError, Peer
-
     peer = Peer()
     for job_id in job_ids:
         with contextlib.suppress(GrapevineError):
