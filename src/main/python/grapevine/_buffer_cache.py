@@ -22,6 +22,7 @@ _SIZE_MAX = 4 << 30
 _UNUSED_SECONDS_MAX = 24 * 3600
 _BYTES_BETWEEN_TRIMS = 64 << 20
 _CHECKED_MAX = 4096
+_STALL_SECONDS_MAX = 60
 
 
 class BufferCache:
@@ -113,13 +114,12 @@ class BufferCache:
 
 @contextlib.contextmanager
 def _locked_draft(path: Path) -> Iterator[BinaryIO]:
-    """Gives an empty file that no other process has, and removes it unless it was renamed.
-
-    The wait ends when the worker that holds the lock has its buffer, loses its pool, or dies.
-    """
+    """Gives an empty file that no other process has, and removes it unless it was renamed."""
     while True:
         with open(path, "a+b") as draft:
-            fcntl.flock(draft, fcntl.LOCK_EX)
+            if not _await_lock(draft):
+                path = path.with_suffix(f".{os.urandom(8).hex()}.part")
+                continue
             try:
                 if _has_name(draft, path):
                     draft.truncate(0)
@@ -130,6 +130,19 @@ def _locked_draft(path: Path) -> Iterator[BinaryIO]:
                     path.unlink()
                 # A mapping keeps the file open, and would keep the lock too.
                 fcntl.flock(draft, fcntl.LOCK_UN)
+
+
+def _await_lock(draft: BinaryIO) -> bool:
+    """Gives up when the holder writes no more. Its pool may be suspended, while that of this worker is not."""
+    size, grown_at = 0, time.monotonic()
+    while (waited := time.monotonic() - grown_at) < _STALL_SECONDS_MAX:
+        with contextlib.suppress(BlockingIOError):
+            fcntl.flock(draft, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            return True
+        time.sleep(max(0.004, waited / 50))
+        if (now := os.fstat(draft.fileno()).st_size) != size:
+            size, grown_at = now, time.monotonic()
+    return False
 
 
 def _remove_unless_locked(path: Path) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import collections
 import hashlib
+import os
 import tempfile
 import threading
 import weakref
@@ -73,6 +74,11 @@ class BufferStore:
         """Returns None if nothing refers to that buffer any more. It never waits for `keep`."""
         return self._by_digest.get(digest)
 
+    def after_fork(self) -> None:
+        """Leaves the lock and the end of the temporary file to the parent."""
+        self._lock = threading.Lock()
+        self._spool = None
+
     def forget_recent(self) -> None:
         """Frees the buffers that no call needs."""
         with self._lock:
@@ -131,6 +137,8 @@ class _Spool:
             return offset
 
     def read(self, offset: int, size: int) -> bytes:
+        if hasattr(os, "pread"):  # A forked process shares the position in the file.
+            return os.pread(self._file.fileno(), size, offset)
         with self._lock:
             self._file.seek(offset)
             return self._file.read(size)

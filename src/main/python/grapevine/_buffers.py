@@ -10,6 +10,7 @@ from __future__ import annotations
 import collections
 import io
 import mmap
+import os
 import pickle
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple, Union
@@ -23,10 +24,12 @@ LARGE = 1 << 20
 
 #: The buffers of all pools of this process.
 store = BufferStore()
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=store.after_fork)
 
 
 class Split:
-    """The file and the buffer callback for a pickler of protocol 5. Its large parts are views of the pickled objects."""
+    """The file and the buffer callback of a pickler. Its large parts are views of the pickled objects."""
 
     def __init__(self) -> None:
         self._pieces: list[memoryview] = []
@@ -116,6 +119,11 @@ def size_of(pickled: bytes) -> int:
     """The bytes of a pickle together with those of the buffers that it refers to."""
     buffers = pickled.buffers if isinstance(pickled, _Pickled) else []
     return len(pickled) + sum(buffer.reference.size for buffer in buffers)
+
+
+def has_references(pickled: bytes) -> bool:
+    """Whether `Split.by_reference` has replaced buffers in a pickle. Such a one begins with the name of this module."""
+    return __name__.encode() in pickled[:40]
 
 
 class _Pickled(bytes):

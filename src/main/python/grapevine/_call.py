@@ -13,6 +13,7 @@ from concurrent.futures import CancelledError, Future
 from typing import Any
 
 from . import _protocol as protocol
+from ._buffers import size_of
 from ._peer import GrapevineError
 from ._protocol import Message
 from ._scheduler import Task
@@ -40,7 +41,7 @@ class Call(Task):
     """
 
     def __init__(self, kind: Hashable, function: bytes, arguments: bytes, withdraw: Callable[[int], None]) -> None:
-        super().__init__(kind, len(function) + len(arguments))
+        super().__init__(kind, size_of(function) + size_of(arguments))
         self.number = next(_numbers)
         self.function = function
         self.arguments = arguments
@@ -135,7 +136,8 @@ class CallFuture(Future[Any]):
             self.set_exception(self._escalated)
         else:
             try:
-                value = pickle.loads(outcome.body)
+                parts = outcome.parts
+                value = pickle.loads(parts[0] if parts else outcome.body, buffers=parts[1:])
             except BaseException as unreadable:
                 self.set_exception(unreadable)
             else:

@@ -105,7 +105,7 @@ class Executor(concurrent.futures.Executor):
         if "run" not in self._peer.json("GET", "session", patience=0)["rights"]:
             raise GrapevineError("Your key lacks the right run. A peer that asks for no key runs no commands.")
         self._project = Project(self._peer, files, environment.files())
-        self._pickled_initializer = _pickling.dumps(self._initializer) if initializer else b""
+        self._pickled_initializer = _pickling.split(self._initializer).by_reference() if initializer else b""
         self._open_pool()
 
     def _open_pool(self) -> Pool:
@@ -211,8 +211,8 @@ class Executor(concurrent.futures.Executor):
             if pool is None:
                 return self._call_here(fn, args, kwargs)
             try:
-                function = function or _pickling.dumps(fn)
-                call = Call(kind, function, _pickling.dumps((args, kwargs)), pool.withdraw)
+                function = function or _pickling.split(fn).by_reference()
+                call = Call(kind, function, _pickling.split((args, kwargs)).by_reference(), pool.withdraw)
             except Exception as unpicklable:
                 failed: Future[_T] = Future()
                 failed.set_exception(unpicklable)

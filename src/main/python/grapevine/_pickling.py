@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import io
 import marshal
-import pickle
 import types
-from collections.abc import Callable
 from typing import Any
 
 import cloudpickle
+
+from ._buffers import Split
 
 
 class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
@@ -21,8 +21,15 @@ class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         return super().reducer_override(value)
 
 
-def dumps(value: object, buffer_callback: Callable[[pickle.PickleBuffer], Any] | None = None) -> bytes:
-    """Pickles a function, arguments or a result with protocol 5. `pickle.loads` reads it."""
+def dumps(value: object) -> bytes:
+    """Pickles a value with all of its buffers. `pickle.loads` reads it."""
     stream = io.BytesIO()
-    _Pickler(stream, 5, buffer_callback).dump(value)
+    _Pickler(stream, 5).dump(value)
     return stream.getvalue()
+
+
+def split(value: object) -> Split:
+    """Pickles a function, arguments or a result, and leaves its large buffers where they are."""
+    parts = Split()
+    _Pickler(parts, 5, parts.stays_in_band).dump(value)
+    return parts

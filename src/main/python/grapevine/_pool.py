@@ -19,6 +19,7 @@ from collections.abc import Callable
 from concurrent.futures import BrokenExecutor, CancelledError
 from typing import Any
 
+from . import _buffers
 from . import _protocol as protocol
 from ._call import Call, log_levels, remote_error, show
 from ._peer import GrapevineError
@@ -207,6 +208,8 @@ class Pool:
     def _handle(self, worker: Worker[Call], event: Event) -> None:
         if isinstance(event, Ended):
             del self._remotes[worker]
+            if not self._remotes:
+                _buffers.store.forget_recent()
         if isinstance(event, list):
             for message in event:
                 self._receive(worker, message)

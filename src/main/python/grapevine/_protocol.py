@@ -12,19 +12,23 @@ from __future__ import annotations
 import collections
 import pickle
 import struct
+from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 # From the pool to the worker.
 SETUP = "setup"  #: (roots, pickled log levels), and the pickled initializer as the body.
 CALL = "call"  #: (call id, pickled log levels, pickled function), and the pickled arguments.
 RECALL = "recall"  #: Asks for the calls that have not started.
+CHUNK = "chunk"  #: (digest, offset), and that chunk of a large buffer. It answers NEED.
 STOP = "stop"  #: Ends the worker.
 
 # From the worker to the pool.
 HELLO = "hello"  #: (id of the process,). It opens each connection, and has no number.
 READY = "ready"  #: The initializer has returned.
 BROKEN = "broken"  #: (traceback, whether a module is missing), and the pickled exception of the initializer.
-RETURNED = "returned"  #: (call id, seconds), and the pickled value.
+NEED = "need"  #: (digest, offset). Asks for a chunk of a large buffer that the machine lacks.
+PART = "part"  #: (place,), and a chunk of the large value that the next RETURNED lacks.
+RETURNED = "returned"  #: (call id, seconds), and the pickled value unless it is large.
 RAISED = "raised"  #: (call id, traceback, whether a module is missing), and the pickled exception.
 CRASHED = "crashed"  #: (call id or None in the initializer, exit code or negative signal, end of stderr).
 RELEASED = "released"  #: (call ids,). The worker will not start these calls.
@@ -53,6 +57,8 @@ class Message(NamedTuple):
     kind: str
     fields: tuple[Any, ...] = ()
     body: bytes = b""
+    #: In the pool, the assembled parts of a large value. They are not encoded.
+    parts: Sequence[bytearray] = ()
 
 
 def encode(message: Message, number: int = 0, acknowledged: int = 0) -> list[bytes]:

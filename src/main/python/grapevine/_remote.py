@@ -15,6 +15,7 @@ from ._channel import Channel
 from ._peer import GrapevineError, PeerError
 from ._protocol import Message, Session
 from ._run import Launcher, Run
+from ._transfers import PoolTransfers
 
 _T = TypeVar("_T")
 
@@ -82,6 +83,7 @@ class RemoteWorker:
         self._report = report
         self._changed = threading.Condition()
         self._session = Session()
+        self._transfers = PoolTransfers(self.send)
         self._channel: Channel | None = None
         self._opening: Run | None = None
         self._process_id: bytes | None = None
@@ -179,7 +181,7 @@ class RemoteWorker:
                 if messages and not has_answered:
                     has_answered = True
                     self._greet(channel, messages.pop(0))
-                if messages:
+                if messages := self._transfers.handle(messages):
                     self._report(messages)
         finally:
             with self._changed:

@@ -15,20 +15,30 @@ import time
 import traceback
 import types
 import warnings
+from collections.abc import Iterator
 from typing import Any
 
-from . import _pickling
+from . import _buffers, _pickling
 from . import _protocol as protocol
+from ._buffer_cache import BufferCache
 from ._protocol import Decoder, Message
+from ._transfers import WorkerTransfers, send_value
 
 
 def serve(supervisor: socket.socket) -> None:
     """Handles messages until the supervisor closes the socket."""
     runner = _Runner(supervisor)
+    transfers = WorkerTransfers(_read(supervisor), runner.send)
+    _buffers.resolve = BufferCache(transfers.fetch).map
+    for message in transfers.other_messages():
+        runner.handle(message)
+
+
+def _read(supervisor: socket.socket) -> Iterator[Message]:
     decoder = Decoder()
     while data := supervisor.recv(1 << 18):
         for message, _, _ in decoder.feed(data):
-            runner.handle(message)
+            yield message
 
 
 class _Runner:
@@ -85,7 +95,7 @@ class _Runner:
             self._set_levels(levels)
             function = self._load_function(pickled_function)
             args, kwargs = pickle.loads(message.body)
-            value = _pickling.dumps(function(*args, **kwargs))
+            value = send_value(_pickling.split(function(*args, **kwargs)), self.send)
         except BaseException as error:
             return self._failure(protocol.RAISED, (number,), error)
         return Message(protocol.RETURNED, (number, time.perf_counter() - began), value)
@@ -96,6 +106,7 @@ class _Runner:
             return self._last_function[1]
         function = pickle.loads(pickled)
         is_plain = isinstance(function, types.FunctionType) and not function.__closure__
+        is_plain = is_plain and not _buffers.has_references(pickled)
         self._last_function = (pickled, function) if is_plain else (b"", None)
         return function
 

@@ -142,6 +142,9 @@ class Supervisor:
                 self._is_stopped = True
             elif message.kind == protocol.RECALL:
                 self._release()
+            elif message.kind == protocol.CHUNK:
+                if self._child:
+                    self._child.outbox.add(protocol.encode(message))
             elif self._left_at is not None:
                 continue  # LEAVING has told the pool that these calls do not start.
             elif message.kind == protocol.SETUP:
