@@ -1007,8 +1007,8 @@ paths:
       tags: [files]
       summary: Open a channel of a running job as a WebSocket
       description: >-
-        Only for the submitter, at the peer that has the job. Binary messages of at most 65536 bytes carry the bytes,
-        and an empty one ends its direction. A text message from the peer is JSON with status and detail, and ends the
+        Only for the submitter, at the peer that has the job. Binary messages carry the bytes (from the peer, 65536
+        at most), and an empty one ends its direction. A text message from the peer is JSON with status and detail, and ends the
         channel with that error. The call waits ten seconds for a job that has not started. The channel socket of a run
         is a connection to the Unix socket at GRAPEVINE_SOCKET. It waits ten seconds for the command to listen, and
         then answers 503.

@@ -34,7 +34,7 @@ public final class ChannelStreams implements JobChannels {
   private static final Logger LOG = LoggerFactory.getLogger(ChannelStreams.class);
 
   private static final int REQUEST_MAX = 2048;
-  private static final int STREAMS_PER_PEER = 256;
+  private static final int STREAMS_PER_PEER = 512;
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(8);
   private static final Duration ACCEPT_LIMIT = Duration.ofSeconds(30);
 

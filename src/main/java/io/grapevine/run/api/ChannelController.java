@@ -35,8 +35,11 @@ import org.springframework.web.bind.annotation.RestController;
  */
 @RestController
 final class ChannelController {
-  /** Open WebSockets of this peer. Each has two buffers of 64 KiB. */
-  private static final int OPEN_MAX = 256;
+  /**
+   * Open WebSockets of this peer. Each has two buffers of 64 KiB. A pool of Python workers takes up
+   * to 256, and must leave room for other pools and for commands.
+   */
+  private static final int OPEN_MAX = 1024;
 
   /** How long a call waits for a job that has not started. */
   private static final Duration START_WAIT = Duration.ofSeconds(10);
@@ -183,7 +186,7 @@ final class ChannelController {
         (ServerContainer) request.getServletContext().getAttribute(ServerContainer.class.getName());
     try {
       container.upgradeHttpToWebSocket(
-          request,
+          ChannelUpgrade.of(request, socket),
           response,
           ServerEndpointConfig.Builder.create(Endpoint.class, "/")
               .configurator(configurator)

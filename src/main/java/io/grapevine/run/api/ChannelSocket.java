@@ -10,7 +10,9 @@ import jakarta.websocket.Session;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -27,10 +29,10 @@ import tools.jackson.databind.json.JsonMapper;
  * its direction. A text message from the peer reports an error. Both directions block instead of
  * buffering, so the window of the channel reaches the client as TCP's own back pressure.
  */
-final class ChannelSocket extends Endpoint {
+final class ChannelSocket extends Endpoint implements FrameDecoder.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(ChannelSocket.class);
 
-  /** Most bytes of a message, in both directions. */
+  /** Most bytes of a message to the client. */
   private static final int MESSAGE_MAX = 64 << 10;
 
   /** Keeps proxies from closing an idle connection, and finds a client that has vanished. */
@@ -66,26 +68,53 @@ final class ChannelSocket extends Endpoint {
   @Override
   public void onOpen(Session opened, EndpointConfig config) {
     session = opened;
-    opened.setMaxBinaryMessageBufferSize(MESSAGE_MAX);
     // A client may pause for as long as it likes, as a pager does.
     opened.getUserProperties().put(SEND_TIMEOUT, TimeUnit.DAYS.toMillis(20));
-    opened.addMessageHandler(byte[].class, (byte[] message) -> toWorker(opened, message));
     Thread.ofVirtual().name("grapevine-channel-socket").start(() -> toClient(opened));
   }
 
-  private void toWorker(Session client, byte[] message) {
+  @Override
+  public void onBytes(byte[] bytes, int offset, int length) throws IOException {
+    if (isEnded.get()) {
+      // Only the end of the connection stops a client that writes and does not read.
+      throw new ClosedChannelException();
+    }
     try {
-      if (message.length == 0) {
-        channel.closeWrite();
-      } else {
-        channel.output().write(message);
-      }
+      channel.output().write(bytes, offset, length);
     } catch (IOException broken) {
       // While the other direction is open, its reader reports the failure after the last bytes.
-      if (hasWorkerEnded && message.length > 0) {
-        refuse(client);
+      if (hasWorkerEnded) {
+        refuse(client());
       }
     }
+  }
+
+  @Override
+  public void onEmptyMessage() {
+    try {
+      channel.closeWrite();
+    } catch (IOException broken) {
+      LOG.trace("A channel broke before its client had ended", broken);
+    }
+  }
+
+  @Override
+  public void onPing(byte[] body) {
+    try {
+      send(() -> client().getBasicRemote().sendPong(ByteBuffer.wrap(body)));
+    } catch (IOException | IllegalStateException gone) {
+      end();
+    }
+  }
+
+  @Override
+  public void onCloseFrame() throws IOException {
+    client().close();
+  }
+
+  /** The container opens the session before it reads the first frame. */
+  private Session client() {
+    return Objects.requireNonNull(session);
   }
 
   private void refuse(Session client) {

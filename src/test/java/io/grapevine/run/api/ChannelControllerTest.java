@@ -146,12 +146,20 @@ class ChannelControllerTest extends RestTest {
             "ws://localhost:%d/api/v1/jobs/%s/channel?name=echo"
                 .formatted(port, running(ECHO).id()));
     CompletableFuture<String> echo = new CompletableFuture<>();
+    CompletableFuture<Integer> closed = new CompletableFuture<>();
     WebSocket.Listener listener =
         new WebSocket.Listener() {
           @Override
           public @Nullable CompletionStage<?> onBinary(
               WebSocket from, ByteBuffer data, boolean last) {
             echo.complete(UTF_8.decode(data).toString());
+            from.request(1);
+            return null;
+          }
+
+          @Override
+          public @Nullable CompletionStage<?> onClose(WebSocket from, int status, String reason) {
+            closed.complete(status);
             return null;
           }
         };
@@ -160,6 +168,8 @@ class ChannelControllerTest extends RestTest {
       WebSocket socket = http.newWebSocketBuilder().buildAsync(uri, listener).get();
       socket.sendBinary(UTF_8.encode("x"), true).get();
       assertThat(echo.get()).isEqualTo("x");
+      var _ = socket.sendClose(WebSocket.NORMAL_CLOSURE, "");
+      assertThat(closed.get()).isEqualTo(WebSocket.NORMAL_CLOSURE);
 
       var foreign = http.newWebSocketBuilder().header("Origin", "https://evil.example");
       assertThatExceptionOfType(ExecutionException.class)
