@@ -3,7 +3,6 @@ package io.grapevine.run.api;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 
 /**
  * Decodes the frames that the client of a channel sends (RFC 6455, section 5). It passes the bytes
@@ -61,7 +60,10 @@ final class FrameDecoder {
       if (remaining > 0) {
         int length = (int) Math.min(remaining, input.remaining());
         remaining -= length;
-        listener.onBytes(input.array(), unmask(input, length), length);
+        int start = input.arrayOffset() + input.position();
+        unmask(input.array(), start, length);
+        listener.onBytes(input.array(), start, length);
+        input.position(input.position() + length);
       } else if (!hasHeader(input)) {
         break;
       } else if (!beginFrame(input)) {
@@ -103,8 +105,10 @@ final class FrameDecoder {
     switch (first) {
       case FINAL | CLOSE -> listener.onCloseFrame();
       case FINAL | PING -> {
-        int start = unmask(input, shortLength);
-        listener.onPing(Arrays.copyOfRange(input.array(), start, start + shortLength));
+        byte[] body = new byte[shortLength];
+        input.get(body);
+        unmask(body, 0, body.length);
+        listener.onPing(body);
       }
       case FINAL | PONG -> input.position(input.position() + shortLength);
       default -> beginData(first, length);
@@ -122,18 +126,13 @@ final class FrameDecoder {
     }
   }
 
-  /** Consumes some bytes, and returns where they begin in the array. */
-  private int unmask(ByteBuffer input, int length) {
-    int start = input.arrayOffset() + input.position();
+  private void unmask(byte[] bytes, int start, int length) {
     if ((mask[0] | mask[1] | mask[2] | mask[3]) != 0) {
-      byte[] bytes = input.array();
       for (int i = 0; i < length; i++) {
         bytes[start + i] ^= mask[(maskIndex + i) & 3];
       }
     }
     maskIndex = (maskIndex + length) & 3;
-    input.position(input.position() + length);
-    return start;
   }
 
   private static void require(boolean isValid) throws ProtocolException {
