@@ -3,6 +3,7 @@
 import base64
 import fcntl
 import hashlib
+import importlib.util
 import json
 import os
 import shutil
@@ -154,6 +155,38 @@ class DescriptionTest(MachineCase):
         self.install("apple", "mine", origin={"url": "file:///wheels/apple.whl", "archive_info": {}})
         code = "import apple, importlib.metadata as it; print(apple.text, it.version('apple'))"
         self.assertEqual(self.run_there(code), ("mine 1.0", ""))
+
+    def install_editable(self, name, more):
+        self.install(name, "", origin={"url": "file:///elsewhere", "dir_info": {"editable": True}}, more=more)
+        (self.site / f"{name}.py").unlink()
+
+    def sent_modules(self):
+        paths = (path.partition("/site/")[2] for path in self.describe().files())
+        return sorted(path for path in paths if path and ".dist-info/" not in path)
+
+    def test_editable_distribution_sends_its_packages_and_not_the_rest_of_its_folder(self):
+        names = [
+            "pear/__init__.py",
+            "pear/data/a.csv",
+            "pear/.env",
+            "peel.py",
+            "setup.py",
+            "tests/__init__.py",
+            "big/a",
+        ]
+        write(self.root / "clone", dict.fromkeys(names, "text = 'edited'"))
+        (self.root / "clone/pear/outside").symlink_to(self.root / "clone/big/a")
+        self.install_editable("pear", {"_pear.pth": f"{self.root}/clone\n"})
+        self.assertEqual(self.sent_modules(), ["pear/__init__.py", "pear/data/a.csv", "peel.py"])
+        self.assertEqual(self.run_there("import pear; print(pear.text)"), ("edited", ""))
+
+    def test_editable_distribution_with_an_import_hook_sends_what_the_hook_finds(self):
+        write(self.root / "clone", {"lib/__init__.py": "", "lib/core.py": ""})
+        self.install_editable("pear", {"pear.pth": "import pear_finder", "pear-1.0.dist-info/top_level.txt": "pyrus"})
+        spec = importlib.util.spec_from_file_location("pyrus", self.root / "clone/lib/__init__.py")
+        hook = mock.Mock(find_spec=lambda name, *_: spec if name == "pyrus" else None)
+        with mock.patch.object(sys, "meta_path", [*sys.meta_path, hook]):
+            self.assertEqual(self.sent_modules(), ["pyrus/__init__.py", "pyrus/core.py"])
 
 
 class WithoutUvTest(MachineCase):

@@ -18,10 +18,11 @@ import os
 import re
 import shlex
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from ._distributions import Distribution, installed, normalize
+from ._local import files_of
 from ._uv import Description, this_platform
 
 _FOLDER = ".grapevine/environment"
@@ -92,7 +93,7 @@ class Environment:
             **{
                 f"launcher/{it}": Path(__file__).with_name(it) for it in ("_launcher.py", "_uv.py", "_distributions.py")
             },
-            **{f"site/{path}": file for distribution in local for path, file in _files_of(distribution)},
+            **{f"site/{path}": file for distribution in local for path, file in files_of(distribution)},
         }
         self._files = {f"{_FOLDER}/{path}": content for path, content in own.items()}
 
@@ -176,13 +177,3 @@ def _locked_versions() -> dict[str, str]:
 def _key(description: Description, variables: Mapping[str, str]) -> str:
     settings = {name: value for name, value in variables.items() if name.startswith("UV_")}
     return hashlib.sha256(json.dumps([description, settings], sort_keys=True).encode()).hexdigest()[:32]
-
-
-def _files_of(distribution: Distribution) -> Iterator[tuple[str, Path]]:
-    """The files of a local distribution, by their paths in site-packages."""
-    site = distribution.info.parent
-    is_editable = re.search(r'"editable":\s*true', distribution.read("direct_url.json"))
-    for path in distribution.paths:
-        is_metadata = path.startswith(distribution.info.name + "/")
-        if (is_metadata or not is_editable) and not path.endswith("/direct_url.json") and (site / path).is_file():
-            yield path, site / path
