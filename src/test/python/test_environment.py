@@ -17,6 +17,7 @@ from pathlib import Path
 from unittest import mock
 
 from grapevine import _environment, _launcher
+from grapevine._description import REPORT_VARIABLE
 from grapevine._environment import Environment
 
 UV = shutil.which("uv", path=os.pathsep.join([os.environ["PATH"], *(entry + "/bin" for entry in sys.path)]))
@@ -24,7 +25,6 @@ needs_uv = unittest.skipUnless(UV, "needs: pip install --target target/python uv
 
 PYTHON = "python{}.{}".format(*sys.version_info)
 PADDING = "\n#" + "-" * 300 + "\n"
-SHOW_ADVICE = "import os; print(os.environ['GRAPEVINE_ABSENT'])"
 
 
 def wheel(name, text, version="1.0", tag="py3-none-any", requires=(), more=None):
@@ -115,9 +115,18 @@ class MachineCase(unittest.TestCase):
     def run_there(self, code):
         return self.finish(self.start(code))
 
+    def as_worker(self):
+        """Gives this process what the launcher tells a worker."""
+        report = self.run_there(f"import os; print(os.environ[{REPORT_VARIABLE!r}])")[0]
+        return mock.patch.dict(os.environ, {REPORT_VARIABLE: report})
+
     def advice(self, module):
-        with mock.patch.dict(os.environ, GRAPEVINE_ABSENT=self.run_there(SHOW_ADVICE)[0]):
+        with self.as_worker():
             return _environment.advice(module)
+
+    def note(self):
+        with self.as_worker():
+            return _environment.note()
 
 
 class DescriptionTest(MachineCase):
@@ -195,9 +204,8 @@ class WithoutUvTest(MachineCase):
         self.install("pear", "green")
         write(self.root / "there", {**wheel("apple", "old", "0.9"), **wheel("pear", "green")})
         self.variables["PYTHONPATH"] = str(self.root / "there")
-        output, errors = self.run_there("import apple; print(apple.text)")
-        self.assertEqual(output, "old")
-        self.assertIn("other versions: apple 0.9 (yours is 1.0). Install uv", errors)
+        self.assertEqual(self.run_there("import apple; print(apple.text)"), ("old", ""))
+        self.assertIn("there: apple 0.9 (yours is 1.0). Install uv", self.note())
 
     def test_missing_library_has_uv_as_its_remedy(self):
         self.install("apple", "red")
@@ -222,7 +230,7 @@ class BuildTest(MachineCase):
         self.publish("apple", "newer", "2.0")
         ends = [self.finish(it) for it in [self.start("import apple; print(apple.text)") for _ in range(3)]]
         self.assertEqual([output for output, _ in ends], ["red"] * 3)
-        self.assertRegex("".join(errors for _, errors in ends), r"\Agrapevine: building your environment.*\n\Z")
+        self.assertRegex("".join(errors for _, errors in ends), r"\Agrapevine: uv builds your environment.*\n\Z")
         (self.bin / "uv").unlink()
         self.assertEqual(self.run_there("import apple; print(apple.text)"), ("red", ""))
 
@@ -262,9 +270,8 @@ class BuildTest(MachineCase):
     def test_failed_build_shows_the_error_of_uv_and_is_tried_again(self):
         file = next(self.index.glob("apple/*.whl"))
         file.write_bytes(b"no archive")
-        output, errors = self.run_there("import sys; print(sys.prefix == sys.base_prefix)")
-        self.assertEqual(output, "True")
-        self.assertRegex(errors, r"could not be built.* uv ended with exit code \d:\n(?s:.*)apple")
+        self.assertEqual(self.run_there("import sys; print(sys.prefix == sys.base_prefix)")[0], "True")
+        self.assertRegex(self.note(), r"could not be built there: uv ended with exit code \d:\n(?s:.*)apple")
         self.publish("apple", "red")
         self.assertEqual(self.run_there("import apple; print(apple.text)")[0], "red")
 

@@ -146,7 +146,7 @@ class CallFuture(Future[Any]):
 
 def remote_error(failure: Message, machine: str) -> BaseException:
     """Returns the exception of a message RAISED or BROKEN, with its traceback as the cause."""
-    trace, lacks_module = failure.fields[-2:]
+    trace, remedy_for_module = failure.fields[-2:]
     try:
         error: BaseException = pickle.loads(failure.body)
         if not isinstance(error, BaseException):
@@ -154,11 +154,8 @@ def remote_error(failure: Message, machine: str) -> BaseException:
     except Exception:
         error = GrapevineError("The call raised an exception that cannot be pickled. Its traceback is above.")
     advice = ""
-    if lacks_module:
-        advice = (
-            f"\n{machine} lacks this module, and no other machine could run the call."
-            " Install it, or choose an environment with python= or image=."
-        )
+    if remedy_for_module:
+        advice = f"\n{machine} lacks this module, and no other machine could run the call. {remedy_for_module}"
     elif isinstance(error, FileNotFoundError):
         advice = "\nIf that file is on your machine, name it: Executor(files=[…])"
     error.__cause__ = RemoteTraceback(f"on {machine}\n{trace.rstrip()}{advice}")

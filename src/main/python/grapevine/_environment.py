@@ -12,6 +12,7 @@ Most environments have something that no call needs, so a refusal fails only the
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import json
 import os
@@ -21,9 +22,9 @@ import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
+from ._description import REPORT_VARIABLE, Description, Report, this_platform
 from ._distributions import Distribution, installed, normalize
 from ._local import files_of
-from ._uv import Description, this_platform
 
 _FOLDER = ".grapevine/environment"
 
@@ -34,6 +35,7 @@ _PUBLIC_VERSION = re.compile(r"(\d+!)?\d+(\.\d+)*((a|b|rc)\d+)?(\.post\d+)?(\.de
 _LOCKED = re.compile(r'^name = "([\w.-]+)"\nversion = "([\w.!]+)"\nsource = \{ registry = "([^"]*)"', re.MULTILINE)
 _PUBLIC_INDEX = "https://pypi.org/simple"
 
+_LAUNCHER_MODULES = ("_launcher.py", "_uv.py", "_description.py", "_distributions.py")
 _MAIN = b"from launcher._launcher import main\n\nmain()\n"
 
 #: Finds a Python for the launcher. It is a shell script because the machine may have nothing but uv.
@@ -90,9 +92,7 @@ class Environment:
             "__main__.py": _MAIN,
             "description.json": json.dumps(description).encode(),
             "launcher/__init__.py": b"",
-            **{
-                f"launcher/{it}": Path(__file__).with_name(it) for it in ("_launcher.py", "_uv.py", "_distributions.py")
-            },
+            **{f"launcher/{it}": Path(__file__).with_name(it) for it in _LAUNCHER_MODULES},
             **{f"site/{path}": file for distribution in local for path, file in files_of(distribution)},
         }
         self._files = {f"{_FOLDER}/{path}": content for path, content in own.items()}
@@ -108,9 +108,29 @@ class Environment:
 
 def advice(module: str | None) -> str:
     """In a worker: says why a module is missing, and what to do."""
-    absent: dict[str, str] = json.loads(os.environ.get("GRAPEVINE_ABSENT", "{}"))
-    top = (module or "").partition(".")[0]
-    return absent.get(top) or absent.get("") or "Add it to what python= or image= names."
+    report = _report()
+    if not report:
+        return "Install it in the environment that python= or image= names."
+    with contextlib.suppress(OSError):
+        description: Description = json.loads(Path(report["description"]).read_bytes())
+        for name, reason in {**description["refused"], **report["refused"]}.items():
+            if (module or "").partition(".")[0] in description["modules"][name]:
+                return (
+                    f"{name} did not come along, since {reason}. Install it here from a wheel file or a folder, so"
+                    " that it travels as files. Or choose an environment that has it, with python= or image=."
+                )
+    return report["remedy"]
+
+
+def note() -> str:
+    """In a worker: says how its environment differs from the caller's. The text is empty if that needs no word."""
+    report = _report()
+    return report["note"] if report else ""
+
+
+def _report() -> Report | None:
+    report: Report | None = json.loads(os.environ.get(REPORT_VARIABLE, "null"))
+    return report
 
 
 def _describe() -> tuple[Description, list[Distribution]]:

@@ -55,7 +55,8 @@ class Executor(concurrent.futures.Executor):
         memory: Most memory for each worker, such as "500M" or "16G". By default the share of its processors.
         files: Further files and folders that go along. One outside the current folder appears under its name.
         env: Environment variables of the workers.
-        python: The command that starts Python there, such as "uv run python".
+        python: The command that starts Python there, such as "uv run python". By default uv builds this process's
+            version of Python and its libraries on each machine; a machine without uv uses its own.
         image: Runs the workers in containers of this image.
         local: For debugging: `submit` makes the call itself, in this thread. No peer is needed.
 
@@ -96,7 +97,7 @@ class Executor(concurrent.futures.Executor):
         self._pool: Pool | None = None
         if local:
             return
-        environment = Environment(python, image)
+        environment = Environment(python, image, env)
         version = "{}.{}".format(*sys.version_info)
         payload = {"command": environment.command([LIBRARY + "/grapevine/_worker.py", version]), "env": dict(env or {})}
         self._payload = {name: it for name, it in {**payload, **needs}.items() if it}

@@ -24,17 +24,15 @@ import time
 from pathlib import Path
 from typing import NoReturn
 
+from ._description import REPORT_VARIABLE, Description, Report
 from ._distributions import installed
-from ._uv import BuildError, Description, build
+from ._uv import BuildError, build
 
 #: The most recently used environments stay, unless they are older than this.
 _KEPT_MAX = 5
 _KEPT_SECONDS_MAX = 30 * 24 * 3600
 
 _DIFFERENCES_MAX = 5
-
-_INSTALL_UV = "Install uv there, and your libraries come along."
-_SEND_AS_FILES = "Install it here from a wheel file or a folder, so that it travels as files, or use python= or image=."
 
 
 def main() -> NoReturn:
@@ -44,24 +42,25 @@ def main() -> NoReturn:
     """
     own, folder = Path(sys.argv[0]).absolute(), Path(sys.argv[1])
     description: Description = json.loads((own / "description.json").read_bytes())
-    python, refused = sys.executable, {}
+    python, refused, note = sys.executable, {}, ""
     if not _is_ready(folder) and not shutil.which("uv"):
-        remedy = _INSTALL_UV
-        _compare_versions(description, remedy)
+        remedy = "Install uv there, and your libraries come along."
+        if differences := _differences(description):
+            note = f"{differences} {remedy}"
     else:
         try:
             refused = _enter(folder, description)
         except (BuildError, OSError) as failed:
-            remedy = "Your environment could not be built there; see the error of uv above."
-            _say(f"your environment could not be built, so the libraries of this machine are used. {failed}")
-            _compare_versions(description, "")
+            remedy = f"Your environment could not be built there: {failed}"
+            note = f"The machine's own libraries are used. {remedy}\n{_differences(description)}".rstrip()
         else:
             remedy = "It was not installed here when you created the executor. Install it, or name it in files=."
             python = str(folder / "venv/bin/python")
             _prepend("PATH", folder / "venv/bin")
     if (own / "site").is_dir():
         _prepend("PYTHONPATH", own / "site")
-    os.environ["GRAPEVINE_ABSENT"] = json.dumps({"": remedy, **_advice_for_refused(description, refused)})
+    report = Report(description=str(own / "description.json"), refused=refused, remedy=remedy, note=note)
+    os.environ[REPORT_VARIABLE] = json.dumps(report)
     os.execv(python, [python, *sys.argv[2:]])
 
 
@@ -104,8 +103,8 @@ def _build(folder: Path, description: Description, lock: int, began: int) -> Non
         raise BuildError(failure.read_text("utf-8"))
     (folder / "ready.json").unlink(missing_ok=True)
     remove_old(folder.parent)
-    count = len(description["pins"])
-    _say(f"building your environment with uv (Python {description['python']}, {count} libraries); it is kept")
+    contents = f"Python {description['python']} and {len(description['pins'])} libraries"
+    print(f"grapevine: uv builds your environment, with {contents}. It is kept.", file=sys.stderr, flush=True)
     try:
         refused = build(folder / "venv", description, lock)
     except BuildError as failed:
@@ -131,32 +130,18 @@ def remove_old(environments: Path) -> None:
                     shutil.rmtree(folder.rename(folder.with_suffix(f".removed-{time.time_ns()}")))
 
 
-def _compare_versions(description: Description, remedy: str) -> None:
+def _differences(description: Description) -> str:
     """Names the libraries of which the machine's own Python has another version than the caller."""
     there = installed(sys.path)
-    differences = [
+    found = [
         f"{name} {there[name].version} (yours is {version})"
         for name, version in description["versions"].items()
         if name in there and version and there[name].version not in (version, "")
     ]
-    if differences:
-        more = len(differences) - _DIFFERENCES_MAX
-        listed = ", ".join(differences[:_DIFFERENCES_MAX]) + (f" and {more} more" if more > 0 else "")
-        _say(f"this machine has other versions: {listed}. {remedy}".rstrip())
-
-
-def _advice_for_refused(description: Description, refused: dict[str, str]) -> dict[str, str]:
-    """Returns the reason and the remedy for each top-level module of a distribution that stayed behind."""
-    return {
-        module: f"{name} did not come along, since {reason}. {_SEND_AS_FILES}"
-        for name, reason in {**description["refused"], **refused}.items()
-        for module in description["modules"][name]
-    }
+    more = len(found) - _DIFFERENCES_MAX
+    listed = ", ".join(found[:_DIFFERENCES_MAX]) + (f" and {more} more" if more > 0 else "")
+    return listed and f"Other versions are installed there: {listed}."
 
 
 def _prepend(variable: str, folder: Path) -> None:
     os.environ[variable] = os.pathsep.join(filter(None, [str(folder), os.environ.get(variable)]))
-
-
-def _say(text: str) -> None:
-    print(f"grapevine: {text}", file=sys.stderr, flush=True)

@@ -62,6 +62,7 @@ class Pool:
         self._scheduler: Scheduler[Call] = Scheduler(max_workers)
         self._remotes: dict[Worker[Call], RemoteWorker] = {}
         self._names: dict[str | None, str] = {}
+        self._noted: set[str] = set()
         self._backlog_since = 0.0
         self._start_failure: BaseException | None = None
         self._is_draining = self._has_explained = False
@@ -236,6 +237,7 @@ class Pool:
             self._finish(worker, self._calls[message.fields[0]], message)
         elif message.kind == protocol.READY:
             self._scheduler.ready(worker)
+            self._note(self._names[worker.machine], message.fields[0])
         elif message.kind == protocol.RELEASED:
             calls = [self._calls[number] for number in message.fields[0]]
             self._scheduler.released(worker, calls)
@@ -246,6 +248,12 @@ class Pool:
             self._crashed(worker, *message.fields)
         elif message.kind == protocol.BROKEN:
             self._initializer_failed(worker, message)
+
+    def _note(self, machine: str, text: str) -> None:
+        """Says once for each machine how its environment differs from the caller's."""
+        if text and machine not in self._noted:
+            self._noted.add(machine)
+            self._deliver(lambda: print(f"grapevine: {machine}: {text}", file=sys.stderr))
 
     def _finish(self, worker: Worker[Call], call: Call, outcome: Message) -> None:
         machine = self._names[worker.machine]

@@ -24,12 +24,12 @@ STOP = "stop"  #: Ends the worker.
 
 # From the worker to the pool.
 HELLO = "hello"  #: (id of the process,). It opens each connection, and has no number.
-READY = "ready"  #: The initializer has returned.
-BROKEN = "broken"  #: (traceback, whether a module is missing), and the pickled exception of the initializer.
+READY = "ready"  #: (note about the environment or no text,). The initializer has returned.
+BROKEN = "broken"  #: (traceback, remedy if a module is missing), and the pickled exception of the initializer.
 NEED = "need"  #: (digest, offset). Asks for a chunk of a large buffer that the machine lacks.
 PART = "part"  #: (place,), and a chunk of the large value that the next RETURNED lacks.
 RETURNED = "returned"  #: (call id, seconds), and the pickled value unless it is large.
-RAISED = "raised"  #: (call id, traceback, whether a module is missing), and the pickled exception.
+RAISED = "raised"  #: (call id, traceback, remedy if a module is missing), and the pickled exception.
 CRASHED = "crashed"  #: (call id or None in the initializer, exit code or negative signal, end of stderr).
 RELEASED = "released"  #: (call ids,). The worker will not start these calls.
 LEAVING = "leaving"  #: The worker starts no further call, and waits for STOP.

@@ -156,6 +156,8 @@ class RemoteWorker:
     def _describe_start(self, run: Run, seconds: float) -> None:
         if run.is_running:
             if seconds > 2 and (text := run.read_errors()):
+                # The launcher does not know the name of its machine.
+                text = text.replace("grapevine: ", f"grapevine: {run.machine}: ", 1)
                 self._report([Message(protocol.PRINTED, ("stderr", text))])
         elif reason := self._retry(run.explain):
             self._report(Waiting(reason))

@@ -18,7 +18,7 @@ import warnings
 from collections.abc import Iterator
 from typing import Any
 
-from . import _buffers, _pickling
+from . import _buffers, _environment, _pickling
 from . import _protocol as protocol
 from ._buffer_cache import BufferCache
 from ._protocol import Decoder, Message
@@ -86,7 +86,7 @@ class _Runner:
                 pickle.loads(message.body)()
         except BaseException as error:
             return self._failure(protocol.BROKEN, (), error)
-        return Message(protocol.READY)
+        return Message(protocol.READY, (_environment.note(),))
 
     def _call(self, message: Message) -> Message:
         number, levels, pickled_function = message.fields
@@ -111,10 +111,10 @@ class _Runner:
         return function
 
     def _failure(self, kind: str, fields: tuple[int, ...], error: BaseException) -> Message:
-        lacks_module = isinstance(error, ModuleNotFoundError) or (
-            isinstance(error, ImportError) and isinstance(error.__cause__ or error.__context__, ModuleNotFoundError)
-        )
-        return Message(kind, (*fields, self._format(error), lacks_module), _try_to_pickle(error))
+        causes = (error, error.__cause__ or error.__context__) if isinstance(error, ImportError) else ()
+        missing = next((it for it in causes if isinstance(it, ModuleNotFoundError)), None)
+        remedy = _environment.advice(missing.name) if missing else ""
+        return Message(kind, (*fields, self._format(error), remedy), _try_to_pickle(error))
 
     def _format(self, error: BaseException) -> str:
         """Functions of the script name their file by the caller's path. Its lines are here under another one."""

@@ -8,45 +8,20 @@ wheels that match their pins are then installed anew, from uv's cache. This modu
 from __future__ import annotations
 
 import os
-import platform
 import shutil
 import subprocess
 import sys
 from pathlib import Path
-from typing import TypedDict
 
-from ._distributions import Pin, installed
+from ._description import Description, this_platform
+from ._distributions import installed
 
 _UV_SECONDS_MAX = 3600
 _ERROR_CHARACTERS_MAX = 4000
 
 
-class Description(TypedDict):
-    """The caller's environment. Distributions have their normalized names. It holds no URL and no absolute path."""
-
-    #: Major and minor version, such as "3.13".
-    python: str
-    platform: str
-    #: The distributions that may come from the index.
-    pins: dict[str, Pin]
-    #: The distributions that travel as files.
-    local: list[str]
-    #: Why each of the others stays behind, as a clause that can follow "since".
-    refused: dict[str, str]
-    #: The versions in uv.lock, which has the dependencies for other platforms too.
-    locked: dict[str, str]
-    #: The version and the top-level modules of each pinned or refused distribution.
-    versions: dict[str, str]
-    modules: dict[str, list[str]]
-
-
 class BuildError(Exception):
     """uv failed. The message has its error."""
-
-
-def this_platform() -> str:
-    """The system and the processor type, on which the dependencies of a distribution can depend."""
-    return f"{sys.platform}-{platform.machine()}"
 
 
 def build(venv: Path, description: Description, lock: int) -> dict[str, str]:
