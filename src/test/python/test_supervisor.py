@@ -116,6 +116,19 @@ class SupervisorTest(unittest.TestCase):
         self.call(SPIN, "")
         self.assertEqual(self.expect(protocol.RELEASED).fields, ([1],))
 
+    def test_abort_signals_the_running_call_until_it_ends(self) -> None:
+        self.start("signal.pthread_sigmask(signal.SIG_BLOCK, [_runner.ABORT_SIGNAL])", abort=NEVER)
+        self.call("signal.sigwait([_runner.ABORT_SIGNAL]); signal.sigwait([_runner.ABORT_SIGNAL])")
+        self.send(Message(protocol.ABORT, (0,)))
+        self.assertEqual(self.expect(protocol.RETURNED).fields, (0,))
+
+    def test_abort_kills_a_call_that_does_not_react(self) -> None:
+        self.start("signal.signal(_runner.ABORT_SIGNAL, signal.SIG_IGN)", abort=0)
+        self.call(SPIN, "")
+        self.send(Message(protocol.ABORT, (0,)))
+        self.assertEqual(self.expect(protocol.CRASHED).fields[:2], (0, -9))
+        self.assertEqual(self.expect(protocol.RETURNED).fields, (1,))
+
     def test_recall_releases_the_calls_that_have_not_started(self) -> None:
         self.start()
         self.call("time.sleep(3600)", "", "")

@@ -48,6 +48,7 @@ class Call(Task):
         self.future = CallFuture(self.number, withdraw)
         #: How often its machine was lost while it ran.
         self.losses = 0
+        self.is_aborted = False
         #: The latest failure for a missing module, and its machine. It stands if no other machine can run the call.
         self.missing_module: tuple[Message, str] | None = None
 

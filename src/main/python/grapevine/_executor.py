@@ -161,6 +161,16 @@ class Executor(concurrent.futures.Executor):
         results = _results(collections.deque(itertools.islice(futures, buffersize)), futures, deadline, display)
         return cast("Iterator[_T]", results if chunksize == 1 else _flatten(results))
 
+    def abort(self, future: Future[Any]) -> None:
+        """Cancels a call of this executor, even if it is running. It does not wait.
+
+        A running call is interrupted as by Ctrl+C, so its `finally` blocks run and its worker stays warm. If it has not
+        ended after 3 seconds, its Python is killed and started again. The future raises `CancelledError`, unless the
+        call ends first.
+        """
+        if self._pool and self._pool.pid == os.getpid() and isinstance(future, CallFuture):
+            self._pool.interrupt(future)
+
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Takes no more calls, and ends the workers when the calls are done.
 
@@ -170,6 +180,9 @@ class Executor(concurrent.futures.Executor):
         """
         self._is_shut_down = True
         if self._pool and self._pool.pid == os.getpid():
+            if cancel_futures:
+                # As in the standard executors, a call that found an idle worker has started by now.
+                self._pool.await_plan()
             self._pool.shutdown(cancel_futures=cancel_futures)
             if wait:
                 _join(self._pool)

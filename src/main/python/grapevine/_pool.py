@@ -15,13 +15,13 @@ import signal
 import sys
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from concurrent.futures import BrokenExecutor, CancelledError
 from typing import Any
 
 from . import _buffers
 from . import _protocol as protocol
-from ._call import Call, log_levels, remote_error, show
+from ._call import Call, CallFuture, log_levels, remote_error, show
 from ._peer import GrapevineError
 from ._protocol import Message
 from ._remote import Cause, Ended, Event, Placed, RemoteWorker, Waiting
@@ -86,6 +86,19 @@ class Pool:
         """Takes a call out of the queue, or asks its worker to give it back."""
         self._post(self._withdraw, number)
 
+    def interrupt(self, future: CallFuture) -> None:
+        """Cancels a call, and interrupts it if it has started. It does not wait."""
+        if not future._cancel():
+            self._post(self._interrupt, future)
+
+    def await_plan(self) -> None:
+        """Returns when the calls that were submitted so far have gone to the idle workers, or after a second."""
+        planned = threading.Event()
+        if self._calls:
+            self._post(self._carry_out_plan)
+            self._post(planned.set)
+            planned.wait(1)
+
     def shutdown(self, *, cancel_futures: bool = False) -> None:
         """Takes no more calls, and stops the workers when the calls are done."""
         with self._lock:
@@ -144,6 +157,7 @@ class Pool:
                 levels = levels or log_levels()
                 self._begin_first(action.worker)
                 self._remotes[action.worker].send([call.message(levels) for call in action.tasks])
+                self._send_aborts(action.worker, action.tasks)
         if self._is_draining and not self._scheduler.has_work:
             for worker in list(self._scheduler.workers):
                 self._dismiss(worker)
@@ -167,6 +181,16 @@ class Pool:
                 self._remotes[holder].send([Message(protocol.RECALL)])
             elif call.future._release():
                 self._drop(call)
+
+    def _interrupt(self, future: CallFuture) -> None:
+        if (call := self._calls.get(future._number)) and call.future is future:
+            call.is_aborted = True
+            for worker in self._scheduler.workers:
+                self._send_aborts(worker, [call] if call in worker.tasks else [])
+
+    def _send_aborts(self, worker: Worker[Call], calls: Sequence[Call]) -> None:
+        if aborts := [Message(protocol.ABORT, (call.number,)) for call in calls if call.is_aborted]:
+            self._remotes[worker].send(aborts)
 
     def _drop(self, call: Call) -> None:
         self._scheduler.withdraw(call)
@@ -290,7 +314,7 @@ class Pool:
             self._break("The initializer of a worker has crashed.", error)
         else:
             self._scheduler.finished(worker, self._calls[number], None)
-            self._fail(self._calls[number], error)
+            self._fail(self._calls[number], CancelledError() if self._calls[number].is_aborted else error)
             self._begin_first(worker)
 
     def _initializer_failed(self, worker: Worker[Call], failure: Message) -> None:
@@ -302,6 +326,9 @@ class Pool:
             self._scheduler.unfit(worker)
             self._remotes[worker].stop()
         else:
+            # The standard executors log this too, since no future may be left to raise it.
+            log = functools.partial(logging.getLogger("concurrent.futures").critical, exc_info=error.__cause__)
+            self._deliver(log, str(error))
             self._break(str(error), error.__cause__)
 
     def _end(self, worker: Worker[Call], ended: Ended) -> None:

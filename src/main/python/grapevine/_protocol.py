@@ -20,6 +20,7 @@ SETUP = "setup"  #: (roots, pickled log levels), and the pickled initializer as 
 CALL = "call"  #: (call id, pickled log levels, pickled function), and the pickled arguments.
 RECALL = "recall"  #: Asks for the calls that have not started.
 CHUNK = "chunk"  #: (digest, offset), and that chunk of a large buffer. It answers NEED.
+ABORT = "abort"  #: (call id,). Interrupts that call if it is running.
 STOP = "stop"  #: Ends the worker.
 
 # From the worker to the pool.

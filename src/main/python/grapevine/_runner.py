@@ -8,6 +8,7 @@ import linecache
 import logging
 import os
 import pickle
+import signal
 import socket
 import sys
 import threading
@@ -16,6 +17,7 @@ import traceback
 import types
 import warnings
 from collections.abc import Iterator
+from concurrent.futures import CancelledError
 from typing import Any
 
 from . import _buffers, _environment, _pickling
@@ -23,6 +25,13 @@ from . import _protocol as protocol
 from ._buffer_cache import BufferCache
 from ._protocol import Decoder, Message
 from ._transfers import WorkerTransfers, send_value
+
+#: The supervisor repeats this signal until an aborted call has ended.
+ABORT_SIGNAL = signal.SIGUSR2
+
+
+class _Abort(BaseException):
+    """Unwinds an aborted call. Like `KeyboardInterrupt`, it passes `except Exception`."""
 
 
 def serve(supervisor: socket.socket) -> None:
@@ -52,6 +61,8 @@ class _Runner:
         self._streams = [it for it in (sys.stdout, sys.stderr) if isinstance(it, io.TextIOWrapper)]
         for stream in self._streams:
             stream.reconfigure(encoding="utf-8", errors="backslashreplace", line_buffering=True)
+        self._is_abortable = False
+        signal.signal(ABORT_SIGNAL, self._abort)
         logging.root.addHandler(_LogForwarder(self))
         # The caller's filters decide which warnings are shown.
         warnings.resetwarnings()
@@ -95,10 +106,27 @@ class _Runner:
             self._set_levels(levels)
             function = self._load_function(pickled_function)
             args, kwargs = pickle.loads(message.body)
-            value = send_value(_pickling.split(function(*args, **kwargs)), self.send)
+            value = send_value(_pickling.split(self._run(function, args, kwargs)), self.send)
+        except _Abort:
+            return self._failure(protocol.RAISED, (number,), CancelledError())
         except BaseException as error:
             return self._failure(protocol.RAISED, (number,), error)
         return Message(protocol.RETURNED, (number, time.perf_counter() - began), value)
+
+    def _run(self, function: Any, args: tuple[Any, ...], kwargs: dict[str, Any]) -> Any:
+        try:
+            self._is_abortable = True
+            return function(*args, **kwargs)
+        finally:
+            self._is_abortable = False
+
+    def _abort(self, _: int, frame: types.FrameType | None) -> None:
+        """Interrupts the call once, but neither an import nor a message, whose halves would spoil later calls."""
+        codes = [it.f_code for it, _ in traceback.walk_stack(frame)]
+        is_safe = not any(it is _Runner.send.__code__ or "importlib._bootstrap" in it.co_filename for it in codes)
+        if self._is_abortable and is_safe:
+            self._is_abortable = False
+            raise _Abort
 
     def _load_function(self, pickled: bytes) -> Any:
         """Reuses the previous function, unless it has state that the previous call may have changed."""
@@ -123,7 +151,9 @@ class _Runner:
             for here, there in self._roots.items():
                 if name.startswith(here + os.sep):
                     linecache.cache[name] = (0, None, linecache.getlines(there + name[len(here) :]), name)
-        frames = error.__traceback__.tb_next if error.__traceback__ else None
+        frames = error.__traceback__
+        while frames and frames.tb_frame.f_globals is globals():
+            frames = frames.tb_next
         return "".join(traceback.format_exception(type(error), error, frames))
 
     def _set_levels(self, pickled: bytes) -> None:

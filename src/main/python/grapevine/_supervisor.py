@@ -42,6 +42,8 @@ class Limits(NamedTuple):
     turn: float = 2
     #: For a call behind another one, until it is released.
     queued: float = 0.15
+    #: For an aborted call to end, until its runner is killed.
+    abort: float = 3
     #: Without a connection, until it ends.
     lease: float = protocol.LEASE_SECONDS
     #: For a connected pool to collect the last results, while no other job wants the slot.
@@ -71,6 +73,7 @@ class Supervisor:
         self._disconnected_at = self._active_at = self._written_at = self._ticked_at = time.monotonic()
         self._first_call_at: float | None = None
         self._left_at: float | None = None
+        self._aborted_at: float | None = None
 
     def serve(self) -> None:
         """Returns when the pool has stopped this worker, or when the lease has expired."""
@@ -145,6 +148,10 @@ class Supervisor:
             elif message.kind == protocol.CHUNK:
                 if self._child:
                     self._child.outbox.add(protocol.encode(message))
+            elif message.kind == protocol.ABORT:
+                if message.fields[0] == self._running and self._aborted_at is None:
+                    self._aborted_at = time.monotonic()
+                    self._interrupt(self._aborted_at)
             elif self._left_at is not None:
                 continue  # LEAVING has told the pool that these calls do not start.
             elif message.kind == protocol.SETUP:
@@ -171,7 +178,7 @@ class Supervisor:
             self._leave(now)
             return
         call, _ = self._queue.popleft()
-        self._running = call.fields[0]
+        self._running, self._aborted_at = call.fields[0], None
         (self._child or self._fork()).outbox.add(protocol.encode(call))
 
     def _read_child(self, child: _Child) -> None:
@@ -214,6 +221,7 @@ class Supervisor:
         if self._child and self._child.has_exited() and not select.select([self._child.socket], [], [], 0)[0]:
             # A process that the runner has forked keeps its socket open.
             self._report_crash(self._child)
+        self._interrupt(now)
         if self._queue and now - self._queue[0][1] > limits.queued:
             self._release()
         if not self._connection and now - self._disconnected_at > limits.lease:
@@ -222,6 +230,15 @@ class Supervisor:
             self._is_stopped |= now - self._left_at > (limits.lease if self._is_wanted() else limits.farewell)
         elif not self._is_busy and now - self._active_at > (limits.turn / 2 if self._is_wanted() else limits.idle):
             self._leave(now)
+
+    def _interrupt(self, now: float) -> None:
+        """Asks an aborted call to end, which keeps the runner warm. One that does not react is killed."""
+        if self._child and self._running is not None and self._aborted_at is not None:
+            if self._is_initializing:
+                self._aborted_at = now
+            else:
+                is_late = now - self._aborted_at > self._limits.abort
+                self._child.send_signal(signal.SIGKILL if is_late else _runner.ABORT_SIGNAL)
 
     def _is_wanted(self) -> bool:
         return self._wanted is not None and os.access(self._wanted, os.F_OK)
@@ -272,6 +289,10 @@ class _Child:
             pid, status = os.waitpid(self._pid, os.WNOHANG)
             self._code = os.waitstatus_to_exitcode(status) if pid else None
         return self._code is not None
+
+    def send_signal(self, number: int) -> None:
+        if not self.has_exited():
+            os.kill(self._pid, number)
 
     def end(self, grace_seconds: float) -> int:
         """Lets the runner exit, or else kills it. Returns its exit code, or the negative number of the signal."""
