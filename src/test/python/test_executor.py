@@ -138,7 +138,7 @@ class ExecutorTest(unittest.TestCase):
         import grapevine.joblib  # noqa: F401
 
         python = [os.path.realpath(sys.executable)]
-        with joblib.parallel_config("grapevine", python=python, files=[Path(joblib.__file__).parent]):
+        with joblib.parallel_config("grapevine", n_jobs=2, python=python, files=[Path(joblib.__file__).parent]):
             results = joblib.Parallel()(joblib.delayed(lambda n: (n, os.getpid()))(n) for n in range(100))
             self.assertRaises(ZeroDivisionError, joblib.Parallel(), [joblib.delayed(divide)(0)])
         self.assertEqual([n for n, _ in results], list(range(100)))
