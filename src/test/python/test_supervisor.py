@@ -75,7 +75,7 @@ class SupervisorTest(unittest.TestCase):
             self.connection.sendall(self.session.outbox.take())
 
     def call(self, *sources: str) -> None:
-        self.send(*(Message(protocol.CALL, (number,), it.encode()) for number, it in enumerate(sources)))
+        self.send(*(Message(protocol.CALL, (number, b"", None), it.encode()) for number, it in enumerate(sources)))
 
     def expect(self, kind: str) -> Message:
         """Returns the next message of this kind, and leaves the others in `arrived`."""

@@ -14,6 +14,7 @@ from typing import Any
 
 from . import _protocol as protocol
 from ._buffers import size_of
+from ._code import Replica, Snapshot
 from ._peer import GrapevineError
 from ._protocol import Message
 from ._scheduler import Task
@@ -40,10 +41,10 @@ class Call(Task):
         withdraw: Tells the pool that the user wants to cancel the call.
     """
 
-    def __init__(self, kind: Hashable, function: bytes, arguments: bytes, withdraw: Callable[[int], None]) -> None:
-        super().__init__(kind, size_of(function) + size_of(arguments))
+    def __init__(self, kind: Hashable, snapshot: Snapshot, arguments: bytes, withdraw: Callable[[int], None]) -> None:
+        super().__init__(kind, size_of(snapshot.function) + size_of(arguments))
         self.number = next(_numbers)
-        self.function = function
+        self.snapshot = snapshot
         self.arguments = arguments
         self.future = CallFuture(self.number, withdraw)
         #: How often its machine was lost while it ran.
@@ -55,8 +56,8 @@ class Call(Task):
     def claim(self) -> bool:
         return self.future._claim()
 
-    def message(self, levels: bytes) -> Message:
-        return Message(protocol.CALL, (self.number, levels, self.function), self.arguments)
+    def message(self, levels: bytes, replica: Replica) -> Message:
+        return Message(protocol.CALL, (self.number, levels, replica.update(self.snapshot)), self.arguments)
 
 
 class CallFuture(Future[Any]):
@@ -158,7 +159,10 @@ def remote_error(failure: Message, machine: str) -> BaseException:
     if remedy_for_module:
         advice = f"\n{machine} lacks this module, and no other machine could run the call. {remedy_for_module}"
     elif isinstance(error, FileNotFoundError):
-        advice = "\nIf that file is on your machine, name it: Executor(files=[…])"
+        advice = (
+            "\nCalls have the project as it was when the executor was made, without caches and secrets."
+            " Name other files: Executor(files=[…])"
+        )
     error.__cause__ = RemoteTraceback(f"on {machine}\n{trace.rstrip()}{advice}")
     return error
 

@@ -18,8 +18,8 @@ from collections.abc import Callable, Generator, Hashable, Iterable, Iterator, M
 from concurrent.futures import BrokenExecutor, Future
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
-from . import _pickling
 from ._call import Call, CallFuture
+from ._code import Code, Snapshot
 from ._environment import Environment
 from ._peer import GrapevineError, Peer
 from ._pool import Pool, open_pools
@@ -44,6 +44,9 @@ class Executor(concurrent.futures.Executor):
     seconds, or between two calls when other jobs wait for its slot. A call whose machine is lost starts again on
     another one, so it must be safe to repeat. Results are unpickled here, so the machines can run code in this process.
 
+    Calls start in a copy of the project as it is now, and the files that they write stay there. They run the code that
+    this process has at `submit`.
+
     Args:
         max_workers: Most workers, and so most calls at once. By default as many as there is room for, up to 256.
         initializer: Each worker calls it before its first call. If it fails, the executor is broken: its futures and
@@ -53,7 +56,8 @@ class Executor(concurrent.futures.Executor):
         cpus: Processors for each worker.
         gpu: GPUs for each worker.
         memory: Most memory for each worker, such as "500M" or "16G". By default the share of its processors.
-        files: Further files and folders that go along. One outside the current folder appears under its name.
+        files: Paths that go along besides the project, as with `grapevine run --with`: a secret, a cache, or a path
+            from elsewhere, which appears under its last name. Calls cannot write to them.
         env: Environment variables of the workers.
         python: The command that starts Python there, such as "uv run python". By default uv builds this process's
             version of Python and its libraries on each machine; a machine without uv uses its own.
@@ -62,6 +66,7 @@ class Executor(concurrent.futures.Executor):
 
     Raises:
         GrapevineError: The peer is not running, the key lacks the right `run`, or `on` names an unknown machine.
+        FileNotFoundError: `files` names a path that does not exist.
         ValueError: A number or `memory` is not valid.
     """
 
@@ -106,12 +111,13 @@ class Executor(concurrent.futures.Executor):
         if "run" not in self._peer.json("GET", "session", patience=0)["rights"]:
             raise GrapevineError("Your key lacks the right run. A peer that asks for no key runs no commands.")
         self._project = Project(self._peer, files, environment.files())
-        self._pickled_initializer = _pickling.split(self._initializer).by_reference() if initializer else b""
+        self._code = Code(self._project)
+        self._setup, _ = self._code.capture(self._initializer, None)
         self._open_pool()
 
     def _open_pool(self) -> Pool:
         launcher = Launcher(self._peer, self._project, self._payload, self._on)
-        self._pool = Pool(launcher, self._max_workers, self._pickled_initializer)
+        self._pool = Pool(launcher, self._max_workers, self._setup)
         # Calls of an executor that is garbage collected still finish, and then its workers end.
         weakref.finalize(self, _shut_down_own, self._pool).atexit = False
         return self._pool
@@ -217,16 +223,16 @@ class Executor(concurrent.futures.Executor):
     def _submitter(self, fn: Callable[..., _T]) -> Callable[[tuple[Any, ...], dict[str, Any]], Future[_T]]:
         """Returns a function that submits calls of `fn`, which it pickles only once."""
         kind = _kind(fn)
-        function = b""
+        snapshot: Snapshot | None = None
 
         def submit(args: tuple[Any, ...], kwargs: dict[str, Any]) -> Future[_T]:
-            nonlocal function
+            nonlocal snapshot
             pool = self._usable_pool()
             if pool is None:
                 return self._call_here(fn, args, kwargs)
             try:
-                function = function or _pickling.split(fn).by_reference()
-                call = Call(kind, function, _pickling.split((args, kwargs)).by_reference(), pool.withdraw)
+                snapshot, arguments = self._code.capture(fn, (args, kwargs), snapshot)
+                call = Call(kind, snapshot, arguments, pool.withdraw)
             except Exception as unpicklable:
                 failed: Future[_T] = Future()
                 failed.set_exception(unpicklable)

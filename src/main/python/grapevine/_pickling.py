@@ -1,35 +1,292 @@
-"""Pickles calls and results."""
+"""Pickles calls and results, so that functions have the same globals there as here.
+
+cloudpickle gives each function that it sends by value a private copy of its globals. An initializer could then not
+leave a model for later calls. Here such a function is attached to the namespace of its module instead, which lives as
+long as the worker. The pickler only notes which globals of `__main__` the function needs; `_code` sends them.
+
+A class that was sent by value returns as a key. So a result is an instance of the caller's own class, and the
+worker's copy never overwrites that class.
+"""
 
 from __future__ import annotations
 
+import contextlib
+import dis
+import functools
+import importlib
 import io
+import linecache
 import marshal
+import sys
 import types
+import weakref
+from collections.abc import Callable, Container, Iterator
 from typing import Any
 
 import cloudpickle
 
 from ._buffers import Split
 
+MAIN = "__main__"
 
-class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
-    """Keeps the file names in code, which cloudpickle drops and tracebacks need."""
+_CACHED_FUNCTION = type(functools.lru_cache(abs))
+_ATTRIBUTES = (
+    "__name__",
+    "__qualname__",
+    "__module__",
+    "__doc__",
+    "__defaults__",
+    "__kwdefaults__",
+    "__annotations__",
+    "__dict__",
+)
 
-    def reducer_override(self, value: object) -> Any:
-        if isinstance(value, types.CodeType):
-            return marshal.loads, (marshal.dumps(value),)
-        return super().reducer_override(value)
+#: In the caller: the classes that went by value. They are kept, since a result can name them at any time.
+_sent_classes: dict[int, type] = {}
+
+#: In a worker: the keys of those classes.
+_class_keys: weakref.WeakKeyDictionary[type, int] = weakref.WeakKeyDictionary()
 
 
 def dumps(value: object) -> bytes:
-    """Pickles a value with all of its buffers. `pickle.loads` reads it."""
+    """In a worker: pickles a value with all of its buffers. `pickle.loads` reads it in the caller."""
     stream = io.BytesIO()
-    _Pickler(stream, 5).dump(value)
+    _ResultPickler(stream, 5).dump(value)
     return stream.getvalue()
 
 
 def split(value: object) -> Split:
-    """Pickles a function, arguments or a result, and leaves its large buffers where they are."""
+    """In a worker: pickles a result, and leaves its large buffers where they are."""
     parts = Split()
-    _Pickler(parts, 5, parts.stays_in_band).dump(value)
+    _ResultPickler(parts, 5, parts.stays_in_band).dump(value)
     return parts
+
+
+class _ResultPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
+    def reducer_override(self, value: object) -> Any:
+        if isinstance(value, type) and value in _class_keys:
+            return _sent_class, (_class_keys[value],)
+        if isinstance(value, types.CodeType):
+            # cloudpickle drops the name of the file.
+            return marshal.loads, (marshal.dumps(value),)
+        if type(value) is types.FunctionType and value.__globals__ is vars(sys.modules[MAIN]):
+            return _reduce_function(value, MAIN)
+        return super().reducer_override(value)
+
+
+class CallPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
+    """Pickles one value in the caller.
+
+    Args:
+        modules: The names of the modules whose state the workers mirror.
+        is_missing: Tells whether a function or a class must go by value although it can be imported here.
+        names_globals: Whether a function or class that is a global of `__main__` is pickled as its name. Such
+            a global is itself pickled without this, since two of them can refer to each other.
+    """
+
+    def __init__(
+        self,
+        modules: Container[str],
+        *,
+        is_missing: Callable[[Any], bool] | None = None,
+        names_globals: bool = False,
+    ) -> None:
+        self._parts = Split()
+        super().__init__(self._parts, 5, self._parts.stays_in_band)
+        self._modules = modules
+        self._is_missing = is_missing
+        self._names_globals = names_globals
+        #: The globals of `__main__` that the value needs.
+        self.needs: dict[str, None] = {}
+        #: Those of them that it contains by name.
+        self.named: list[str] = []
+        #: The modules that its functions import when they run.
+        self.imports: set[str] = set()
+
+    def dumps(self, value: object) -> bytes:
+        """Returns a pickle as `Split.by_reference` does."""
+        self.dump(value)
+        return self._parts.by_reference()
+
+    def reducer_override(self, value: Any) -> Any:
+        kind = type(value)
+        if kind is types.CodeType:
+            return _load_code, _pack_code(value, value.co_filename)
+        if not is_definition(value):
+            return NotImplemented
+        if getattr(value, "__module__", None) == __name__:
+            return NotImplemented
+        is_named = is_importable(value)
+        is_missing = self._is_missing is not None and self._is_missing(value)
+        if is_named and value.__module__ != MAIN and not is_missing:
+            return NotImplemented if value.__module__ in self._modules else super().reducer_override(value)
+        if is_named and self._names_globals:
+            self.named.append(value.__qualname__.partition(".")[0])
+            self.needs[self.named[-1]] = None
+            return _find, (MAIN, value.__qualname__)
+        if kind is types.FunctionType:
+            return self._reduce_function(value)
+        if kind is _CACHED_FUNCTION:
+            return _make_cached, (value.__wrapped__, value.cache_parameters())
+        return self._reduce_class(value, is_named and is_missing)
+
+    def _reduce_function(self, function: types.FunctionType) -> Any:
+        home = function.__globals__.get("__name__", "")
+        self.imports.update(imported_by(function.__code__, function.__globals__.get("__package__")))
+        is_mirrored = home == MAIN or home in self._modules
+        if not is_mirrored or getattr(sys.modules.get(home), "__dict__", None) is not function.__globals__:
+            return super().reducer_override(function)
+        if home == MAIN:
+            self.needs.update(_global_names(function.__code__))
+        return _reduce_function(function, home)
+
+    def _reduce_class(self, cls: type, is_forced: bool) -> Any:
+        if is_forced:
+            with _by_value(sys.modules[cls.__module__]):
+                reduced = super().reducer_override(cls)
+        else:
+            reduced = super().reducer_override(cls)
+        if reduced is NotImplemented or len(reduced) == 2:
+            return reduced
+        _sent_classes[id(cls)] = cls
+        make, arguments, *rest = reduced
+        return (_make_class, (id(cls), make, arguments), *rest)
+
+
+@contextlib.contextmanager
+def _by_value(module: types.ModuleType) -> Iterator[None]:
+    if module.__name__ in cloudpickle.list_registry_pickle_by_value():
+        yield
+        return
+    cloudpickle.register_pickle_by_value(module)
+    try:
+        yield
+    finally:
+        cloudpickle.unregister_pickle_by_value(module)
+
+
+def is_definition(value: object) -> bool:
+    """Whether a value is a function or a class, which pickle sends by name if it can."""
+    kind = type(value)
+    return kind is types.FunctionType or kind is _CACHED_FUNCTION or issubclass(kind, type)
+
+
+def is_importable(value: Any) -> bool:
+    """Whether the names of a function or class still lead to it. After a reload they lead to its successor."""
+    try:
+        return functools.reduce(getattr, value.__qualname__.split("."), sys.modules[value.__module__]) is value
+    except (AttributeError, KeyError, TypeError):
+        return False
+
+
+def codes_in(code: types.CodeType) -> Iterator[types.CodeType]:
+    """Yields a code object and all that are nested in it."""
+    yield code
+    for constant in code.co_consts:
+        if isinstance(constant, types.CodeType):
+            yield from codes_in(constant)
+
+
+def names_in(code: types.CodeType, *operations: str) -> Iterator[str]:
+    """Yields the operands of these bytecode instructions, without those of nested code."""
+    return (it.argval for it in dis.get_instructions(code) if it.opname in operations)
+
+
+@functools.lru_cache(maxsize=4096)
+def _global_names(code: types.CodeType) -> dict[str, None]:
+    operations = ("LOAD_GLOBAL", "STORE_GLOBAL", "DELETE_GLOBAL", "LOAD_NAME")
+    names = [name for inner in codes_in(code) for name in names_in(inner, *operations)]
+    # A relative import reads this global without an instruction.
+    return dict.fromkeys([*names, "__package__"] if imported_by(code, None) else names)
+
+
+@functools.lru_cache(maxsize=4096)
+def imported_by(code: types.CodeType, package: str | None) -> frozenset[str]:
+    """The modules that the code may import. For `from a.b import c` these are `a`, `a.b` and `a.b.c`."""
+    names = set()
+    for inner in codes_in(code):
+        level: Any = 0
+        members: Any = None
+        for it in dis.get_instructions(inner):
+            if it.opname in ("LOAD_CONST", "LOAD_SMALL_INT"):
+                level, members = members, it.argval
+            elif it.opname == "IMPORT_NAME":
+                base = (package or "").rsplit(".", level - 1)[0] if level else ""
+                parts = f"{base}.{it.argval}".strip(".").split(".")
+                names.update(".".join(parts[: end + 1]) for end in range(len(parts)))
+                names.update(".".join([*parts, member]) for member in members or () if member != "*")
+    return frozenset(filter(None, names))
+
+
+@functools.lru_cache(maxsize=4096)
+def _pack_code(code: types.CodeType, file: str) -> tuple[bytes, int, tuple[str, ...]]:
+    """Adds the source lines for tracebacks, since a script or a notebook's cell may not exist there."""
+    last = max(line or 0 for inner in codes_in(code) for _, line in [(0, 0), *dis.findlinestarts(inner)])
+    return marshal.dumps(code), code.co_firstlineno, tuple(linecache.getlines(file)[code.co_firstlineno - 1 : last])
+
+
+@functools.lru_cache(maxsize=4096)
+def _load_code(marshalled: bytes, first: int, lines: tuple[str, ...]) -> types.CodeType:
+    code: types.CodeType = marshal.loads(marshalled)
+    entry: Any = linecache.cache.get(code.co_filename, ())
+    known = list(entry[2]) if len(entry) == 4 else []
+    known += ["\n"] * (first - 1 - len(known))
+    known[first - 1 : first - 1 + len(lines)] = lines
+    linecache.cache[code.co_filename] = (0, None, known, code.co_filename)
+    return code
+
+
+def _reduce_function(function: types.FunctionType, home: str) -> Any:
+    """The state follows the function, because a closure can contain its own function."""
+    cells = {}
+    for index, cell in enumerate(function.__closure__ or ()):
+        with contextlib.suppress(ValueError):  # The cell is empty.
+            cells[index] = cell.cell_contents
+    code = function.__code__
+    reachable = [*cells.values(), *map(function.__globals__.get, _global_names(code))]
+    submodules = [it for value in reachable if type(value) is types.ModuleType for it in _submodules(value, code)]
+    state = [getattr(function, name) for name in _ATTRIBUTES], cells, submodules
+    return _make_function, (code, home), state, None, None, _fill_function
+
+
+def _submodules(module: types.ModuleType, code: types.CodeType) -> Iterator[types.ModuleType]:
+    """After `import xml.dom`, the global is `xml`. A worker that imports only that would lack `xml.dom`."""
+    for name in (name for inner in codes_in(code) for name in inner.co_names):
+        member = vars(module).get(name)
+        if type(member) is types.ModuleType and member.__name__ == f"{module.__name__}.{name}":
+            yield member
+            yield from _submodules(member, code)
+
+
+def _make_function(code: types.CodeType, home: str) -> types.FunctionType:
+    closure = tuple(types.CellType() for _ in code.co_freevars)
+    return types.FunctionType(code, vars(_module(home)), closure=closure)
+
+
+def _fill_function(function: Any, state: tuple[list[object], dict[int, object], object]) -> None:
+    for name, value in zip(_ATTRIBUTES, state[0]):
+        setattr(function, name, value)
+    for index, value in state[1].items():
+        function.__closure__[index].cell_contents = value
+
+
+def _make_cached(function: Callable[..., object], parameters: dict[str, Any]) -> object:
+    return functools.lru_cache(**parameters)(function)
+
+
+def _make_class(key: int, make: Callable[..., type], arguments: tuple[object, ...]) -> type:
+    cls = make(*arguments)
+    _class_keys[cls] = key
+    return cls
+
+
+def _sent_class(key: int) -> type:
+    return _sent_classes[key]
+
+
+def _module(name: str) -> types.ModuleType:
+    return sys.modules.get(name) or importlib.import_module(name)
+
+
+def _find(module: str, qualified_name: str) -> object:
+    return functools.reduce(getattr, qualified_name.split("."), _module(module))

@@ -22,6 +22,7 @@ from typing import Any
 from . import _buffers
 from . import _protocol as protocol
 from ._call import Call, CallFuture, log_levels, remote_error, show
+from ._code import Replica, Snapshot
 from ._peer import GrapevineError
 from ._protocol import Message
 from ._remote import Cause, Ended, Event, Placed, RemoteWorker, Waiting
@@ -43,10 +44,10 @@ class Pool:
     """Runs calls on workers that it starts and stops.
 
     Args:
-        initializer: The pickled function that each worker calls first, or no bytes.
+        initializer: The function that each worker calls first. It may be None.
     """
 
-    def __init__(self, launcher: Launcher, max_workers: int, initializer: bytes) -> None:
+    def __init__(self, launcher: Launcher, max_workers: int, initializer: Snapshot) -> None:
         self.pid = os.getpid()
         self._launcher = launcher
         self._initializer = initializer
@@ -61,6 +62,7 @@ class Pool:
         # Only the manager thread uses these.
         self._scheduler: Scheduler[Call] = Scheduler(max_workers)
         self._remotes: dict[Worker[Call], RemoteWorker] = {}
+        self._replicas: dict[Worker[Call], Replica] = {}
         self._names: dict[str | None, str] = {}
         self._noted: set[str] = set()
         self._backlog_since = 0.0
@@ -156,7 +158,8 @@ class Pool:
             else:
                 levels = levels or log_levels()
                 self._begin_first(action.worker)
-                self._remotes[action.worker].send([call.message(levels) for call in action.tasks])
+                replica = self._replicas[action.worker]
+                self._remotes[action.worker].send([call.message(levels, replica) for call in action.tasks])
                 self._send_aborts(action.worker, action.tasks)
         if self._is_draining and not self._scheduler.has_work:
             for worker in list(self._scheduler.workers):
@@ -167,7 +170,8 @@ class Pool:
         delay = self._backlog_since + _GROWTH_DELAY_SECONDS - time.monotonic() if is_growth else 0
         remote = RemoteWorker(self._launcher, worker.avoided, max(delay, 0), functools.partial(self._report, worker))
         self._remotes[worker] = remote
-        remote.send([Message(protocol.SETUP, (self._launcher.project.roots, log_levels()), self._initializer)])
+        replica = self._replicas[worker] = Replica()
+        remote.send([Message(protocol.SETUP, (replica.update(self._initializer), log_levels()))])
 
     def _enqueue(self, call: Call) -> None:
         if not self._scheduler.has_work:
@@ -232,7 +236,7 @@ class Pool:
 
     def _handle(self, worker: Worker[Call], event: Event) -> None:
         if isinstance(event, Ended):
-            del self._remotes[worker]
+            del self._remotes[worker], self._replicas[worker]
             if not self._remotes:
                 _buffers.store.forget_recent()
         if isinstance(event, list):

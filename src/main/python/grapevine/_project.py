@@ -1,14 +1,35 @@
-"""The files that the workers of a pool get."""
+"""The files that the workers of a pool get: the project by the rules of `grapevine run`, and this package.
+
+The command `grapevine` has the one implementation of those rules, so it does the upload (see UploadCommand.java).
+Without the command the project stays here, and only single files can be named. The user's modules do not depend on
+this, since they travel with the calls (see `_code`).
+"""
 
 from __future__ import annotations
 
+import contextlib
+import hashlib
+import json
 import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import types
+import urllib.parse
+import warnings
 from collections.abc import Iterable, Mapping
-from pathlib import Path
+from importlib.machinery import ModuleSpec
+from pathlib import Path, PurePosixPath
 from typing import Any
 
-from . import _files
-from ._peer import Peer
+import cloudpickle
+
+from ._mirror import Module
+from ._modules import stamp
+from ._peer import GrapevineError, Peer
+from ._sources import is_users
 
 #: The folder with this package and the files of the environment, relative to where a worker starts.
 OWN = ".grapevine"
@@ -16,29 +37,187 @@ OWN = ".grapevine"
 #: The folder that a worker puts first on `sys.path`, to import this package and cloudpickle.
 LIBRARY = OWN + "/lib"
 
+#: The folder for the user's packages from outside the project, which may have data files or compiled modules.
+_PACKAGES = ".grapevine-packages"
+_PACKAGES_MAX = 16
+
+#: These change all the time, and calls do not read them.
+_UNWATCHED = (".ipynb", ".log", ".out", ".err", ".swp")
+
+#: Looking for changed files may take this share of the time of a caller that submits without a pause.
+_WATCH_SHARE = 0.05
+
+_STAGED_SECONDS = 7 * 86400
+
 
 class Project:
-    """Uploads the caller's files.
+    """Uploads the project around the current directory.
 
     Args:
-        files: Further paths that the user has named.
+        files: Further paths, as for `--with`. Naming the current directory confirms a project of any size.
         own: Files below `OWN`, by their paths from where a worker starts.
+
+    Raises:
+        FileNotFoundError: A named path does not exist.
+        GrapevineError: The rules refuse a named path, or the upload failed.
     """
 
     def __init__(
         self, peer: Peer, files: Iterable[str | os.PathLike[str]], own: Mapping[str, bytes | Path] | None = None
     ) -> None:
         self._peer = peer
-        found = _files.Project(peer, files)
-        #: The folders that modules are imported from, each with its path from where a worker starts.
-        self.roots = found.roots
-        self._files = {**found.files, **(own or {})}
+        self._here = Path.cwd()
+        self._named = [
+            Path(os.path.abspath(it)) for it in ([files] if isinstance(files, (str, os.PathLike)) else files)
+        ]
+        for path in self._named:
+            if not path.exists():
+                raise FileNotFoundError(f"files names {path}, which does not exist. Check the path.")
+        self._own: dict[str, bytes | Path] = {OWN + "/.gitignore": b"*\n", **(own or {})}
+        for package in (Path(__file__).parent, Path(cloudpickle.__file__).parent):
+            self._own.update((f"{LIBRARY}/{package.name}/{file.name}", file) for file in package.glob("*.py"))
+        #: Pairs of a folder here and its path from where a worker starts.
+        self.places: tuple[tuple[str, str], ...] = ((str(self._here), "."),)
+        self._payload: dict[str, Any] = {}
+        self._left_out: set[Path] = set()
+        self._stamps: dict[str, object] = {}
+        self._next_look = 0.0
         self.upload()
-
-    def upload(self) -> None:
-        """Uploads the files again. The peer refuses a job with status 422 if no job has named them for an hour."""
-        self._payload = {"files": _files.upload(self._peer, self._files)}
 
     def payload(self) -> dict[str, Any]:
         """Returns the fields of a job's payload that bring the files along."""
         return self._payload
+
+    def upload(self) -> None:
+        """Uploads the files again. The peer refuses a job with status 422 if no job has named them for an hour."""
+        command = _find_command()
+        if command:
+            self._upload_project(command)
+        else:
+            self._upload_single_files()
+
+    def _upload_project(self, command: str) -> None:
+        packages = _packages_outside(self._here)
+        words = [command, "--upload", "--json", *(f"--with={path}" for path in self._named)]
+        if any(self._here.is_relative_to(path) for path in self._named):
+            words.append("--yes")
+        words += [f"{OWN}={_stage(self._own)}", *(f"{place}={folder}" for folder, place in packages.items())]
+        answer = _run(words, self._here)
+        self._payload = answer["payload"]
+        root = Path(self._payload["path"])
+        self.places = (*packages.items(), (str(root), os.path.relpath(root, self._here)))
+        self._left_out = {root / path for path in answer["leftOut"]}
+        self._watch(os.path.join(root, path) for path in answer["sent"])
+        if answer["omitted"] and not self._named:
+            _warn_without_project(f"The files of {root} stay here, since {answer['omitted']}.")
+
+    def _upload_single_files(self) -> None:
+        if not self._named:
+            _warn_without_project("The files of the project stay here, since the command grapevine is not installed.")
+        files = dict(self._own)
+        for path in self._named:
+            if path.is_symlink() or not path.is_file():
+                raise GrapevineError(f"To send the folder or symlink {path}, install the command grapevine here.")
+            files[path.relative_to(self._here).as_posix() if path.is_relative_to(self._here) else path.name] = path
+        tree: dict[str, str] = {}
+        for place, content in files.items():
+            body = content if isinstance(content, bytes) else content.read_bytes()
+            address = "trees?" + urllib.parse.urlencode({"path": place, **tree})
+            tree = {"base": json.loads(self._peer.request("POST", address, body, "application/octet-stream")[0])["id"]}
+        self._payload = {"files": tree["base"]}
+        self._watch(map(str, self._named))
+
+    def _watch(self, files: Iterable[str]) -> None:
+        """After a second upload the first stamps still count, since some workers may have those files."""
+        script = os.path.abspath(getattr(sys.modules["__main__"], "__file__", None) or "")
+        stamps = {it: stamp(it) for it in files if it != script and not it.endswith(_UNWATCHED)}
+        self._stamps = {**{file: it for file, it in stamps.items() if it}, **self._stamps}
+
+    def is_withheld(self, file: str) -> bool:
+        """Whether the rules have left out a file or a folder around it, and the user has not named it."""
+        paths = [Path(file), *Path(file).parents]
+        return not self._left_out.isdisjoint(paths) and not any(
+            named in paths and self._left_out.isdisjoint(paths[: paths.index(named)]) for named in self._named
+        )
+
+    def warn_of_changes(self, modules: Iterable[Module]) -> None:
+        """Warns once of each file that has changed since the upload. In a burst of calls it looks now and then."""
+        began = time.monotonic()
+        if began < self._next_look:
+            return
+        changed = [file for file, known in self._stamps.items() if stamp(file) != known]
+        self._next_look = began + (time.monotonic() - began) / _WATCH_SHARE
+        for file in changed:
+            del self._stamps[file]
+        if changed and (stale := sorted(set(changed) - {it.file for it in modules})):
+            names = ", ".join(os.path.relpath(it, self._here) for it in stale[:5]) + (", …" if stale[5:] else "")
+            advice = "Calls still see the old content. For the new one, make a new executor."
+            warnings.warn(f"Changed since the executor was made: {names}. {advice}", stacklevel=5)
+
+
+def _warn_without_project(reason: str) -> None:
+    warnings.warn(f"{reason} Your modules go along. Name the data that calls need: Executor(files=[…])", stacklevel=6)
+
+
+def _find_command() -> str | None:
+    """A notebook's kernel or a service often lacks the folder of the command in its PATH."""
+    folders = [os.environ.get("PATH", ""), os.path.dirname(sys.executable), os.path.expanduser("~/.local/bin")]
+    return shutil.which("grapevine", path=os.pathsep.join(filter(None, folders)))
+
+
+def _run(words: list[str], folder: Path) -> Any:
+    """At a terminal the command shows its progress, and asks whether to trust a new machine."""
+    is_terminal = getattr(sys.stderr, "isatty", bool)()
+    errors = None if is_terminal else subprocess.PIPE
+    ended = subprocess.run(
+        words, cwd=folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=errors, check=False
+    )
+    try:
+        answer = json.loads(ended.stdout.splitlines()[-1])
+    except (IndexError, ValueError):
+        answer = {"message": f"{words[0]} failed. {(ended.stderr or b'').decode(errors='replace')}".strip()}
+    if ended.returncode or "payload" not in answer:
+        raise GrapevineError("The files were not sent: " + answer["message"].replace("--with ", ""))
+    return answer
+
+
+def _packages_outside(here: Path) -> dict[str, str]:
+    """The folders of the user's imported packages that are not below the current directory, with their places."""
+    packages = {}
+    for name, module in list(sys.modules.items()):
+        spec = vars(module).get("__spec__") if "." not in name and type(module) is types.ModuleType else None
+        if isinstance(spec, ModuleSpec) and spec.origin and spec.submodule_search_locations and is_users(spec):
+            folder = Path(spec.origin).parent
+            if not folder.resolve().is_relative_to(here) and not here.is_relative_to(folder.resolve()):
+                packages[str(folder)] = f"{_PACKAGES}/{name}"
+    return dict(sorted(packages.items())[:_PACKAGES_MAX])
+
+
+def _stage(files: Mapping[str, bytes | Path]) -> Path:
+    """Returns a folder with these files. It is kept, so that the next upload finds it unchanged and sends nothing."""
+    stamps = sorted((path, it if isinstance(it, bytes) else (str(it), stamp(str(it)))) for path, it in files.items())
+    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "grapevine-client")
+    folder = cache / hashlib.sha256(repr(stamps).encode()).hexdigest()[:32]
+    with contextlib.suppress(FileNotFoundError):
+        os.utime(folder)
+        return folder / OWN
+    cache.mkdir(0o700, parents=True, exist_ok=True)
+    for old in cache.iterdir():
+        with contextlib.suppress(OSError):
+            if old.stat().st_mtime < time.time() - _STAGED_SECONDS:
+                shutil.rmtree(old)
+    with tempfile.TemporaryDirectory(dir=cache) as temporary:
+        draft = Path(temporary, "draft")
+        for path, content in files.items():
+            file = draft.joinpath(*PurePosixPath(path).parts)
+            file.parent.mkdir(parents=True, exist_ok=True)
+            if isinstance(content, bytes):
+                file.write_bytes(content)
+            else:
+                shutil.copy2(content, file)
+        try:
+            draft.rename(folder)
+        except OSError:
+            if not folder.is_dir():  # Otherwise another process was faster.
+                raise
+    return folder / OWN

@@ -16,8 +16,8 @@ from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 # From the pool to the worker.
-SETUP = "setup"  #: (roots, pickled log levels), and the pickled initializer as the body.
-CALL = "call"  #: (call id, pickled log levels, pickled function), and the pickled arguments.
+SETUP = "setup"  #: (update of the code with the initializer, pickled log levels).
+CALL = "call"  #: (call id, pickled log levels, update of the code or None), and the pickled arguments.
 RECALL = "recall"  #: Asks for the calls that have not started.
 CHUNK = "chunk"  #: (digest, offset), and that chunk of a large buffer. It answers NEED.
 ABORT = "abort"  #: (call id,). Interrupts that call if it is running.

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import io
-import linecache
 import logging
 import os
 import pickle
@@ -23,6 +22,7 @@ from typing import Any
 from . import _buffers, _environment, _pickling
 from . import _protocol as protocol
 from ._buffer_cache import BufferCache
+from ._mirror import Mirror
 from ._protocol import Decoder, Message
 from ._transfers import WorkerTransfers, send_value
 
@@ -55,9 +55,8 @@ class _Runner:
         self._supervisor = supervisor
         self._lock = threading.RLock()
         self._pid = os.getpid()
-        self._roots: dict[str, str] = {}
+        self._mirror = Mirror()
         self._levels = b""
-        self._last_function: tuple[bytes, Any] = (b"", None)
         self._streams = [it for it in (sys.stdout, sys.stderr) if isinstance(it, io.TextIOWrapper)]
         for stream in self._streams:
             stream.reconfigure(encoding="utf-8", errors="backslashreplace", line_buffering=True)
@@ -88,23 +87,21 @@ class _Runner:
         return True
 
     def _set_up(self, message: Message) -> Message:
-        roots, levels = message.fields
+        update, levels = message.fields
         try:
             self._set_levels(levels)
-            self._roots = {here: os.path.abspath(there) for here, there in roots.items()}
-            sys.path[:0] = self._roots.values()
-            if message.body:
-                pickle.loads(message.body)()
+            if (initializer := self._mirror.load_function(update)) is not None:
+                initializer()
         except BaseException as error:
             return self._failure(protocol.BROKEN, (), error)
         return Message(protocol.READY, (_environment.note(),))
 
     def _call(self, message: Message) -> Message:
-        number, levels, pickled_function = message.fields
+        number, levels, update = message.fields
         began = time.perf_counter()
         try:
             self._set_levels(levels)
-            function = self._load_function(pickled_function)
+            function = self._mirror.load_function(update)
             args, kwargs = pickle.loads(message.body)
             value = send_value(_pickling.split(self._run(function, args, kwargs)), self.send)
         except _Abort:
@@ -128,16 +125,6 @@ class _Runner:
             self._is_abortable = False
             raise _Abort
 
-    def _load_function(self, pickled: bytes) -> Any:
-        """Reuses the previous function, unless it has state that the previous call may have changed."""
-        if pickled == self._last_function[0]:
-            return self._last_function[1]
-        function = pickle.loads(pickled)
-        is_plain = isinstance(function, types.FunctionType) and not function.__closure__
-        is_plain = is_plain and not _buffers.has_references(pickled)
-        self._last_function = (pickled, function) if is_plain else (b"", None)
-        return function
-
     def _failure(self, kind: str, fields: tuple[int, ...], error: BaseException) -> Message:
         causes = (error, error.__cause__ or error.__context__) if isinstance(error, ImportError) else ()
         missing = next((it for it in causes if isinstance(it, ModuleNotFoundError)), None)
@@ -145,12 +132,6 @@ class _Runner:
         return Message(kind, (*fields, self._format(error), remedy), _try_to_pickle(error))
 
     def _format(self, error: BaseException) -> str:
-        """Functions of the script name their file by the caller's path. Its lines are here under another one."""
-        for frame, _ in traceback.walk_tb(error.__traceback__):
-            name = frame.f_code.co_filename
-            for here, there in self._roots.items():
-                if name.startswith(here + os.sep):
-                    linecache.cache[name] = (0, None, linecache.getlines(there + name[len(here) :]), name)
         frames = error.__traceback__
         while frames and frames.tb_frame.f_globals is globals():
             frames = frames.tb_next

@@ -19,6 +19,7 @@ from typing import NamedTuple
 
 from . import _protocol as protocol
 from . import _runner
+from ._mirror import Backlog
 from ._protocol import Decoder, Message, Outbox, Session
 
 _READ_BYTES = 1 << 18
@@ -66,6 +67,7 @@ class Supervisor:
         self._session = Session()
         self._connection: socket.socket | None = None
         self._setup: Message | None = None
+        self._backlog = Backlog()
         self._child: _Child | None = None
         self._queue: collections.deque[tuple[Message, float]] = collections.deque()
         self._running: int | None = None
@@ -165,6 +167,7 @@ class Supervisor:
         assert self._setup
         self._child = _Child([it for it in (self._listener, self._connection) if it])
         self._child.outbox.add(protocol.encode(self._setup))
+        self._backlog.rewind()
         self._is_initializing = True
         return self._child
 
@@ -178,8 +181,11 @@ class Supervisor:
             self._leave(now)
             return
         call, _ = self._queue.popleft()
-        self._running, self._aborted_at = call.fields[0], None
-        (self._child or self._fork()).outbox.add(protocol.encode(call))
+        self._running, levels, update = call.fields
+        self._aborted_at = None
+        child = self._child or self._fork()
+        self._backlog.add(update)
+        child.outbox.add(protocol.encode(call._replace(fields=(self._running, levels, self._backlog.take()))))
 
     def _read_child(self, child: _Child) -> None:
         data = _receive(child.socket)
@@ -246,6 +252,8 @@ class Supervisor:
     def _release(self) -> None:
         if self._queue:
             self._session.send(Message(protocol.RELEASED, ([call.fields[0] for call, _ in self._queue],)))
+            for call, _ in self._queue:
+                self._backlog.add(call.fields[2])
             self._queue.clear()
 
     def _leave(self, now: float) -> None:

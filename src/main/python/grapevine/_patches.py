@@ -1,0 +1,185 @@
+"""Finds the names in which a loaded module differs from a fresh import of its source.
+
+Monkeypatching and IPython's autoreload cause such differences. So does a reload of another module, since
+`from other import f` keeps the old `f`. Values that the source computes are not compared: `DEVICE = best_device()`
+should be computed on each machine, and a model that a function has cached in a global should stay where it is.
+"""
+
+from __future__ import annotations
+
+import ast
+import collections
+import contextlib
+import importlib.util
+import inspect
+import sys
+import types
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from ._pickling import MAIN, codes_in, imported_by, is_definition, is_importable, names_in
+
+#: A global of a module, or a member of one of its classes: ("RATE",) or ("Model", "fit").
+Place = tuple[str, ...]
+
+_FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
+_ABSENT = object()
+
+
+class Source:
+    """What the source of a module says about its names.
+
+    Raises:
+        SyntaxError, ValueError: The text is not Python.
+    """
+
+    def __init__(self, text: bytes, file: str, package: str | None) -> None:
+        tree = ast.parse(text, file)
+        code = compile(tree, file, "exec", dont_inherit=True)
+        self.text = text
+        self.imports = imported_by(code, package)
+        self._file = file
+        self._package = package
+        self._codes = set(codes_in(code))
+        self._bindings = collections.Counter(names_in(code, "STORE_NAME", "STORE_GLOBAL"))
+        self._variables = {name for node in ast.walk(tree) if isinstance(node, ast.Global) for name in node.names}
+        #: Whether each function is decorated.
+        self._functions: dict[Place, bool] = {}
+        self._literals: dict[Place, object] = {}
+        self._imported: dict[str, tuple[str, str]] = {}
+        self._has_star = False
+        #: The names that each global is computed from at import.
+        self._inputs: dict[str, set[str]] = {}
+        self._read(tree.body, ())
+
+    def _read(self, statements: list[ast.stmt], scope: Place) -> None:
+        for node in statements:
+            names = []
+            if isinstance(node, _FUNCTIONS):
+                names = [node.name]
+                self._functions[(*scope, node.name)] = bool(node.decorator_list)
+            elif isinstance(node, ast.ClassDef) and not scope:
+                names = [node.name]
+                self._read(node.body, (node.name,))
+            elif isinstance(node, (ast.Assign, ast.AnnAssign)) and node.value:
+                targets = node.targets if isinstance(node, ast.Assign) else [node.target]
+                names = [it.id for it in targets if isinstance(it, ast.Name)]
+                with contextlib.suppress(ValueError, TypeError):
+                    self._literals.update(dict.fromkeys([(*scope, it) for it in names], ast.literal_eval(node.value)))
+            elif isinstance(node, ast.ImportFrom) and not scope:
+                with contextlib.suppress(ImportError):
+                    origin = importlib.util.resolve_name("." * node.level + (node.module or ""), self._package)
+                    self._imported.update({it.asname or it.name: (origin, it.name) for it in node.names})
+                self._has_star |= node.names[0].name == "*"
+            if not scope:
+                self._inputs.update(dict.fromkeys(names, set(_read_at_import(node))))
+
+    def defines(self, name: str) -> bool:
+        return name in self._bindings
+
+    def made(self, module: types.ModuleType) -> bool:
+        """Whether all functions that the module has from this file are the ones in this text."""
+        functions = (_unwrap(value) for _, value in members(module))
+        return not any(it and it.__code__.co_filename == self._file and self._lacks(it) for it in functions)
+
+    def _lacks(self, function: types.FunctionType) -> bool:
+        return function.__code__ not in self._codes
+
+    def differences(self, module: types.ModuleType, was_replaced: Callable[[str], bool]) -> set[Place]:
+        """Returns the places that an import would fill differently.
+
+        Args:
+            was_replaced: Tells whether the module of that name was reloaded with changes after this one was loaded.
+        """
+        namespace = vars(module)
+        places = {place for place, value in members(module) if self._differs(place, value, namespace)}
+        outdated = {name for name, value in namespace.items() if was_replaced(_home(value))}
+        outdated.update(name for name, (origin, _) in self._imported.items() if was_replaced(origin))
+        for name, inputs in self._inputs.items():
+            if inputs & outdated and name in namespace and name not in self._variables:
+                outdated.add(name)
+                places.add((name,))
+        return places
+
+    def _differs(self, place: Place, value: Any, namespace: dict[str, Any]) -> bool:
+        name = place[0]
+        if name in self._variables or (name.startswith("__") and name not in self._bindings):
+            return False
+        function = _unwrap(value)
+        if function and function.__globals__ is vars(sys.modules[MAIN]):
+            return True
+        if function and function.__globals__ is namespace and self._lacks(function):
+            # The others are generated, such as the methods of a dataclass.
+            return function.__code__.co_filename == self._file or place in self._functions
+        if name not in self._bindings:
+            if self._has_star:
+                return is_definition(value) and not is_importable(value)
+            is_submodule = _home(value) == f"{namespace['__name__']}.{name}" and type(value) is types.ModuleType
+            return not is_submodule and (is_definition(value) or type(value) is types.ModuleType or _is_plain(value))
+        if self._bindings[name] > 1:
+            return False
+        if self._functions.get(place) is False:
+            return not function or function.__globals__ is not namespace or function.__code__.co_name != place[-1]
+        if place in self._literals:
+            literal = self._literals[place]
+            # An empty container is a cache or a registry, which each process fills for itself.
+            is_setting = bool(literal) or not isinstance(literal, (dict, list, set))
+            return is_setting and _is_plain(value) and repr(value) != repr(literal)
+        if name in self._imported and len(place) == 1:
+            origin, original = self._imported[name]
+            current = getattr(sys.modules.get(origin), "__dict__", {}).get(original, _ABSENT)
+            is_lazy = current is _ABSENT and is_importable(value)
+            return value is not current and not is_lazy and (is_definition(value) or _is_plain(value))
+        return len(place) == 1 and is_definition(value) and _home(value) == MAIN
+
+
+def members(module: types.ModuleType) -> Iterator[tuple[Place, Any]]:
+    """Yields the globals of a module, and the members of its own classes."""
+    for name, value in list(vars(module).items()):
+        yield (name,), value
+        if issubclass(type(value), type) and value.__module__ == module.__name__ and value.__qualname__ == name:
+            yield from (((name, member), it) for member, it in list(vars(value).items()))
+
+
+def functions_in(module: types.ModuleType) -> list[types.FunctionType]:
+    """The functions whose code autoreload can replace in place."""
+    return [function for _, value in members(module) if (function := _unwrap(value))]
+
+
+def _unwrap(value: Any) -> types.FunctionType | None:
+    """The function inside decorators. It runs no code of the value, which may be a proxy or a mock."""
+    for _ in range(20):
+        if type(value) in (staticmethod, classmethod):
+            value = value.__func__
+        elif type(value) is property:
+            value = value.fget
+        elif callable(value) and (inner := inspect.getattr_static(value, "__wrapped__", None)) is not None:
+            value = inner
+        else:
+            break
+    return value if type(value) is types.FunctionType else None
+
+
+def _home(value: Any) -> str:
+    if type(value) is types.ModuleType:
+        return getattr(value, "__name__", "")
+    return str(getattr(value, "__module__", "")) if is_definition(value) else ""
+
+
+def _is_plain(value: Any, depth: int = 8) -> bool:
+    """Whether a value could be written as a literal."""
+    if type(value) in (tuple, list, set, frozenset, dict):
+        items = value.items() if type(value) is dict else value
+        return depth > 0 and all(_is_plain(it, depth - 1) for it in items)
+    return value is None or type(value) in (bool, int, float, complex, str, bytes)
+
+
+def _read_at_import(node: ast.AST) -> Iterator[str]:
+    if isinstance(node, ast.Name):
+        yield node.id
+    elif isinstance(node, _FUNCTIONS):
+        for child in [*node.decorator_list, *node.args.defaults, *filter(None, node.args.kw_defaults)]:
+            yield from _read_at_import(child)
+    elif not isinstance(node, ast.Lambda):
+        for inner in ast.iter_child_nodes(node):
+            yield from _read_at_import(inner)

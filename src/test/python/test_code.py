@@ -1,0 +1,238 @@
+"""A call runs the code that its caller has. No peer is needed.
+
+Each scenario is the script of a caller, in a process of its own. Its `there` makes a call in a living worker, which is
+another process in an empty folder. Its `same` asserts that this worker and a new one both return what the call
+returns here.
+"""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+import tempfile
+import textwrap
+import unittest
+from pathlib import Path
+
+import cloudpickle
+
+import grapevine
+
+WORKER = """
+import pickle, sys, traceback
+from grapevine._mirror import Mirror
+from grapevine._pickling import dumps
+mirror = Mirror()
+while sys.stdin.buffer.peek(1):
+    update, arguments = pickle.load(sys.stdin.buffer)
+    try:
+        answer = dumps((mirror.load_function(update)(*pickle.loads(arguments)), None))
+    except Exception:
+        answer = dumps((None, traceback.format_exc()))
+    sys.stdout.buffer.write(answer)
+    sys.stdout.buffer.flush()
+"""
+
+CALLER = """
+import atexit, os, pickle, subprocess, sys
+from grapevine._code import Code, Replica
+
+class Files:
+    places = ((os.getcwd(), "."),)
+    def is_withheld(self, file): return file.endswith("private.py")
+    def warn_of_changes(self, modules): pass
+
+class Worker:
+    def __init__(self):
+        command = [sys.executable, "-B", "-c", os.environ["WORKER"]]
+        self.process = subprocess.Popen(command, cwd="../empty", stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.replica = Replica()
+        atexit.register(self.process.communicate)
+
+    def run(self, captured):
+        self.update = self.replica.update(captured[0])
+        pickle.dump((self.update, captured[1]), self.process.stdin)
+        self.process.stdin.flush()
+        value, trace = pickle.load(self.process.stdout)
+        return trace or value
+
+code, worker = Code(Files()), Worker()
+def capture(function, *arguments): return code.capture(function, arguments)
+def there(function, *arguments): return worker.run(capture(function, *arguments))
+def equal(got, wanted): assert got == wanted, f"{got} is not {wanted}"
+def same(function, *arguments):
+    new = Worker()
+    captured = capture(function, *arguments)
+    equal([worker.run(captured), new.run(captured)], [function(*arguments)] * 2)
+"""
+
+PRELUDE = """
+import os, pathlib, sys
+from importlib import reload
+def write(name, text):
+    pathlib.Path(name).parent.mkdir(parents=True, exist_ok=True)
+    pathlib.Path(name).write_text(text)
+    sys.path_importer_cache.clear()
+"""
+
+
+class CodeTest(unittest.TestCase):
+    def check(self, scenario: str, before_grapevine: str = "") -> None:
+        with tempfile.TemporaryDirectory() as temporary:
+            top = Path(temporary).resolve()
+            for name in ("empty", "project"):
+                (top / name).mkdir()
+            parts = [PRELUDE, before_grapevine, "from caller import capture, equal, same, there, worker", scenario]
+            (top / "project/script.py").write_text("\n".join(map(textwrap.dedent, parts)))
+            (top / "site-packages").mkdir()
+            (top / "site-packages/caller.py").write_text(CALLER)
+            path = [
+                top / "site-packages",
+                *(Path(str(it.__file__)).resolve().parents[1] for it in (grapevine, cloudpickle)),
+            ]
+            variables = {**os.environ, "WORKER": WORKER, "PYTHONPATH": os.pathsep.join(map(str, path))}
+            command = [sys.executable, "-B", "script.py"]
+            ended = subprocess.run(
+                command, cwd=top / "project", env=variables, capture_output=True, text=True, timeout=300
+            )
+        self.assertEqual(ended.returncode, 0, ended.stderr)
+
+    def test_module_is_as_it_was_loaded_and_a_queued_call_keeps_its_version(self) -> None:
+        self.check("""
+            write("m.py", "N = int('1')\\ndef f(): return N, 'old'")
+            import m
+            from m import f
+            write("m.py", "N = int('22')\\ndef f(): return N, 'new'")
+            queued = capture(m.f)
+            same(m.f)
+            reload(m)
+            same(lambda: (m.f(), f()))
+            equal(worker.run(queued), (1, "old"))
+            equal(there(m.f), (22, "new"))
+        """)
+
+    def test_module_that_was_edited_before_the_import_of_grapevine_comes_from_memory(self) -> None:
+        before = """
+            write("m.py", "import math\\nN = abs(1)\\nclass C:\\n  def get(self): return N\\ndef f(): return C()")
+            write("locked.py", "import threading\\nLOCK = threading.Lock()\\ndef f(): return 1")
+            import locked, m
+            write("m.py", "N = abs(2)\\ndef f(): return None")
+            write("locked.py", "def f(): return 2")
+        """
+        scenario = """
+            same(lambda: (m.f().get(), m.math.pi))
+            equal(type(there(m.f)), m.C)
+            assert "importlib.reload(locked)" in there(locked.f)
+        """
+        self.check(scenario, before)
+
+    def test_module_keeps_what_it_took_from_another_one_before_that_was_reloaded(self) -> None:
+        self.check("""
+            write("base.py", "RATE = 1\\ndef f(): return 1\\nclass A:\\n  def get(self): return 1")
+            write("m.py", "import base\\nfrom base import f, RATE\\nX = base.f()\\nclass B(base.A): pass\\n"
+                          "def all(): return f(), RATE, X, B().get(), base.f()")
+            import base, m
+            same(m.all)
+            write("base.py", "RATE = 2\\ndef f(): return 2\\nclass A:\\n  def get(self): return 2")
+            reload(base)
+            same(m.all)
+            reload(m)
+            equal(there(m.all), (2, 2, 2, 2, 2))
+        """)
+
+    def test_module_that_only_the_function_imports_is_its_current_file(self) -> None:
+        self.check("""
+            sys.path.append("src")
+            write("src/space/pack/__init__.py", "def get():\\n  from . import leaf\\n  return leaf.N")
+            def call():
+                import space.pack
+                return space.pack.get()
+            for number in (1, 22):
+                write("src/space/pack/leaf.py", f"N = {number}")
+                equal(there(call), number)
+            write("private.py", "")
+            import private
+            assert "ModuleNotFoundError" in there(lambda: private)
+        """)
+
+    def test_monkeypatches_go_along_and_leave_the_state_of_the_module_alone(self) -> None:
+        self.check("""
+            write("m.py", "RATE = 1\\nn = 0\\ndef f(): return 1\\nclass C:\\n  def get(self): return 1\\n"
+                          "def all(): return RATE, f(), C().get()\\ndef count():\\n  global n\\n  n += 1\\n  return n")
+            import m
+            equal(there(m.count), 1)
+            original, m.f, m.RATE, m.C.get = m.f, lambda: FACTOR, 3, lambda self: 4
+            FACTOR = 2
+            same(m.all)
+            m.f = original
+            equal(there(m.all), (3, 1, 4))
+            m.f.__code__ = (lambda: 5).__code__  # As autoreload does.
+            same(m.all)
+            write("other.py", "")
+            import other
+            equal(there(m.count), 2)
+        """)
+
+    def test_globals_of_the_script_stay_until_the_caller_changes_them(self) -> None:
+        self.check("""
+            import functools, xml.dom.minidom
+            MODEL, STATE, CONFIG = None, {}, {"rate": 1}
+            @functools.lru_cache
+            def load(): return os.urandom(8)
+            def initialize():
+                global MODEL
+                MODEL = STATE["model"] = load()
+                return MODEL
+            def use(): return MODEL, STATE["model"], load(), CONFIG["rate"]
+            model = there(initialize)
+            equal(there(use), (model, model, model, 1))
+            there(use)
+            equal(worker.update, None)
+            CONFIG["rate"] = 2
+            equal(there(use), (model, model, model, 2))
+            equal(list(worker.update.globals), ["CONFIG"])
+            equal(there(lambda: xml.dom.minidom.__name__), "xml.dom.minidom")
+        """)
+
+    def test_globals_that_share_an_object_or_contain_a_function_stay_consistent(self) -> None:
+        self.check("""
+            weights = [0]
+            optimizer = {"weights": weights}
+            equal(there(lambda: weights), [0])
+            equal(there(lambda: optimizer["weights"] is weights), True)
+            for number in (1, 2):
+                exec(f"def f(): return {number}")
+                table = {"f": f}
+                equal(there(lambda: table["f"]()), number)
+        """)
+
+    def test_result_is_an_instance_of_the_callers_class_which_stays_as_it_is(self) -> None:
+        self.check("""
+            import dataclasses, enum
+            class Color(enum.Enum):
+                RED = 1
+            @dataclasses.dataclass
+            class Point:
+                x: object
+                def moved(self): return Point((self.x, Color.RED))
+            method = Point.moved
+            equal(there(Point.moved, Point(1)), Point((1, Color.RED)))
+            equal(Point.moved, method)
+            equal(there(lambda: lambda: Point(2))(), Point(2))
+        """)
+
+    def test_traceback_has_the_lines_that_ran(self) -> None:
+        self.check("""
+            write("m.py", "def f(): return 1 / 0")
+            import m
+            write("m.py", "pass")
+            def call():
+                return m.f() + 1
+            trace = there(call)
+            assert "return m.f() + 1" in trace and "return 1 / 0" in trace, trace
+        """)
+
+
+if __name__ == "__main__":
+    unittest.main()
