@@ -69,7 +69,7 @@ class Launcher:
         return Run(self.peer, self.watchdog, self.peer.json("POST", "jobs", request, key=key, patience=0))
 
     def _resolve(self, names: Collection[str]) -> list[str]:
-        members = self.peer.json("GET", "members")["items"]
+        members = self.peer.json("GET", "network/members")["items"]
         for name in names:
             if not any(name in (it["name"], it["peerId"]) for it in members):
                 known = ", ".join(sorted(it["name"] or it["peerId"] for it in members))
@@ -79,7 +79,7 @@ class Launcher:
     def _others(self, avoided: Collection[str]) -> list[str]:
         """Returns the other machines that are on. A call with a misspelt import must not wait for one that is off."""
         allowed = self._chosen or self.peer.json("GET", "lenders", patience=0)["trusted"]
-        members = self.peer.json("GET", "members", patience=0)["items"]
+        members = self.peer.json("GET", "network/members", patience=0)["items"]
         usable = [it for it in members if it["self"] or it["connected"]]
         others = {it["peerId"] for it in usable if it["peerId"] in allowed or (it["self"] and not self._chosen)}
         lending = {it["peerId"] for it in self.peer.json("GET", "workers")["items"] if "run" in it["workTypes"]}
