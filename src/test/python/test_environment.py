@@ -188,6 +188,8 @@ class DescriptionTest(MachineCase):
         self.install_editable("pear", {"_pear.pth": f"{self.root}/clone\n"})
         self.assertEqual(self.sent_modules(), ["pear/__init__.py", "pear/data/a.csv", "peel.py"])
         self.assertEqual(self.run_there("import pear; print(pear.text)"), ("edited", ""))
+        with mock.patch.object(Path, "cwd", lambda: self.root / "clone"):
+            self.assertEqual(self.sent_modules(), [])
 
     def test_editable_distribution_with_an_import_hook_sends_what_the_hook_finds(self):
         write(self.root / "clone", {"lib/__init__.py": "", "lib/core.py": ""})

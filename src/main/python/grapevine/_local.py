@@ -24,6 +24,8 @@ def files_of(distribution: Distribution) -> Iterator[tuple[str, Path]]:
             yield path, site / path
     if is_editable:
         for name, source in _editable_modules(distribution).items():
+            if source.resolve().is_relative_to(Path.cwd()):
+                continue  # It goes along with the project, whose rules may leave some of its files out.
             for file in _walk(source) if source.is_dir() else [source]:
                 yield Path(name, file.relative_to(source)).as_posix(), file
 
