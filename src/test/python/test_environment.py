@@ -236,6 +236,12 @@ class BuildTest(MachineCase):
         (self.bin / "uv").unlink()
         self.assertEqual(self.run_there("import apple; print(apple.text)"), ("red", ""))
 
+    def test_machine_with_only_uv_uses_the_python_that_uv_has_installed_for_its_owner(self):
+        managed = self.root / "share/uv/python/cpython-{}.{}.0-linux/bin".format(*sys.version_info)
+        managed.mkdir(parents=True)
+        (self.bin / PYTHON).rename(managed / PYTHON)
+        self.assertEqual(self.run_there("import apple; print(apple.text)")[0], "red")
+
     def test_environment_has_bytecode(self):
         self.run_there("")
         self.assertTrue(list(self.kept.glob("*/venv/lib/*/site-packages/__pycache__/apple.*.pyc")))

@@ -48,7 +48,11 @@ if ! { [ -e "$kept/ready.json" ] && [ -x "$python" ]; }; then
   if command -v uv >/dev/null; then
     # Like pip, uv should trust the certificates that the machine's owner has added. The setting has had two names.
     [ -d /etc/ssl/certs ] && export UV_NATIVE_TLS="${UV_NATIVE_TLS:-1}" UV_SYSTEM_CERTS="${UV_SYSTEM_CERTS:-1}"
-    python=$(cd / && uv run --quiet --no-project --python "$version" python -c 'import sys; print(sys.executable)')
+    # PATH begins with the owner's ~/.local/bin. uv has another home here, and would download the owner's Python again.
+    search=$PATH first=${PATH%%:*}
+    for bin in "${first%/bin}/share/uv/python/cpython-$version".*/bin; do search=$search:$bin; done
+    where='import sys; print(sys.executable)'
+    python=$(cd / && PATH=$search uv run --quiet --no-project --python "$version" python -c "$where")
   fi
   for name in "python$version" python3; do
     if [ -z "$python" ] && "$name" -c "import sys; sys.exit('%d.%d' % sys.version_info[:2] != '$version')" 2>/dev/null
