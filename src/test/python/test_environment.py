@@ -306,8 +306,9 @@ class RemovalTest(MachineCase):
     def test_removal_leaves_the_five_most_recent_environments_and_those_in_use(self):
         now = self.root.stat().st_mtime
         for age, name in enumerate(["a", "b.removed-1", "c", "d", "e", "f", "g", "used"]):
-            write(self.kept / name, {"use.lock": "", "venv/pyvenv.cfg": ""})
+            write(self.kept / name, {"use.lock": "", "ready.json": ""})
             os.utime(self.kept / name, (now - age * 10, now - age * 10))
+        write(self.kept / "failed", {"failure.txt": ""})
         with open(self.kept / "used/use.lock") as lock:
             fcntl.flock(lock, fcntl.LOCK_SH)
             _launcher.remove_old(self.kept)

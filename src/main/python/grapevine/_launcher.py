@@ -116,11 +116,12 @@ def _build(folder: Path, description: Description, lock: int, began: int) -> Non
 
 
 def remove_old(environments: Path) -> None:
-    """Removes the least recently used environments beyond the limits, unless a worker is in them."""
+    """Removes failed builds and the least recently used environments beyond the limits, unless they are in use."""
     used = {}
     for folder in environments.iterdir():
         with contextlib.suppress(OSError):
-            used[folder] = 0 if folder.suffix else folder.stat().st_mtime
+            is_remnant = folder.suffix or not (folder / "ready.json").exists()
+            used[folder] = 0 if is_remnant else folder.stat().st_mtime
     for rank, folder in enumerate(sorted(used, key=used.__getitem__, reverse=True)):
         if rank >= _KEPT_MAX or time.time() - used[folder] > _KEPT_SECONDS_MAX:
             with contextlib.suppress(OSError), open(folder / "use.lock", "a") as lock:
