@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import collections
 import gc
 import os
 import pickle
@@ -13,10 +14,13 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
 
-from grapevine import _buffer_store, _buffers
+from grapevine import _buffer_cache, _buffer_store, _buffers
+from grapevine import _protocol as protocol
 from grapevine._buffer_cache import BufferCache
 from grapevine._buffer_store import CHUNK, BufferStore, Reference
 from grapevine._buffers import LARGE, Assembly, Split
+from grapevine._protocol import Message
+from grapevine._transfers import PoolTransfers, WorkerTransfers, send_value
 
 
 class Array:
@@ -52,6 +56,7 @@ class SplitTest(unittest.TestCase):
                 loaded = pickle.loads(pickled)
 
                 self.assertLess(len(pickled), 500)
+                self.assertTrue(_buffers.has_references(pickled))
                 self.assertTrue(loaded == (1, value, value))
                 self.assertIs(loaded[1], loaded[2])
 
@@ -144,6 +149,16 @@ class BufferCacheTest(unittest.TestCase):
         self.assertEqual(len(self.fetched), 1)
         self.assertEqual(os.listdir(self.folder), [self.references[0].digest])
 
+    def test_worker_fetches_for_itself_when_another_one_has_stalled(self) -> None:
+        def stall(reference: Reference) -> Iterator[bytes | memoryview]:
+            with mock.patch.object(_buffer_cache, "_STALL_SECONDS_MAX", 0):
+                self.assertTrue(self.cache().map(reference)[:] == content())
+            return self.fetch(reference)
+
+        BufferCache(stall, self.folder).map(self.references[0])
+
+        self.assertEqual(os.listdir(self.folder), [self.references[0].digest])
+
     def test_write_of_a_call_reaches_no_other_call(self) -> None:
         cache = self.cache()
         for _ in range(3):
@@ -181,6 +196,46 @@ class BufferCacheTest(unittest.TestCase):
 
         self.assertEqual(self.stored(), [False, True, False])
         self.assertTrue(mapping[:] == content(0))
+
+
+class TransfersTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.to_worker: collections.deque[Message] = collections.deque()
+        self.most_under_way = 0
+        self.pool = PoolTransfers(self.to_worker.extend)
+        self.worker = WorkerTransfers(self.received(), lambda message: self.pool.handle([message]))
+
+    def received(self) -> Iterator[Message]:
+        while self.to_worker:
+            self.most_under_way = max(self.most_under_way, len(self.to_worker))
+            yield self.to_worker.popleft()
+
+    def test_worker_fetches_a_buffer_within_its_window(self) -> None:
+        data = bytes(content() * 6)
+        buffer = _buffers.store.keep(memoryview(data))
+
+        self.assertTrue(b"".join(self.worker.fetch(buffer.reference)) == data)
+        self.assertEqual(self.most_under_way, 8)
+
+    def test_fetch_keeps_a_call_for_later_and_skips_the_chunks_of_a_crashed_one(self) -> None:
+        buffer = _buffers.store.keep(memoryview(content()))
+        stale, call = Message(protocol.CHUNK, ("other", 0), b"x"), Message(protocol.CALL)
+        self.to_worker += (stale, call)
+
+        self.assertTrue(b"".join(self.worker.fetch(buffer.reference)) == content())
+        self.to_worker.append(stale)
+        self.assertEqual(list(self.worker.other_messages()), [call])
+
+    def test_fetch_of_a_buffer_that_the_pool_lacks_fails(self) -> None:
+        self.assertRaises(ConnectionError, list, self.worker.fetch(Reference("0" * 64, LARGE)))
+
+    def test_large_result_arrives_in_the_parts_of_its_message(self) -> None:
+        sent: list[Message] = []
+        body = send_value(split(Array(content())), sent.append)
+
+        [returned] = self.pool.handle([*sent, Message(protocol.RETURNED, (), body)])
+
+        self.assertTrue(pickle.loads(returned.parts[0], buffers=returned.parts[1:]).data == content())
 
 
 if __name__ == "__main__":

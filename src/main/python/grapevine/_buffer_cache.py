@@ -135,14 +135,15 @@ def _locked_draft(path: Path) -> Iterator[BinaryIO]:
 def _await_lock(draft: BinaryIO) -> bool:
     """Gives up when the holder writes no more. Its pool may be suspended, while that of this worker is not."""
     size, grown_at = 0, time.monotonic()
-    while (waited := time.monotonic() - grown_at) < _STALL_SECONDS_MAX:
+    while True:
         with contextlib.suppress(BlockingIOError):
             fcntl.flock(draft, fcntl.LOCK_EX | fcntl.LOCK_NB)
             return True
-        time.sleep(max(0.004, waited / 50))
         if (now := os.fstat(draft.fileno()).st_size) != size:
             size, grown_at = now, time.monotonic()
-    return False
+        if (waited := time.monotonic() - grown_at) >= _STALL_SECONDS_MAX:
+            return False
+        time.sleep(max(0.004, waited / 50))
 
 
 def _remove_unless_locked(path: Path) -> bool:

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.ProcessBuilder.Redirect;
+import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -144,6 +145,25 @@ class SandboxContractTest {
 
     assertThat(output("echo '%s' >a.py; %s a.py".formatted(script, PYTHON)))
         .isEqualTo("[1]\nterminal\n");
+  }
+
+  @Test
+  void peerReachesTheSocketOnWhichTheCommandListens() throws Exception {
+    assumeProgram(PYTHON);
+    String server =
+        """
+        import os, socket
+        listener = socket.create_server(os.environ["GRAPEVINE_SOCKET"], family=socket.AF_UNIX)
+        listener.accept()[0].sendall(b"hello")
+        """;
+    var payload = SandboxedCommand.payload(PYTHON + " -c '" + server + "'").put("socket", true);
+    var readable = new ReadablePaths(Programs.readable(List.of()), List.of());
+    RunSocket socket = new RunSocket(run.resolve("tmp"), SandboxedCommand.PATIENCE);
+
+    try (var _ = new SandboxedCommand(level, run, Optional.empty(), readable, payload);
+        var connection = Channels.newInputStream(socket.awaitConnection())) {
+      assertThat(connection).hasContent("hello");
+    }
   }
 
   @Test
