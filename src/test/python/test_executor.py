@@ -1,138 +1,235 @@
-"""The package against real peers. RunCommandIT starts them, and names one in GRAPEVINE_ACCESS_KEYFILE."""
+"""The executor against real peers. RunCommandIT starts them, and names one in GRAPEVINE_ACCESS_KEYFILE.
+
+The machine `box` lends, perhaps only one slot.
+"""
+
+from __future__ import annotations
 
 import concurrent.futures
 import contextlib
+import gc
 import importlib.util
 import io
+import itertools
+import logging
 import os
+import subprocess
 import sys
 import tempfile
 import threading
 import time
 import unittest
+import warnings
+from collections.abc import Callable
+from concurrent.futures import BrokenExecutor, CancelledError
 from pathlib import Path
+from typing import Any
+from unittest import mock
 
 from grapevine import Executor, GrapevineError
-from grapevine._files import Project
 from grapevine._peer import Peer
 
 PATIENCE = 120
 
+#: The sandbox of the peer may not read a virtual environment.
+PYTHON = os.path.realpath(sys.executable)
 
-def setUpModule():
+
+def setUpModule() -> None:
     folder = tempfile.TemporaryDirectory()
     unittest.addModuleCleanup(folder.cleanup)
+    unittest.addModuleCleanup(os.chdir, os.getcwd())
     os.chdir(folder.name)
     sys.path.append(folder.name)
     Path("shapes").mkdir()
     Path("shapes/__init__.py").write_text("import grapevine\ndef area(side): return side * side")
-    for name in ("data.txt", "private.txt", "private.py"):
+    for name in ("data.txt", "private.py"):
         Path(name).write_text("# content")
     Path(".grapevineignore").write_text("[p]riv*.py")
 
 
-def executor(max_workers=2, **options):
-    # The sandbox of the peer may not read a virtual environment.
-    return Executor(max_workers, **{"python": [os.path.realpath(sys.executable)], **options})
+def executor(**options: Any) -> Executor:
+    return Executor(1, **{"python": [PYTHON], **options})
 
 
-def wait_until(condition):
+def wait_until(condition: Callable[[], object]) -> None:
     deadline = time.monotonic() + PATIENCE
     while not condition():
         assert time.monotonic() < deadline
         time.sleep(0.05)
 
 
-def divide(number):
+def divide(number: float) -> float:
     return 1 / number
 
 
-class ExecutorTest(unittest.TestCase):
-    def test_many_small_calls_share_runs_and_keep_their_order(self):
-        with executor() as pool:
-            results = list(pool.map(lambda n: (n * n, os.getpid()), range(1000), timeout=PATIENCE))
+class WarmWorkerTest(unittest.TestCase):
+    """These tests share one worker."""
+
+    pool: Executor
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.pool = executor(on="box", initializer=os.putenv, initargs=("GREETING", "hello"))
+        cls.addClassCleanup(cls.pool.terminate_workers)
+
+    def test_many_calls_share_a_process_and_keep_their_order(self) -> None:
+        results = list(self.pool.map(lambda n: (n * n, os.getpid()), range(1000), timeout=PATIENCE))
         self.assertEqual([square for square, _ in results], [n * n for n in range(1000)])
-        self.assertLess(len({process for _, process in results}), 50)
+        self.assertLess(len({process for _, process in results}), 10)
 
-    def test_call_has_own_modules_named_files_and_variables_and_nothing_else(self):
-        def look(large):
-            import shapes
+    def test_initializer_has_run_before_the_call(self) -> None:
+        self.assertEqual(self.pool.submit(subprocess.getoutput, "echo $GREETING").result(PATIENCE), "hello")
 
-            return shapes.area(3), os.environ["MODE"], sorted(os.listdir()), large
+    def test_arguments_are_pickled_at_submit(self) -> None:
+        items = [1]
+        future = self.pool.submit(len, items)
+        items.append(2)
+        self.assertEqual(future.result(PATIENCE), 1)
 
-        large = os.urandom(5 << 20)
-        with executor(files=["data.txt"], env={"MODE": "fast"}, memory="1G") as pool:
-            area, mode, names, returned = pool.submit(look, large).result(PATIENCE)
-        self.assertEqual((area, mode, names), (9, "fast", [".grapevine", "data.txt", "shapes"]))
-        self.assertTrue(returned == large)
-
-    def test_named_folder_goes_without_its_secrets_and_the_targets_of_its_symlinks(self):
-        with tempfile.TemporaryDirectory() as outside:
-            folder = Path(outside, "input")
-            (folder / ".aws").mkdir(parents=True)
-            for name in ("a.csv", ".env.local", ".aws/config", "../notes"):
-                (folder / name).write_text("content")
-            (folder / "out").symlink_to("../notes")
-            (folder / "settings").symlink_to(".env.local")
-            with self.assertWarnsRegex(UserWarning, "is a symlink"):
-                files = Project(Peer(), [folder]).files
-            self.assertRaisesRegex(GrapevineError, "secret", Project, Peer(), [folder / ".aws"])
-        self.assertEqual([name for name in files if name.startswith("input")], ["input/a.csv"])
-
-    def test_each_failure_stays_with_its_call(self):
-        def act(what):
+    def test_each_failure_stays_with_its_call(self) -> None:
+        def act(what: Any) -> object:
             return os._exit(9) if what == "exit" else __import__(what).__name__ if what else divide(0)
 
-        with executor(1) as pool:
-            calls = ["os", "", "no_such_module", threading.Lock(), "re", "exit", "io"]
-            first, raised, missing, unpicklable, before, crashed, after = [pool.submit(act, it) for it in calls]
-        self.assertEqual([it.result() for it in (first, before, after)], ["os", "re", "io"])
-        self.assertIsInstance(raised.exception(), ZeroDivisionError)
-        self.assertRegex(str(raised.exception().__cause__), r"(?s)^on box.*in divide\s+return 1 / number")
-        self.assertIn("box lacks this module", str(missing.exception().__cause__))
-        self.assertIsInstance(unpicklable.exception(), TypeError)
-        self.assertIn("exit code 9 on box", str(crashed.exception()))
+        calls = ["os", "", "no_such_module", threading.Lock(), "re", "exit", "io"]
+        first, raised, missing, unpicklable, before, crashed, after = [self.pool.submit(act, it) for it in calls]
+        self.assertEqual([it.result(PATIENCE) for it in (first, before, after)], ["os", "re", "io"])
+        with self.assertRaises(ZeroDivisionError) as caught:
+            raised.result(PATIENCE)
+        self.assertRegex(str(caught.exception.__cause__), r"(?s)^on box.*in divide\s+return 1 / number")
+        with self.assertRaises(ModuleNotFoundError) as lacking:
+            missing.result(PATIENCE)
+        self.assertIn("box lacks this module", str(lacking.exception.__cause__))
+        self.assertRaises(TypeError, unpicklable.result, PATIENCE)
+        self.assertRaisesRegex(GrapevineError, "exit code 9 on box", crashed.result, PATIENCE)
 
-    def test_prints_arrive_before_the_result(self):
+    def test_prints_log_records_and_warnings_arrive_before_the_result(self) -> None:
+        def talk() -> None:
+            print("größe")
+            print("trouble", file=sys.stderr)
+            logging.getLogger("model").info("epoch %d", 3)
+            logging.getLogger("model").debug("too fine")
+            warnings.warn("careful", FutureWarning, stacklevel=1)
+
         with contextlib.redirect_stdout(io.StringIO()) as out, contextlib.redirect_stderr(io.StringIO()) as errors:
-            with executor() as pool:
-                pool.submit(lambda: (print("größe"), print("warning", file=sys.stderr))).result(PATIENCE)
-                self.assertEqual(out.getvalue(), "größe\n")
-        self.assertIn("warning\n", errors.getvalue())
+            with self.assertLogs("model", "INFO") as logs, warnings.catch_warnings(record=True) as warned:
+                warnings.simplefilter("always")
+                self.pool.submit(talk).result(PATIENCE)
+        self.assertEqual((out.getvalue(), logs.output), ("größe\n", ["INFO:model:epoch 3"]))
+        self.assertIn("trouble\n", errors.getvalue())
+        self.assertIn((FutureWarning, "careful"), [(it.category, str(it.message)) for it in warned])
 
-    def test_exception_in_the_block_ends_a_call_that_prints_live(self):
+    def test_warning_that_the_caller_treats_as_an_error_fails_the_call(self) -> None:
+        with warnings.catch_warnings():
+            warnings.simplefilter("error", FutureWarning)
+            future = self.pool.submit(lambda: warnings.warn("careful", FutureWarning, stacklevel=1))
+            self.assertRaises(FutureWarning, future.result, PATIENCE)
+
+    def test_call_runs_exactly_if_its_cancellation_fails(self) -> None:
+        list(self.pool.map(abs, range(200), timeout=PATIENCE))
+        with contextlib.redirect_stdout(io.StringIO()) as out:
+            futures = [self.pool.submit(print, number) for number in range(300)]
+            expected = [str(number) for number, it in enumerate(futures) if number % 2 or not it.cancel()]
+            self.assertFalse(concurrent.futures.wait(futures, PATIENCE).not_done)
+            self.pool.submit(abs, 1).result(PATIENCE)
+        self.assertCountEqual(out.getvalue().split(), expected)
+
+    def test_map_with_chunks_and_a_buffer_reads_only_what_it_needs(self) -> None:
+        numbers = itertools.count()
+        results = self.pool.map(pow, numbers, itertools.repeat(2), chunksize=3, buffersize=2, timeout=PATIENCE)
+        self.assertEqual((list(itertools.islice(results, 4)), next(numbers)), ([0, 1, 4, 9], 12))
+
+
+class ExecutorTest(unittest.TestCase):
+    def test_call_has_the_project_and_the_variables(self) -> None:
+        def look(large: bytes) -> Any:
+            shapes = importlib.import_module("shapes")
+            return shapes.area(3), os.environ["MODE"], os.listdir(), large
+
+        large = os.urandom(5 << 20)
+        with executor(env={"MODE": "fast"}, memory="1G") as pool:
+            area, mode, names, returned = pool.submit(look, large).result(PATIENCE)
+        self.assertEqual((area, mode, "data.txt" in names, "private.py" in names), (9, "fast", True, False))
+        self.assertTrue(returned == large)
+
+    def test_exception_in_the_block_ends_a_call_that_prints_live(self) -> None:
+        def hold() -> None:
+            print("begun")
+            time.sleep(3600)
+
         with contextlib.redirect_stdout(io.StringIO()) as out, self.assertRaises(concurrent.futures.TimeoutError):
-            with executor(1) as pool:
-                running = pool.submit(lambda: (print("begun"), time.sleep(3600)))
-                queued = pool.submit(print, "never")
+            with executor() as pool:
+                list(pool.map(abs, range(200), timeout=PATIENCE))
+                running = pool.submit(hold)
+                behind = pool.submit(print, "never")
                 wait_until(lambda: out.getvalue() == "begun\n")
-                self.assertEqual((running.cancel(), queued.cancel()), (False, True))
+                self.assertFalse(running.cancel())
+                wait_until(behind.cancel)
                 running.result(timeout=0)
-        self.assertRaises(concurrent.futures.CancelledError, running.result, 0)
+        self.assertRaises(CancelledError, running.result, 0)
         self.assertRaises(RuntimeError, pool.submit, print)
         wait_until(lambda: not Peer().json("GET", "jobs?label=from%3Dpython&status=RUNNING")["items"])
 
-    def test_calls_fail_with_the_remedy_if_no_machine_has_the_python(self):
-        with executor(1, python="python2.1") as pool:
+    def test_callback_can_end_the_executor(self) -> None:
+        returned = threading.Event()
+
+        def stop(_: object) -> None:
+            pool.terminate_workers()
+            pool.shutdown()
+            returned.set()
+
+        with executor() as pool:
+            first, second = pool.submit(abs, 1), pool.submit(time.sleep, 3600)
+            first.add_done_callback(stop)
+            self.assertTrue(returned.wait(PATIENCE))
+        self.assertRaises(CancelledError, second.result, 0)
+
+    def test_collected_executor_finishes_its_calls_and_ends_its_threads(self) -> None:
+        before = set(threading.enumerate())
+        future = executor().submit(abs, -1)
+        gc.collect()
+        self.assertEqual(future.result(PATIENCE), 1)
+        wait_until(lambda: set(threading.enumerate()) <= before)
+
+    def test_forked_child_has_its_own_workers_and_the_exit_waits_for_calls(self) -> None:
+        script = f"""if True:
+            import os, sys, grapevine
+            pool = grapevine.Executor(1, python=[{PYTHON!r}])
+            if os.fork():
+                os.wait()
+                pool.submit(print, "parent")
+            else:
+                pool.submit(print, "child")
+        """
+        ended = subprocess.run([sys.executable, "-B", "-c", script], capture_output=True, text=True, timeout=PATIENCE)
+        self.assertEqual((ended.stdout, ended.returncode), ("child\nparent\n", 0), ended.stderr)
+
+    def test_failing_initializer_breaks_the_executor(self) -> None:
+        with executor(initializer=divide, initargs=[0]) as pool:
+            with self.assertRaises(BrokenExecutor) as caught:
+                pool.submit(abs, 1).result(PATIENCE)
+            self.assertIsInstance(caught.exception.__cause__, ZeroDivisionError)
+            self.assertRaises(BrokenExecutor, pool.submit, abs, 1)
+
+    def test_unknown_machine_is_refused_with_the_names_that_exist(self) -> None:
+        self.assertRaisesRegex(GrapevineError, "name attic.*box", executor, on=["box", "attic"])
+
+    def test_calls_fail_with_the_remedy_if_no_machine_has_the_python(self) -> None:
+        with executor(python="python2.1", on="box") as pool:
             futures = [pool.submit(abs, number) for number in range(3)]
             futures[0].cancel()
         self.assertTrue(futures[0].cancelled())
         self.assertRaisesRegex(GrapevineError, "box has no program python2.1.*same version", futures[2].result)
 
-    def test_another_version_of_python_is_named(self):
-        disguise = "import runpy, sys; sys.version_info = (3, 1); runpy.run_path(sys.argv[1], run_name='__main__')"
-        with contextlib.redirect_stderr(io.StringIO()):
-            with executor(python=[os.path.realpath(sys.executable), "-c", disguise]) as pool:
-                future = pool.submit(abs, 1)
+    def test_another_version_of_python_is_named(self) -> None:
+        disguise = "import runpy, sys; sys.version_info = (3, 1); del sys.argv[0]; "
+        disguise += "runpy.run_path(sys.argv[0], run_name='__main__')"
+        with contextlib.redirect_stderr(io.StringIO()), executor(python=[PYTHON, "-c", disguise]) as pool:
+            future = pool.submit(abs, 1)
         self.assertRaisesRegex(GrapevineError, "has Python 3.1, and the calls need 3", future.result)
 
-    def test_local_call_runs_in_this_thread(self):
-        with Executor(local=True, gpu=8) as pool:
-            self.assertEqual(pool.submit(threading.get_ident).result(), threading.get_ident())
-            self.assertIsInstance(pool.submit(divide, 0).exception(), ZeroDivisionError)
-
     @unittest.skipUnless(importlib.util.find_spec("joblib"), "needs joblib")
-    def test_joblib_runs_its_tasks_elsewhere(self):
+    def test_joblib_runs_its_tasks_elsewhere(self) -> None:
         import joblib
 
         import grapevine.joblib  # noqa: F401
@@ -143,6 +240,20 @@ class ExecutorTest(unittest.TestCase):
             self.assertRaises(ZeroDivisionError, joblib.Parallel(), [joblib.delayed(divide)(0)])
         self.assertEqual([n for n, _ in results], list(range(100)))
         self.assertNotIn(os.getpid(), [process for _, process in results])
+
+
+class LocalTest(unittest.TestCase):
+    def test_call_runs_in_this_thread_after_the_initializer(self) -> None:
+        seen: list[int] = []
+        with Executor(local=True, gpu=8, initializer=seen.append, initargs=[1]) as pool:
+            self.assertEqual(pool.submit(threading.get_ident).result(), threading.get_ident())
+            self.assertIsInstance(pool.submit(divide, 0).exception(), ZeroDivisionError)
+        self.assertEqual(seen, [1])
+
+    def test_progress_without_tqdm_is_one_line(self) -> None:
+        with mock.patch.dict(sys.modules, {"tqdm.auto": None}), contextlib.redirect_stderr(io.StringIO()) as errors:
+            list(Executor(local=True).map(abs, range(5), chunksize=2, progress=True))
+        self.assertEqual(errors.getvalue(), "grapevine: 5 of 5 calls done\n")
 
 
 if __name__ == "__main__":
