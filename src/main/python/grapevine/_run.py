@@ -82,7 +82,7 @@ class Launcher:
         members = self.peer.json("GET", "network/members", patience=0)["items"]
         usable = [it for it in members if it["self"] or it["connected"]]
         others = {it["peerId"] for it in usable if it["peerId"] in allowed or (it["self"] and not self._chosen)}
-        lending = {it["peerId"] for it in self.peer.json("GET", "workers")["items"] if "run" in it["workTypes"]}
+        lending = {it["peerId"] for it in self.peer.json("GET", "workers?type=run&limit=100", patience=0)["items"]}
         if found := sorted((others & lending).difference(avoided)):
             return found
         raise NoMachineError("No other machine can run the calls.")
