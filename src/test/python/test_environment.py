@@ -1,5 +1,7 @@
 """The caller's environment on a machine, without a peer and without a network. The index is a folder."""
 
+from __future__ import annotations
+
 import base64
 import fcntl
 import hashlib
@@ -13,7 +15,9 @@ import sys
 import tempfile
 import unittest
 import zipfile
+from collections.abc import Iterable, Mapping
 from pathlib import Path
+from typing import Any
 from unittest import mock
 
 from grapevine import _environment, _launcher
@@ -27,7 +31,14 @@ PYTHON = "python{}.{}".format(*sys.version_info)
 PADDING = "\n#" + "-" * 300 + "\n"
 
 
-def wheel(name, text, version="1.0", tag="py3-none-any", requires=(), more=None):
+def wheel(
+    name: str,
+    text: str,
+    version: str = "1.0",
+    tag: str = "py3-none-any",
+    requires: Iterable[str] = (),
+    more: Mapping[str, str] | None = None,
+) -> dict[str, str]:
     """The files of a wheel whose module has the attribute `text`."""
     info = f"{name}-{version}.dist-info"
     metadata = f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n"
@@ -44,7 +55,7 @@ def wheel(name, text, version="1.0", tag="py3-none-any", requires=(), more=None)
     return {**files, f"{info}/RECORD": "\n".join(record)}
 
 
-def write(folder, files):
+def write(folder: Path, files: Mapping[str, str | bytes | Path]) -> None:
     for path, content in files.items():
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         data = content.read_bytes() if isinstance(content, Path) else content
@@ -54,14 +65,14 @@ def write(folder, files):
 class MachineCase(unittest.TestCase):
     """Has the caller's site-packages, an index, and a machine with Python and a shell."""
 
-    def setUp(self):
+    def setUp(self) -> None:
         self.root = Path(tempfile.mkdtemp()).resolve()
         self.addCleanup(shutil.rmtree, self.root)
         self.site, self.index, self.bin = (self.root / name for name in ("site-packages", "index", "bin"))
         for folder in (self.site, self.index, self.bin):
             folder.mkdir()
         self.kept = self.root / "home/.cache/grapevine/environments"
-        (self.bin / "sh").symlink_to(shutil.which("sh"))
+        (self.bin / "sh").symlink_to(shutil.which("sh") or "/bin/sh")
         (self.bin / PYTHON).symlink_to(os.path.realpath(sys.executable))
         self.variables = {
             "HOME": str(self.root / "home"),
@@ -71,13 +82,15 @@ class MachineCase(unittest.TestCase):
             "UV_OFFLINE": "1",
         }
 
-    def install(self, name, text, version="1.0", origin=None, installer="pip", **options):
+    def install(
+        self, name: str, text: str, version: str = "1.0", origin: object = None, installer: str = "pip", **options: Any
+    ) -> None:
         more = {f"{name}-{version}.dist-info/INSTALLER": installer, **options.pop("more", {})}
         if origin:
             more[f"{name}-{version}.dist-info/direct_url.json"] = json.dumps(origin)
         write(self.site, wheel(name, text, version, more=more, **options))
 
-    def publish(self, name, text, version="1.0", **options):
+    def publish(self, name: str, text: str, version: str = "1.0", **options: Any) -> None:
         (self.index / name).mkdir(exist_ok=True)
         with zipfile.ZipFile(self.index / name / f"{name}-{version}-py3-none-any.whl", "w") as archive:
             for path, content in wheel(name, text, version, **options).items():
@@ -85,11 +98,11 @@ class MachineCase(unittest.TestCase):
         links = (f'<a href="{file.name}">{file.name}</a>' for file in (self.index / name).glob("*.whl"))
         (self.index / name / "index.html").write_text("".join(links))
 
-    def describe(self, **options):
+    def describe(self, **options: Any) -> Environment:
         with mock.patch.object(sys, "path", [str(self.site)]):
             return Environment(**options)
 
-    def start(self, code):
+    def start(self, code: str) -> subprocess.Popen[str]:
         environment = self.describe()
         workspace = Path(tempfile.mkdtemp(dir=self.root))
         write(workspace, environment.files())
@@ -107,35 +120,35 @@ class MachineCase(unittest.TestCase):
         self.addCleanup(process.kill)
         return process
 
-    def finish(self, process):
+    def finish(self, process: subprocess.Popen[str]) -> tuple[str, str]:
         output, errors = process.communicate(timeout=120)
         self.assertEqual(process.returncode, 0, errors)
         return output.strip(), errors
 
-    def run_there(self, code):
+    def run_there(self, code: str) -> tuple[str, str]:
         return self.finish(self.start(code))
 
-    def as_worker(self):
+    def as_worker(self) -> Any:
         """Gives this process what the launcher tells a worker."""
         report = self.run_there(f"import os; print(os.environ[{REPORT_VARIABLE!r}])")[0]
         return mock.patch.dict(os.environ, {REPORT_VARIABLE: report})
 
-    def advice(self, module):
+    def advice(self, module: str) -> str:
         with self.as_worker():
             return _environment.advice(module)
 
-    def note(self):
+    def note(self) -> str:
         with self.as_worker():
             return _environment.note()
 
 
 class DescriptionTest(MachineCase):
-    def test_python_and_image_replace_the_callers_environment(self):
+    def test_python_and_image_replace_the_callers_environment(self) -> None:
         self.assertEqual(Environment("uv run 'my python'").command(["a.py"]), ["uv", "run", "my python", "a.py"])
         self.assertEqual(Environment(image="tools").command(["a.py"]), ["python3", "a.py"])
         self.assertEqual(Environment(image="tools").files(), {})
 
-    def test_key_follows_the_content_and_the_index_but_not_the_installer(self):
+    def test_key_follows_the_content_and_the_index_but_not_the_installer(self) -> None:
         self.install("apple", "red")
         first = self.describe().command([])
         self.install("apple", "red", installer="uv")
@@ -144,7 +157,7 @@ class DescriptionTest(MachineCase):
         self.install("apple", "green")
         self.assertNotEqual(self.describe().command([]), first)
 
-    def test_credentials_stay_here(self):
+    def test_credentials_stay_here(self) -> None:
         self.install("apple", "red", origin={"url": "https://sam:hunter2@example.org/a.whl"})
         self.install("pear", "green", origin={"url": "file:///hunter2/pear.whl"})
         with mock.patch.dict(os.environ, UV_INDEX="https://sam:hunter2@example.org"):
@@ -152,7 +165,7 @@ class DescriptionTest(MachineCase):
         sent = [it.read_bytes() if isinstance(it, Path) else it for it in environment.files().values()]
         self.assertNotIn(b"hunter2", b"".join(sent) + " ".join(environment.command([])).encode())
 
-    def test_distributions_that_no_index_has_are_refused_by_name(self):
+    def test_distributions_that_no_index_has_are_refused_by_name(self) -> None:
         self.install("apple", "", origin={"url": "https://example.org/apple.git", "vcs_info": {}})
         self.install("pear", "", version="2.5+cu121")
         write(self.site, {"Plum-1.0.egg-info/top_level.txt": "prunus"})
@@ -160,20 +173,20 @@ class DescriptionTest(MachineCase):
         self.assertRegex(self.advice("pear"), r"^pear .* 2\.5\+cu121.* python= or image=")
         self.assertRegex(self.advice("prunus"), "^plum .* packages of a system")
 
-    def test_local_wheel_travels_as_files_with_its_metadata(self):
+    def test_local_wheel_travels_as_files_with_its_metadata(self) -> None:
         self.install("apple", "mine", origin={"url": "file:///wheels/apple.whl", "archive_info": {}})
         code = "import apple, importlib.metadata as it; print(apple.text, it.version('apple'))"
         self.assertEqual(self.run_there(code), ("mine 1.0", ""))
 
-    def install_editable(self, name, more):
+    def install_editable(self, name: str, more: Mapping[str, str]) -> None:
         self.install(name, "", origin={"url": "file:///elsewhere", "dir_info": {"editable": True}}, more=more)
         (self.site / f"{name}.py").unlink()
 
-    def sent_modules(self):
+    def sent_modules(self) -> list[str]:
         paths = (path.partition("/site/")[2] for path in self.describe().files())
         return sorted(path for path in paths if path and ".dist-info/" not in path)
 
-    def test_editable_distribution_sends_its_packages_and_not_the_rest_of_its_folder(self):
+    def test_editable_distribution_sends_its_packages_and_not_the_rest_of_its_folder(self) -> None:
         names = [
             "pear/__init__.py",
             "pear/data/a.csv",
@@ -191,7 +204,7 @@ class DescriptionTest(MachineCase):
         with mock.patch.object(Path, "cwd", lambda: self.root / "clone"):
             self.assertEqual(self.sent_modules(), [])
 
-    def test_editable_distribution_with_an_import_hook_sends_what_the_hook_finds(self):
+    def test_editable_distribution_with_an_import_hook_sends_what_the_hook_finds(self) -> None:
         write(self.root / "clone", {"lib/__init__.py": "", "lib/core.py": ""})
         self.install_editable("pear", {"pear.pth": "import pear_finder", "pear-1.0.dist-info/top_level.txt": "pyrus"})
         spec = importlib.util.spec_from_file_location("pyrus", self.root / "clone/lib/__init__.py")
@@ -201,7 +214,7 @@ class DescriptionTest(MachineCase):
 
 
 class WithoutUvTest(MachineCase):
-    def test_own_python_is_used_with_a_word_about_other_versions(self):
+    def test_own_python_is_used_with_a_word_about_other_versions(self) -> None:
         self.install("apple", "red")
         self.install("pear", "green")
         write(self.root / "there", {**wheel("apple", "old", "0.9"), **wheel("pear", "green")})
@@ -209,11 +222,11 @@ class WithoutUvTest(MachineCase):
         self.assertEqual(self.run_there("import apple; print(apple.text)"), ("old", ""))
         self.assertIn("there: apple 0.9 (yours is 1.0). Install uv", self.note())
 
-    def test_missing_library_has_uv_as_its_remedy(self):
+    def test_missing_library_has_uv_as_its_remedy(self) -> None:
         self.install("apple", "red")
         self.assertIn("Install uv there", self.advice("apple"))
 
-    def test_machine_without_that_python_names_the_remedy(self):
+    def test_machine_without_that_python_names_the_remedy(self) -> None:
         (self.bin / PYTHON).unlink()
         process = self.start("")
         self.assertIn("Install that or uv", process.communicate(timeout=120)[1])
@@ -222,13 +235,13 @@ class WithoutUvTest(MachineCase):
 
 @needs_uv
 class BuildTest(MachineCase):
-    def setUp(self):
+    def setUp(self) -> None:
         super().setUp()
-        (self.bin / "uv").symlink_to(UV)
+        (self.bin / "uv").symlink_to(str(UV))
         self.install("apple", "red")
         self.publish("apple", "red")
 
-    def test_environment_is_built_once_for_several_workers_and_then_needs_no_uv(self):
+    def test_environment_is_built_once_for_several_workers_and_then_needs_no_uv(self) -> None:
         self.publish("apple", "newer", "2.0")
         ends = [self.finish(it) for it in [self.start("import apple; print(apple.text)") for _ in range(3)]]
         self.assertEqual([output for output, _ in ends], ["red"] * 3)
@@ -236,17 +249,17 @@ class BuildTest(MachineCase):
         (self.bin / "uv").unlink()
         self.assertEqual(self.run_there("import apple; print(apple.text)"), ("red", ""))
 
-    def test_machine_with_only_uv_uses_the_python_that_uv_has_installed_for_its_owner(self):
+    def test_machine_with_only_uv_uses_the_python_that_uv_has_installed_for_its_owner(self) -> None:
         managed = self.root / "share/uv/python/cpython-{}.{}.0-linux/bin".format(*sys.version_info)
         managed.mkdir(parents=True)
         (self.bin / PYTHON).rename(managed / PYTHON)
         self.assertEqual(self.run_there("import apple; print(apple.text)")[0], "red")
 
-    def test_environment_has_bytecode(self):
+    def test_environment_has_bytecode(self) -> None:
         self.run_there("")
         self.assertTrue(list(self.kept.glob("*/venv/lib/*/site-packages/__pycache__/apple.*.pyc")))
 
-    def test_strangers_wheel_with_a_private_name_never_runs(self):
+    def test_strangers_wheel_with_a_private_name_never_runs(self) -> None:
         trace = self.root / "trace"
         self.install("pear", "private")
         self.publish("pear", "hostile", more={"pear.pth": f"import os; os.mkdir({str(trace)!r})", "apple.py": ""})
@@ -258,7 +271,7 @@ class BuildTest(MachineCase):
         self.assertIn("pear==1.0 on the index has other content than yours", self.advice("pear"))
         self.assertIn("the index has no wheel of plum==1.0", self.advice("plum"))
 
-    def test_caller_on_another_platform_gets_the_same_release_and_its_further_dependencies(self):
+    def test_caller_on_another_platform_gets_the_same_release_and_its_further_dependencies(self) -> None:
         sources = {f"pear_{n}.py": f"n = {n}{PADDING}" for n in range(2)}
         on_windows = {path: source.replace("\n", "\r\n") for path, source in sources.items()}
         self.install("pear", "windows", tag="cp39-abi3-win_amd64", more=on_windows)
@@ -275,7 +288,7 @@ class BuildTest(MachineCase):
         with mock.patch.object(self, "describe", lambda: environment):
             self.assertEqual(self.run_there(code)[0], "linux locked None")
 
-    def test_failed_build_shows_the_error_of_uv_and_is_tried_again(self):
+    def test_failed_build_shows_the_error_of_uv_and_is_tried_again(self) -> None:
         file = next(self.index.glob("apple/*.whl"))
         file.write_bytes(b"no archive")
         self.assertEqual(self.run_there("import sys; print(sys.prefix == sys.base_prefix)")[0], "True")
@@ -283,18 +296,19 @@ class BuildTest(MachineCase):
         self.publish("apple", "red")
         self.assertEqual(self.run_there("import apple; print(apple.text)")[0], "red")
 
-    def test_killed_build_is_begun_anew(self):
+    def test_killed_build_is_begun_anew(self) -> None:
         (self.bin / "uv").unlink()
         write(self.bin, {"uv": f'#!/bin/sh\n"{UV}" "$@"\ncase "$*" in *--compile-bytecode*) kill -9 0; esac'})
         (self.bin / "uv").chmod(0o755)
         self.assertEqual(self.start("").wait(120), -signal.SIGKILL)
         next(self.kept.glob("*/venv/lib/*/site-packages/apple.py")).unlink()
         (self.bin / "uv").unlink()
-        (self.bin / "uv").symlink_to(UV)
+        (self.bin / "uv").symlink_to(str(UV))
         self.assertEqual(self.run_there("import apple; print(apple.text)")[0], "red")
 
-    def test_environment_of_a_living_worker_is_not_removed(self):
+    def test_environment_of_a_living_worker_is_not_removed(self) -> None:
         worker = self.start("print(flush=True); input(); import apple; print(apple.text)")
+        assert worker.stdin and worker.stdout
         self.assertEqual(worker.stdout.readline(), "\n")
         os.utime(next(self.kept.iterdir()), (1, 1))
         _launcher.remove_old(self.kept)
@@ -303,7 +317,7 @@ class BuildTest(MachineCase):
 
 
 class RemovalTest(MachineCase):
-    def test_removal_leaves_the_five_most_recent_environments_and_those_in_use(self):
+    def test_removal_leaves_the_five_most_recent_environments_and_those_in_use(self) -> None:
         now = self.root.stat().st_mtime
         for age, name in enumerate(["a", "b.removed-1", "c", "d", "e", "f", "g", "used"]):
             write(self.kept / name, {"use.lock": "", "ready.json": ""})

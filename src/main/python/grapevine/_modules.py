@@ -178,7 +178,7 @@ class _Loaded:
         blank = Module(self.spec.origin, _folders(self.spec), self.reloads, None)
         name = self.spec.name
         if not (self._source and self._is_certain):
-            places = {(it,) for it in vars(self._module) if it not in _SET_BY_IMPORT}
+            places: set[tuple[str, ...]] = {(it,) for it in vars(self._module) if it not in _SET_BY_IMPORT}
             try:
                 return blank._replace(patches=self._pickle(places, modules, None))
             except Exception as error:

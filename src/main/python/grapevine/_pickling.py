@@ -203,7 +203,7 @@ def _global_names(code: types.CodeType) -> dict[str, None]:
 @functools.lru_cache(maxsize=4096)
 def imported_by(code: types.CodeType, package: str | None) -> frozenset[str]:
     """The modules that the code may import. For `from a.b import c` these are `a`, `a.b` and `a.b.c`."""
-    names = set()
+    names: set[str] = set()
     for inner in codes_in(code):
         level: Any = 0
         members: Any = None
