@@ -56,7 +56,6 @@ class SplitTest(unittest.TestCase):
                 loaded = pickle.loads(pickled)
 
                 self.assertLess(len(pickled), 500)
-                self.assertTrue(_buffers.has_references(pickled))
                 self.assertTrue(loaded == (1, value, value))
                 self.assertIs(loaded[1], loaded[2])
 

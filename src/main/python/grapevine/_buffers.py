@@ -121,11 +121,6 @@ def size_of(pickled: bytes) -> int:
     return len(pickled) + sum(buffer.reference.size for buffer in buffers)
 
 
-def has_references(pickled: bytes) -> bool:
-    """Whether `Split.by_reference` has replaced buffers in a pickle. Such a one begins with the name of this module."""
-    return __name__.encode() in pickled[:40]
-
-
 class _Pickled(bytes):
     """A pickle that keeps the buffers alive which it refers to."""
 
@@ -156,7 +151,9 @@ resolve: Callable[[Reference], Content] = _copy_from_store
 
 def _load(stream: list[bytes | Reference], buffers: list[Reference]) -> Any:
     pieces = [piece if isinstance(piece, bytes) else resolve(piece) for piece in stream]
-    return pickle.load(io.BufferedReader(_Joined(pieces)), buffers=[resolve(buffer) for buffer in buffers])
+    # joblib would take an array whose base is a mapping for a `numpy.memmap`.
+    views = [memoryview(resolve(buffer)) for buffer in buffers]
+    return pickle.load(io.BufferedReader(_Joined(pieces)), buffers=views)
 
 
 class _Joined(io.RawIOBase):

@@ -38,7 +38,10 @@ def serve(supervisor: socket.socket) -> None:
     """Handles messages until the supervisor closes the socket."""
     runner = _Runner(supervisor)
     transfers = WorkerTransfers(_read(supervisor), runner.send)
-    _buffers.resolve = BufferCache(transfers.fetch).map
+    cache = BufferCache(transfers.fetch)
+    with contextlib.suppress(OSError):
+        cache.trim()
+    _buffers.resolve = cache.map
     for message in transfers.other_messages():
         runner.handle(message)
 
