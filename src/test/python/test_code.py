@@ -98,6 +98,13 @@ class CodeTest(unittest.TestCase):
             )
         self.assertEqual(ended.returncode, 0, ended.stderr)
 
+    def test_function_of_the_script_calls_c_code_that_imports(self) -> None:
+        self.check("""
+            import time
+            def year(): return time.strptime("2020", "%Y").tm_year
+            same(year)
+        """)
+
     def test_module_is_as_it_was_loaded_and_a_queued_call_keeps_its_version(self) -> None:
         self.check("""
             write("m.py", "N = int('1')\\ndef f(): return N, 'old'")

@@ -5,6 +5,7 @@ Only what the caller has changed is replaced. So whatever calls leave in a modul
 
 from __future__ import annotations
 
+import builtins
 import functools
 import importlib
 import importlib.util
@@ -112,6 +113,8 @@ class Mirror:
         self._is_current = True
         self._script = sys.modules[MAIN]
         sys.modules[MAIN] = types.ModuleType(MAIN)
+        # C code that imports, as that of numpy does, looks for this name in the globals of its caller.
+        vars(sys.modules[MAIN])["__builtins__"] = builtins
         sys.meta_path.insert(0, self)
 
     def load_function(self, update: Update | None) -> Any:
