@@ -107,6 +107,14 @@ class SchedulerTest(unittest.TestCase):
             trips += 1
         self.assertLess(trips, 25)
 
+    def test_one_delayed_task_does_not_close_the_window(self) -> None:
+        (worker,) = self.idle_workers("box")
+        self.run_short_tasks(200)
+        self.submit()
+        self.plan()
+        self.finish(worker, 0.005)
+        self.assertGreater(worker.window, 50)
+
     def test_burst_starts_workers_only_if_it_outlasts_their_start(self) -> None:
         self.idle_workers("box")
         self.run_short_tasks(100)

@@ -123,9 +123,10 @@ class Scheduler(Generic[T]):
         self._uses += 1
         worker.last_used = self._uses
         if seconds is not None:
-            # The estimate rises at once and falls quickly, so one slow import does not close the window for long.
-            worker.mean_seconds = max(seconds, (worker.mean_seconds + 3 * seconds) / 4, 1e-6)
-            worker.window = max(1, min(worker.window + 1, int(_WINDOW_SECONDS / worker.mean_seconds), _WINDOW_MAX))
+            # A moving average, since a busy machine delays single tasks. The cap makes it forget a slow import soon.
+            worker.mean_seconds += (min(seconds, _WINDOW_SECONDS) - worker.mean_seconds) / 8
+            fitting = int(_WINDOW_SECONDS / (worker.mean_seconds + _OVERHEAD_SECONDS))
+            worker.window = 1 if seconds > _WINDOW_SECONDS / 2 else max(1, min(worker.window + 1, fitting, _WINDOW_MAX))
 
     def unsuited(self, worker: Worker[T], task: T) -> None:
         """Queues a task again, for any machine but that of this worker."""
