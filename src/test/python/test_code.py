@@ -121,7 +121,8 @@ class CodeTest(unittest.TestCase):
 
     def test_module_that_was_edited_before_the_import_of_grapevine_comes_from_memory(self) -> None:
         before = """
-            write("m.py", "import math\\nN = abs(1)\\nclass C:\\n  def get(self): return N\\ndef f(): return C()")
+            write("m.py", "import contextlib, math\\nN = abs(1)\\nclass C:\\n  def get(self): return N\\n"
+                          "def f(): return C()\\n@contextlib.contextmanager\\ndef decorated(): yield")
             write("locked.py", "import threading\\nLOCK = threading.Lock()\\ndef f(): return 1")
             import locked, m
             write("m.py", "N = abs(2)\\ndef f(): return None")
@@ -179,6 +180,29 @@ class CodeTest(unittest.TestCase):
             write("other.py", "")
             import other
             equal(there(m.count), 2)
+        """)
+
+    def test_wrapper_and_changed_setting_go_along_and_the_state_of_a_class_does_not(self) -> None:
+        self.check("""
+            import functools
+            write("m.py", "CONFIG = {'rate': 1}\\ndef f(): return CONFIG['rate']\\ndef g(): return f()\\n"
+                          "class C:\\n  ready = False\\n  def load(): C.ready = True")
+            import m
+            equal(there(m.g), 1)
+            m.CONFIG["rate"] = 2
+            equal(there(m.g), 2)
+            m.f = functools.wraps(m.f)(lambda inner=m.f: -inner())
+            m.C.load()
+            equal(there(lambda: (m.g(), m.C.ready)), (-2, False))
+        """)
+
+    def test_module_that_a_worker_took_from_its_workspace_is_replaced(self) -> None:
+        self.check("""
+            write("../empty/m.py", "N = 1")
+            equal(there(lambda: __import__("m").N), 1)
+            write("m.py", "N = 2")
+            import m
+            equal(there(lambda: m.N), 2)
         """)
 
     def test_globals_of_the_script_stay_until_the_caller_changes_them(self) -> None:

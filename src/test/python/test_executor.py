@@ -152,6 +152,36 @@ class ExecutorTest(unittest.TestCase):
         self.assertEqual((area, mode, "data.txt" in names, "private.py" in names), (9, "fast", True, False))
         self.assertTrue(returned == large)
 
+    def test_project_reports_a_changed_data_file_and_keeps_its_secrets(self) -> None:
+        with tempfile.TemporaryDirectory() as outside:
+            folder = Path(outside, "input")
+            (folder / ".aws").mkdir(parents=True)
+            for name in ("a.csv", ".env", ".aws/config"):
+                (folder / name).write_text("old")
+            self.assertRaisesRegex(GrapevineError, "folder of secrets", executor, files=[folder / ".aws"])
+            with executor(files=[folder]) as pool:
+                self.assertEqual(pool.submit(os.listdir, "input").result(PATIENCE), ["a.csv"])
+                self.assertFalse(pool._has_old_files())
+                (folder / "a.csv").write_text("newer")
+                self.assertTrue(pool._has_old_files())
+                with warnings.catch_warnings(record=True) as shown:
+                    warnings.simplefilter("always")
+                    wait_until(lambda: pool.submit(int) and any("a.csv" in str(it.message) for it in shown))
+                self.assertEqual(pool.submit(Path("input/a.csv").read_text).result(PATIENCE), "old")
+
+    def test_home_directory_stays_here_and_a_named_file_goes(self) -> None:
+        with mock.patch.dict(os.environ, HOME=os.getcwd()), executor(files=["data.txt"]) as pool:
+            self.assertCountEqual(pool.submit(os.listdir).result(PATIENCE), [".grapevine", "data.txt"])
+
+    def test_named_file_goes_without_the_command(self) -> None:
+        with mock.patch("shutil.which", return_value=None), executor(files=["data.txt"]) as pool:
+            self.assertCountEqual(pool.submit(os.listdir).result(PATIENCE), [".grapevine", "data.txt"])
+
+    def test_worker_gets_the_code_again_after_a_crash(self) -> None:
+        with executor() as pool:
+            self.assertIsInstance(pool.submit(lambda: os._exit(int(divide(1)))).exception(PATIENCE), GrapevineError)
+            self.assertEqual(pool.submit(divide, 2).result(PATIENCE), 0.5)
+
     def test_exception_in_the_block_ends_a_call_that_prints_live(self) -> None:
         def hold() -> None:
             print("begun")

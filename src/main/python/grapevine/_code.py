@@ -94,6 +94,13 @@ class Code:
             self._files.warn_of_changes(snapshot.modules.values())
             return snapshot, pickled_arguments
 
+    def module_files(self) -> set[str | None]:
+        """The files of the modules that travel with calls, so that their copies in the workspace do not matter."""
+        with self._lock:
+            self._modules.refresh()
+            self._constants.clear()
+            return {module.file for module in self._modules.current.values()}
+
     def _pickler(self, names_globals: bool = True) -> CallPickler:
         return CallPickler(self._modules.current, names_globals=names_globals)
 

@@ -242,6 +242,10 @@ class Executor(concurrent.futures.Executor):
 
         return submit
 
+    def _has_old_files(self) -> bool:
+        """Whether a new executor would give its calls other files."""
+        return self._project.has_changed(self._code.module_files())
+
     def _usable_pool(self) -> Pool | None:
         if self._is_shut_down:
             raise RuntimeError("cannot schedule new futures after shutdown")

@@ -151,19 +151,11 @@ class Mirror:
                 self._bound.update(dict.fromkeys(values, wanted))
 
     def _refresh_modules(self) -> None:
-        for name, loader in list(self._loaded.items()):
-            wanted = self._modules.get(name)
-            if wanted is None or wanted._replace(patches=b"") != loader.module._replace(patches=b""):
-                del self._loaded[name]
-                module = sys.modules.pop(name, None)
-                package, _, last = name.rpartition(".")
-                # Otherwise `from package import module` would not import it.
-                namespace = getattr(sys.modules.get(package) or self._outdated.get(package), "__dict__", {})
-                if module and namespace.get(last) is module:
-                    del namespace[last]
-                if module and wanted:
-                    loader.unpatch()
-                    self._outdated[name] = module
+        # A module without a loader was imported from the workspace, before the caller described it.
+        for name in [*self._loaded, *(it for it in self._modules if it in sys.modules and it not in self._loaded)]:
+            loader, wanted = self._loaded.get(name), self._modules.get(name)
+            if not (loader and wanted and wanted._replace(patches=b"") == loader.module._replace(patches=b"")):
+                self._unload(name)
         for name in list(self._outdated):
             if name in self._modules:
                 importlib.import_module(name)
@@ -172,6 +164,17 @@ class Mirror:
             if name in sys.modules and loader.module != self._modules[name]:
                 loader.patch(sys.modules[name], self._modules[name])
         self._is_current = True
+
+    def _unload(self, name: str) -> None:
+        if loader := self._loaded.pop(name, None):
+            loader.unpatch()
+        if module := sys.modules.pop(name, None):
+            self._outdated[name] = module
+            # Otherwise `from package import module` would not import it.
+            package, _, last = name.rpartition(".")
+            namespace = getattr(sys.modules.get(package) or self._outdated.get(package), "__dict__", {})
+            if namespace.get(last) is module:
+                del namespace[last]
 
     def find_spec(self, name: str, path: Sequence[str] | None = None, target: object = None) -> ModuleSpec | None:
         module = self._modules.get(name)

@@ -8,6 +8,7 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import functools
 import itertools
 import operator
@@ -138,6 +139,8 @@ class _Loaded:
         self._views: list[Iterable[object]] = []
         self._values: list[object] = []
         self._functions: list[types.FunctionType] = []
+        self._settings: list[object] = []
+        self._copies: list[object] = []
         #: Another loader, such as that of pytest, rewrites the code, which then cannot be compared with its source.
         self._is_comparable = type(spec.loader) is SourceFileLoader
         load = _sources.recorded(spec)
@@ -152,7 +155,12 @@ class _Loaded:
         self._is_certain = bool(load) or not self._is_comparable or _sources.seems_unedited(spec)
 
     def is_untouched(self) -> bool:
-        """Whether no name was bound anew, and no function got other code."""
+        """Whether no name was bound anew, no function got other code, and no setting has changed in place."""
+        try:
+            if self._settings != self._copies:
+                return False
+        except Exception:
+            return False  # An array was put into a setting.
         values = self._look()
         return (
             len(values) == len(self._values)
@@ -172,13 +180,15 @@ class _Loaded:
             self._views = [namespace.values(), *(vars(namespace[name]).values() for name in owners)]
             self._functions = _patches.functions_in(self._module)
             self._values = self._look()
+            self._settings = self._source.settings(self._module) if self._source else []
+            self._copies = copy.deepcopy(self._settings)
         return description
 
     def _describe(self, modules: Container[str]) -> Module:
         blank = Module(self.spec.origin, _folders(self.spec), self.reloads, None)
         name = self.spec.name
         if not (self._source and self._is_certain):
-            places: set[tuple[str, ...]] = {(it,) for it in vars(self._module) if it not in _SET_BY_IMPORT}
+            places: set[Place] = {(it,) for it in vars(self._module) if it not in _SET_BY_IMPORT}
             try:
                 return blank._replace(patches=self._pickle(places, modules, None))
             except Exception as error:
@@ -230,7 +240,7 @@ def _folders(spec: ModuleSpec) -> tuple[str, ...] | None:
     return None if spec.submodule_search_locations is None else tuple(map(os.path.abspath, folders or ()))
 
 
-def stamp(file: str) -> tuple[int, int, int] | None:
+def stamp(file: str | int) -> tuple[int, int, int] | None:
     """Changes when a file is written or replaced, and is None if it is gone."""
     try:
         stat = os.stat(file)

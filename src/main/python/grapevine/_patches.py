@@ -43,6 +43,9 @@ class Source:
         self._codes = set(codes_in(code))
         self._bindings = collections.Counter(names_in(code, "STORE_NAME", "STORE_GLOBAL"))
         self._variables = {name for node in ast.walk(tree) if isinstance(node, ast.Global) for name in node.names}
+        stores = (it for it in ast.walk(tree) if isinstance(it, ast.Attribute) and isinstance(it.ctx, ast.Store))
+        self._class_variables = {it.attr for it in stores if getattr(it.value, "id", "") != "self"}
+        self._classes: set[Place] = set()
         #: Whether each function is decorated.
         self._functions: dict[Place, bool] = {}
         self._literals: dict[Place, object] = {}
@@ -60,6 +63,7 @@ class Source:
                 self._functions[(*scope, node.name)] = bool(node.decorator_list)
             elif isinstance(node, ast.ClassDef) and not scope:
                 names = [node.name]
+                self._classes.add((node.name,))
                 self._read(node.body, (node.name,))
             elif isinstance(node, (ast.Assign, ast.AnnAssign)) and node.value:
                 targets = node.targets if isinstance(node, ast.Assign) else [node.target]
@@ -101,12 +105,24 @@ class Source:
                 places.add((name,))
         return places
 
+    def settings(self, module: types.ModuleType) -> list[object]:
+        """The containers that `differences` compares with their literals. They can change in place."""
+        found = (value for place, value in members(module) if place in self._literals and self._is_setting(place))
+        return [it for it in found if isinstance(it, (dict, list, set)) and _is_plain(it)]
+
+    def _is_setting(self, place: Place) -> bool:
+        """An empty container is a cache or a registry, and a name that the source assigns again is its own state."""
+        is_state = place[0] in self._variables or (len(place) > 1 and place[1] in self._class_variables)
+        return not is_state and self._literals[place] not in ({}, [], set())
+
     def _differs(self, place: Place, value: Any, namespace: dict[str, Any]) -> bool:
         name = place[0]
         if name in self._variables or (name.startswith("__") and name not in self._bindings):
             return False
         function = _unwrap(value)
-        if function and function.__globals__ is vars(sys.modules[MAIN]):
+        if any(
+            type(it) is types.FunctionType and it.__globals__ is vars(sys.modules[MAIN]) for it in (value, function)
+        ):
             return True
         if function and function.__globals__ is namespace and self._lacks(function):
             # The others are generated, such as the methods of a dataclass.
@@ -119,12 +135,17 @@ class Source:
         if self._bindings[name] > 1:
             return False
         if self._functions.get(place) is False:
-            return not function or function.__globals__ is not namespace or function.__code__.co_name != place[-1]
+            plain = value.__func__ if type(value) in (staticmethod, classmethod) else value
+            return (
+                plain is not function
+                or not function
+                or function.__code__.co_name != place[-1]
+                or function.__globals__ is not namespace
+            )
+        if place in self._functions or place in self._classes:
+            return is_definition(value) and _home(value) != namespace["__name__"] and is_importable(value)
         if place in self._literals:
-            literal = self._literals[place]
-            # An empty container is a cache or a registry, which each process fills for itself.
-            is_setting = bool(literal) or not isinstance(literal, (dict, list, set))
-            return is_setting and _is_plain(value) and repr(value) != repr(literal)
+            return self._is_setting(place) and _is_plain(value) and repr(value) != repr(self._literals[place])
         if name in self._imported and len(place) == 1:
             origin, original = self._imported[name]
             current = getattr(sys.modules.get(origin), "__dict__", {}).get(original, _ABSENT)

@@ -125,27 +125,27 @@ class CallPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
             self.needs[self.named[-1]] = None
             return _find, (MAIN, value.__qualname__)
         if kind is types.FunctionType:
-            return self._reduce_function(value)
+            return self._reduce_function(value, is_named and is_missing)
         if kind is _CACHED_FUNCTION:
             return _make_cached, (value.__wrapped__, value.cache_parameters())
         return self._reduce_class(value, is_named and is_missing)
 
-    def _reduce_function(self, function: types.FunctionType) -> Any:
+    def _reduce_function(self, function: types.FunctionType, is_forced: bool) -> Any:
         home = function.__globals__.get("__name__", "")
         self.imports.update(imported_by(function.__code__, function.__globals__.get("__package__")))
         is_mirrored = home == MAIN or home in self._modules
         if not is_mirrored or getattr(sys.modules.get(home), "__dict__", None) is not function.__globals__:
-            return super().reducer_override(function)
+            return self._reduce_as_usual(function, is_forced)
         if home == MAIN:
             self.needs.update(_global_names(function.__code__))
         return _reduce_function(function, home)
 
+    def _reduce_as_usual(self, value: Any, is_forced: bool) -> Any:
+        with _by_value(sys.modules[value.__module__]) if is_forced else contextlib.nullcontext():
+            return super().reducer_override(value)
+
     def _reduce_class(self, cls: type, is_forced: bool) -> Any:
-        if is_forced:
-            with _by_value(sys.modules[cls.__module__]):
-                reduced = super().reducer_override(cls)
-        else:
-            reduced = super().reducer_override(cls)
+        reduced = self._reduce_as_usual(cls, is_forced)
         if reduced is NotImplemented or len(reduced) == 2:
             return reduced
         _sent_classes[id(cls)] = cls

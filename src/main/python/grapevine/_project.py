@@ -1,31 +1,28 @@
 """The files that the workers of a pool get: the project by the rules of `grapevine run`, and this package.
 
-The command `grapevine` has the one implementation of those rules, so it does the upload (see UploadCommand.java).
+The command `grapevine` has the one implementation of those rules, so it does the upload (see `_upload`).
 Without the command the project stays here, and only single files can be named. The user's modules do not depend on
 this, since they travel with the calls (see `_code`).
 """
 
 from __future__ import annotations
 
-import contextlib
-import hashlib
+import itertools
 import json
 import os
-import shutil
-import subprocess
 import sys
-import tempfile
 import time
 import types
 import urllib.parse
 import warnings
-from collections.abc import Iterable, Mapping
+from collections.abc import Container, Iterable, Mapping
 from importlib.machinery import ModuleSpec
-from pathlib import Path, PurePosixPath
+from pathlib import Path
 from typing import Any
 
 import cloudpickle
 
+from . import _upload
 from ._mirror import Module
 from ._modules import stamp
 from ._peer import GrapevineError, Peer
@@ -46,8 +43,6 @@ _UNWATCHED = (".ipynb", ".log", ".out", ".err", ".swp")
 
 #: Looking for changed files may take this share of the time of a caller that submits without a pause.
 _WATCH_SHARE = 0.05
-
-_STAGED_SECONDS = 7 * 86400
 
 
 class Project:
@@ -81,33 +76,39 @@ class Project:
         self._payload: dict[str, Any] = {}
         self._left_out: set[Path] = set()
         self._stamps: dict[str, object] = {}
+        self._folders: dict[str, set[str]] = {}
+        self._has_warned = False
         self._next_look = 0.0
-        self.upload()
+        self.upload(may_remember=True)
 
     def payload(self) -> dict[str, Any]:
         """Returns the fields of a job's payload that bring the files along."""
         return self._payload
 
-    def upload(self) -> None:
+    def upload(self, *, may_remember: bool = False) -> None:
         """Uploads the files again. The peer refuses a job with status 422 if no job has named them for an hour."""
-        command = _find_command()
+        command = _upload.find_command()
         if command:
-            self._upload_project(command)
+            self._upload_project(command, may_remember)
         else:
             self._upload_single_files()
 
-    def _upload_project(self, command: str) -> None:
+    def _upload_project(self, command: str, may_remember: bool) -> None:
         packages = _packages_outside(self._here)
         words = [command, "--upload", "--json", *(f"--with={path}" for path in self._named)]
+        own = _upload.stage(self._own) / OWN
         if any(self._here.is_relative_to(path) for path in self._named):
             words.append("--yes")
-        words += [f"{OWN}={_stage(self._own)}", *(f"{place}={folder}" for folder, place in packages.items())]
-        answer = _run(words, self._here)
+        words += [f"{OWN}={own}", *(f"{place}={folder}" for folder, place in packages.items())]
+        # A named symlink may lead elsewhere by now.
+        context = self._peer._locate(), [path.resolve() for path in self._named]
+        answer = _upload.upload(words, self._here, context, may_remember=may_remember)
         self._payload = answer["payload"]
         root = Path(self._payload["path"])
         self.places = (*packages.items(), (str(root), os.path.relpath(root, self._here)))
         self._left_out = {root / path for path in answer["leftOut"]}
-        self._watch(os.path.join(root, path) for path in answer["sent"])
+        self._watch(file for file in answer["files"] if not file.startswith(str(own)))
+        self._folders = {it: _names(it) for it in answer["folders"] if not it.startswith(str(own))}
         if answer["omitted"] and not self._named:
             _warn_without_project(f"The files of {root} stay here, since {answer['omitted']}.")
 
@@ -131,7 +132,8 @@ class Project:
         """After a second upload the first stamps still count, since some workers may have those files."""
         script = os.path.abspath(getattr(sys.modules["__main__"], "__file__", None) or "")
         stamps = {it: stamp(it) for it in files if it != script and not it.endswith(_UNWATCHED)}
-        self._stamps = {**{file: it for file, it in stamps.items() if it}, **self._stamps}
+        outputs = {stamp(descriptor) for descriptor in (1, 2)}
+        self._stamps = {**{file: it for file, it in stamps.items() if it and it not in outputs}, **self._stamps}
 
     def is_withheld(self, file: str) -> bool:
         """Whether the rules have left out a file or a folder around it, and the user has not named it."""
@@ -139,6 +141,12 @@ class Project:
         return not self._left_out.isdisjoint(paths) and not any(
             named in paths and self._left_out.isdisjoint(paths[: paths.index(named)]) for named in self._named
         )
+
+    def has_changed(self, module_files: Container[str | None]) -> bool:
+        """Whether a file was changed, added or removed since the upload, other than those of these modules."""
+        changed = (file for file, known in self._stamps.copy().items() if stamp(file) != known)
+        added = (os.path.join(it, name) for it, known in self._folders.items() for name in _names(it) - known)
+        return self._has_warned or any(file not in module_files for file in itertools.chain(changed, added))
 
     def warn_of_changes(self, modules: Iterable[Module]) -> None:
         """Warns once of each file that has changed since the upload. In a burst of calls it looks now and then."""
@@ -150,35 +158,24 @@ class Project:
         for file in changed:
             del self._stamps[file]
         if changed and (stale := sorted(set(changed) - {it.file for it in modules})):
+            self._has_warned = True
             names = ", ".join(os.path.relpath(it, self._here) for it in stale[:5]) + (", …" if stale[5:] else "")
             advice = "Calls still see the old content. For the new one, make a new executor."
             warnings.warn(f"Changed since the executor was made: {names}. {advice}", stacklevel=5)
 
 
+def _names(folder: str) -> set[str]:
+    """The entries of a folder, without those that Python, editors and notebooks add on their own."""
+    try:
+        return {
+            it for it in os.listdir(folder) if not it.startswith((".", "__pycache__")) and not it.endswith(_UNWATCHED)
+        }
+    except OSError:
+        return set()
+
+
 def _warn_without_project(reason: str) -> None:
     warnings.warn(f"{reason} Your modules go along. Name the data that calls need: Executor(files=[…])", stacklevel=6)
-
-
-def _find_command() -> str | None:
-    """A notebook's kernel or a service often lacks the folder of the command in its PATH."""
-    folders = [os.environ.get("PATH", ""), os.path.dirname(sys.executable), os.path.expanduser("~/.local/bin")]
-    return shutil.which("grapevine", path=os.pathsep.join(filter(None, folders)))
-
-
-def _run(words: list[str], folder: Path) -> Any:
-    """At a terminal the command shows its progress, and asks whether to trust a new machine."""
-    is_terminal = getattr(sys.stderr, "isatty", bool)()
-    errors = None if is_terminal else subprocess.PIPE
-    ended = subprocess.run(
-        words, cwd=folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=errors, check=False
-    )
-    try:
-        answer = json.loads(ended.stdout.splitlines()[-1])
-    except (IndexError, ValueError):
-        answer = {"message": f"{words[0]} failed. {(ended.stderr or b'').decode(errors='replace')}".strip()}
-    if ended.returncode or "payload" not in answer:
-        raise GrapevineError("The files were not sent: " + answer["message"].replace("--with ", ""))
-    return answer
 
 
 def _packages_outside(here: Path) -> dict[str, str]:
@@ -191,33 +188,3 @@ def _packages_outside(here: Path) -> dict[str, str]:
             if not folder.resolve().is_relative_to(here) and not here.is_relative_to(folder.resolve()):
                 packages[str(folder)] = f"{_PACKAGES}/{name}"
     return dict(sorted(packages.items())[:_PACKAGES_MAX])
-
-
-def _stage(files: Mapping[str, bytes | Path]) -> Path:
-    """Returns a folder with these files. It is kept, so that the next upload finds it unchanged and sends nothing."""
-    stamps = sorted((path, it if isinstance(it, bytes) else (str(it), stamp(str(it)))) for path, it in files.items())
-    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "grapevine-client")
-    folder = cache / hashlib.sha256(repr(stamps).encode()).hexdigest()[:32]
-    with contextlib.suppress(FileNotFoundError):
-        os.utime(folder)
-        return folder / OWN
-    cache.mkdir(0o700, parents=True, exist_ok=True)
-    for old in cache.iterdir():
-        with contextlib.suppress(OSError):
-            if old.stat().st_mtime < time.time() - _STAGED_SECONDS:
-                shutil.rmtree(old)
-    with tempfile.TemporaryDirectory(dir=cache) as temporary:
-        draft = Path(temporary, "draft")
-        for path, content in files.items():
-            file = draft.joinpath(*PurePosixPath(path).parts)
-            file.parent.mkdir(parents=True, exist_ok=True)
-            if isinstance(content, bytes):
-                file.write_bytes(content)
-            else:
-                shutil.copy2(content, file)
-        try:
-            draft.rename(folder)
-        except OSError:
-            if not folder.is_dir():  # Otherwise another process was faster.
-                raise
-    return folder / OWN

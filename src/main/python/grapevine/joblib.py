@@ -192,10 +192,10 @@ class _Shared:
         self._processors_expire = 0.0
 
     def executor(self, options: dict[str, Any]) -> Executor:
-        """Returns the kept executor for these options, or a new one, which replaces the least recently used."""
+        """Returns the kept executor for these options, unless its files are out of date, or else a new one."""
         key = _identity(options)
         with self._lock:
-            if key not in self._executors:
+            if key not in self._executors or self._executors[key]._has_old_files():
                 self._executors[key] = Executor(**options)
             self._executors.move_to_end(key)
             if len(self._executors) > _KEPT_EXECUTORS_MAX:

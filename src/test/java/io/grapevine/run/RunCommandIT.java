@@ -726,6 +726,19 @@ class RunCommandIT {
     assertThat(tests.exitCode()).as(tests.errors()).isZero();
   }
 
+  /** Returns a folder with the command, through which the Python package uploads a project. */
+  private Path installCommand() throws IOException {
+    Path bin = Files.createDirectories(home.resolve("python-bin"));
+    String quoted =
+        command(List.of(), "laptop").command().stream()
+            .map(Installer::quoted)
+            .collect(Collectors.joining(" "));
+    Path script =
+        Files.writeString(bin.resolve("grapevine"), "#!/bin/sh\nexec " + quoted + " \"$@\"\n");
+    assertThat(script.toFile().setExecutable(true)).isTrue();
+    return bin;
+  }
+
   /** Its output goes to a file, since a pipe would fill. */
   private Ended python(String... words) throws Exception {
     Path log = folder.resolve("python.log");
@@ -734,6 +747,9 @@ class RunCommandIT {
     process.redirectErrorStream(true).redirectOutput(log.toFile());
     Map<String, String> variables = process.environment();
     variables.remove("GRAPEVINE_URL");
+    variables.put("PATH", installCommand() + ":" + variables.get("PATH"));
+    variables.put("XDG_CACHE_HOME", home.resolve(".cache").toString());
+    variables.put("XDG_STATE_HOME", home.resolve(".local/state").toString());
     variables.put("GRAPEVINE_ACCESS_KEYFILE", data("laptop") + "/access.key");
     variables.put(
         "PYTHONPATH",

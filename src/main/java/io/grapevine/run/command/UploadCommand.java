@@ -7,6 +7,7 @@ import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.client.Words;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.files.FileNames;
+import io.grapevine.files.Tree;
 import io.grapevine.run.folder.FileChangedException;
 import io.grapevine.run.folder.Listing;
 import io.grapevine.run.folder.Project;
@@ -31,7 +32,8 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>{@code payload}: the members of a payload that bring the files along;
- *   <li>{@code sent} and {@code leftOut}: paths from the project's root;
+ *   <li>{@code files} and {@code folders}: the absolute paths of all that was sent;
+ *   <li>{@code leftOut}: paths from the project's root;
  *   <li>{@code omitted}: why only the paths of {@code --with} were sent, or the empty string.
  * </ul>
  *
@@ -108,11 +110,28 @@ record UploadCommand(Terminal terminal, PeerClient peer) {
   }
 
   private void print(Map<String, Object> payload, RunSources sources, String omitted) {
+    List<String> files = new ArrayList<>();
+    List<String> folders = new ArrayList<>();
+    List<RunSources.Source> all = new ArrayList<>(sources.with());
+    all.add(sources.project());
+    for (RunSources.Source source : all) {
+      String top = source.real().toString();
+      if (!Files.isDirectory(source.real())) {
+        files.add(top);
+        continue;
+      }
+      folders.add(top);
+      source.listing().files().forEach(file -> files.add(top + "/" + file.path()));
+      source.listing().others().stream()
+          .filter(entry -> entry.type() == Tree.Type.FOLDER)
+          .forEach(folder -> folders.add(top + "/" + folder.path()));
+    }
     terminal
         .json()
         .line("upload")
         .with("payload", payload)
-        .with("sent", List.copyOf(sources.sizes().keySet()))
+        .with("files", files)
+        .with("folders", folders)
         .with("leftOut", List.copyOf(sources.project().selection().leftOut().keySet()))
         .with("omitted", omitted)
         .print();
