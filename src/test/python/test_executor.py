@@ -13,6 +13,7 @@ import io
 import itertools
 import logging
 import os
+import pickle
 import subprocess
 import sys
 import tempfile
@@ -72,6 +73,18 @@ class WarmWorkerTest(unittest.TestCase):
     def setUpClass(cls) -> None:
         cls.pool = executor(on="box", initializer=os.putenv, initargs=("GREETING", "hello"))
         cls.addClassCleanup(cls.pool.terminate_workers)
+
+    def test_large_buffer_is_as_it_was_at_submit_and_private_to_its_call(self) -> None:
+        def change(view: Any, index: int) -> pickle.PickleBuffer:
+            view[index] = 255
+            return pickle.PickleBuffer(view)
+
+        data = bytearray(range(250)) * 40_000
+        expected = [data[:index] + b"\xff" + data[index + 1 :] for index in range(3)]
+        futures = [self.pool.submit(change, pickle.PickleBuffer(data), index) for index in range(3)]
+        data[9] = 0
+
+        self.assertTrue([future.result(PATIENCE) for future in futures] == expected)
 
     def test_many_calls_share_a_process_and_keep_their_order(self) -> None:
         results = list(self.pool.map(lambda n: (n * n, os.getpid()), range(1000), timeout=PATIENCE))
