@@ -147,6 +147,21 @@ class WarmWorkerTest(unittest.TestCase):
             self.pool.submit(abs, 1).result(PATIENCE)
         self.assertCountEqual(out.getvalue().split(), expected)
 
+    def test_abort_interrupts_a_running_call_and_keeps_its_process(self) -> None:
+        def linger() -> None:
+            try:
+                print(os.getpid())
+                time.sleep(3600)
+            finally:
+                print("unwound")
+
+        with contextlib.redirect_stdout(io.StringIO()) as out:
+            future = self.pool.submit(linger)
+            wait_until(lambda: out.getvalue().endswith("\n"))
+            self.pool.abort(future)
+            self.assertRaises(CancelledError, future.result, PATIENCE)
+        self.assertEqual(out.getvalue().split(), [str(self.pool.submit(os.getpid).result(PATIENCE)), "unwound"])
+
     def test_map_with_chunks_and_a_buffer_reads_only_what_it_needs(self) -> None:
         numbers = itertools.count()
         results = self.pool.map(pow, numbers, itertools.repeat(2), chunksize=3, buffersize=2, timeout=PATIENCE)

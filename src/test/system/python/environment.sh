@@ -3,12 +3,18 @@
 root=$(cd ../../../.. && pwd)
 venv=$root/target/python-tools
 
-if ! python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
+# Debian's Python 3.11 comes first, since libpython3.11-testsuite adds CPython's tests to that one only.
+python=
+for candidate in /usr/bin/python3.11 python3; do
+  if [ -z "$python" ] && "$candidate" -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then python=$candidate; fi
+done
+if [ -z "$python" ]; then
   echo "Skipped: this needs Python 3.11 or later with the module venv (Debian: python3-venv)."
   exit 0
 fi
-if ! cmp -s requirements.txt "$venv/requirements.txt"; then
-  python3 -m venv --clear "$venv"
-  "$venv/bin/pip" install -q -r requirements.txt
-  cp requirements.txt "$venv"
+wanted=$(echo "$python" && cat requirements.txt)
+if [ "$(cat "$venv/installed" 2>/dev/null)" != "$wanted" ]; then
+  "$python" -m venv --clear "$venv"
+  "$venv/bin/pip" install -q --no-compile -r requirements.txt
+  echo "$wanted" >"$venv/installed"
 fi
