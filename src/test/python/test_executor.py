@@ -89,6 +89,7 @@ class WarmWorkerTest(unittest.TestCase):
     def test_many_calls_share_a_process_and_keep_their_order(self) -> None:
         results = list(self.pool.map(lambda n: (n * n, os.getpid()), range(1000), timeout=PATIENCE))
         self.assertEqual([square for square, _ in results], [n * n for n in range(1000)])
+        # The worker may yield to another job, so the number is not exact.
         self.assertLess(len({process for _, process in results}), 10)
 
     def test_initializer_has_run_before_the_call(self) -> None:
@@ -263,7 +264,7 @@ class ExecutorTest(unittest.TestCase):
         self.assertEqual((ended.stdout, ended.returncode), ("child\nparent\n", 0), ended.stderr)
 
     def test_failing_initializer_breaks_the_executor(self) -> None:
-        with executor(initializer=divide, initargs=[0]) as pool:
+        with self.assertLogs("concurrent.futures"), executor(initializer=divide, initargs=[0]) as pool:
             with self.assertRaises(BrokenExecutor) as caught:
                 pool.submit(abs, 1).result(PATIENCE)
             self.assertIsInstance(caught.exception.__cause__, ZeroDivisionError)

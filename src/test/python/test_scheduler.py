@@ -170,14 +170,20 @@ class SchedulerTest(unittest.TestCase):
         self.scheduler.unsuited(box, task)
         self.assertEqual(self.plan("send"), [nas])
 
-    def test_full_pool_replaces_a_worker_that_cannot_run_the_queue(self) -> None:
+    def test_full_pool_replaces_an_unsuited_worker_once_another_machine_is_found(self) -> None:
         self.scheduler = Scheduler(1)
         (box,) = self.idle_workers("box")
         (task,) = self.submit()
         self.plan()
         self.scheduler.unsuited(box, task)
-        stop, start = self.scheduler.plan()
-        self.assertEqual((stop.verb, stop.worker, start.verb, start.worker.avoided), ("stop", box, "start", {"box"}))
+        (start,) = self.scheduler.plan()
+        self.assertEqual((start.verb, start.worker.avoided), ("start", {"box"}))
+        self.submit()
+        self.assertEqual(self.plan("send"), [box])
+        self.bring_up(start.worker, "nas")
+        self.assertEqual(self.scheduler.plan(), [])
+        self.finish(box)
+        self.assertEqual((self.plan("stop"), list(start.worker.tasks)), ([box], [task]))
 
     def test_refusal_fails_only_the_tasks_that_no_worker_can_run(self) -> None:
         (box,) = self.idle_workers("box")

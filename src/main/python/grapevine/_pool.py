@@ -231,7 +231,7 @@ class Pool:
         """Runs on the thread that reads from the worker, and pauses it while this process lags behind the prints."""
         self._post(self._handle, worker, event)
         if isinstance(event, list) and event[-1].kind in protocol.OUTPUT:
-            while self._deliveries.qsize() > _DELIVERIES_MAX and not self._is_shut_down:
+            while self._deliveries.qsize() > _DELIVERIES_MAX:
                 time.sleep(0.05)
 
     def _handle(self, worker: Worker[Call], event: Event) -> None:

@@ -167,27 +167,37 @@ class Scheduler(Generic[T]):
 
     def plan(self) -> list[Action[T]]:
         """Assigns what can be assigned, and returns what the pool has to do."""
+        actions = [self._stop(it) for it in self._idle()[:1] if self._is_replacing and it is not self.workers[-1]]
         sent: dict[Worker[T], list[T]] = {}
         # Tasks with fewer machines to choose from go first.
         lanes = sorted(self._lanes, key=len, reverse=True)
-        for lane in lanes:
-            self._assign_to_idle(lane, sent)
-        for lane in lanes:
-            self._pipeline(lane, sent)
+        if not self._is_replacing:
+            for lane in lanes:
+                self._assign_to_idle(lane, sent)
+            for lane in lanes:
+                self._pipeline(lane, sent)
         for lane in lanes:
             if not self._lanes[lane]:
                 del self._lanes[lane]
                 self._exhausted.discard(lane)
-        actions = [Action("send", worker, tasks) for worker, tasks in sent.items()]
+        actions += [Action("send", worker, tasks) for worker, tasks in sent.items()]
         actions += self._resize([lane for lane in lanes if lane in self._lanes])
         if not self.workers:
             # The user may repair a machine before the next call.
             self._unfit = frozenset()
         return actions
 
+    @property
+    def _is_replacing(self) -> bool:
+        """Whether a replacement has a machine. Nothing is assigned until another worker is idle and makes room."""
+        return len(self.workers) > self._max_workers and self.workers[-1].machine is not None
+
+    def _idle(self) -> list[Worker[T]]:
+        return [it for it in self.workers if it.is_ready and not it.tasks]
+
     def _assign_to_idle(self, lane: frozenset[str], sent: dict[Worker[T], list[T]]) -> None:
         tasks = self._lanes[lane]
-        while tasks and (idle := [it for it in self.workers if it.is_ready and not it.tasks and it.serves(lane)]):
+        while tasks and (idle := [it for it in self._idle() if it.serves(lane)]):
             kind = next(iter(tasks)).kind
             self._assign(tasks, max(idle, key=lambda it: (kind in it.kinds, it.last_used)), sent)
 
@@ -215,12 +225,11 @@ class Scheduler(Generic[T]):
         for lane in lanes:
             if lane in self._exhausted:
                 continue
-            if len(self.workers) >= self._max_workers and not any(it.serves(lane) for it in self.workers):
-                idle = [it for it in self.workers if it.is_ready and not it.tasks]
-                yield from map(self._stop, idle[:1])
             coming = self._coming(lane)
             waiting = sum(worker.machine is None for worker in coming)
             room = self._max_workers - len(self.workers)
+            if room == 0 and self._idle() and not any(it.serves(lane) for it in self.workers):
+                room = 1  # A replacement. The warm worker stays until it is certain that another machine exists.
             shortage = len(self._lanes[lane]) - len(coming) - self._throughput(lane)
             for _ in range(min(shortage, WAITING_MAX - waiting, room)):
                 self.workers.append(Worker(lane | self._unfit))
