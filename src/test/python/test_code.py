@@ -119,6 +119,17 @@ class CodeTest(unittest.TestCase):
             equal(there(m.f), (22, "new"))
         """)
 
+    def test_global_that_was_taken_from_a_module_again_after_its_reload_is_the_new_one(self) -> None:
+        self.check("""
+            write("m.py", "")
+            import m
+            for number in (1, 22):
+                write("m.py", f"def f(): return {number}\\nclass C:\\n  def get(self): return {number}")
+                reload(m)
+                f, instance = m.f, m.C()
+                equal(there(lambda: (f(), instance.get())), (number, number))
+        """)
+
     def test_module_that_was_edited_before_the_import_of_grapevine_comes_from_memory(self) -> None:
         before = """
             write("m.py", "import contextlib, math\\nN = abs(1)\\nclass C:\\n  def get(self): return N\\n"

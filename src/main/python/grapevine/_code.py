@@ -12,7 +12,7 @@ import pickle
 import sys
 import threading
 import types
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple, Protocol
 
 from ._mirror import Global, Layout, Module, Update
@@ -49,6 +49,7 @@ class _Pickled(NamedTuple):
     data: bytes
     needs: dict[str, None]
     named: list[str]
+    references: dict[tuple[str, bool], None]
     imports: set[str]
     #: The order of loading: 0 for simple data, 1 for a function or class, and 2 for data that contains those.
     rank: int
@@ -140,7 +141,7 @@ class Code:
         memo = {} if is_named or is_constant else pickler.memo.copy()
         objects = {key: it for key, (_, it) in memo.items() if _is_mutable(it)}
         rank = 1 if is_named else 2 if pickler.needs else 0
-        pickled = _Pickled(data, pickler.needs, pickler.named, pickler.imports, rank, objects)
+        pickled = _Pickled(data, pickler.needs, pickler.named, pickler.references, pickler.imports, rank, objects)
         if is_constant:
             self._constants[name] = value, code, pickled
         return pickled
@@ -154,11 +155,20 @@ class Code:
             names = groups.get(name, [name])
             if name not in found:
                 data = self._pickler().dumps({it: namespace[it] for it in names}) if names[1:] else pickled[name].data
-                new = Global(data, tuple(pickled[it].data for member in names for it in pickled[member].named))
+                new = Global(data, tuple(it for member in names for it in self._versions(pickled[member], pickled)))
                 same = self._latest.get(name)
                 found.update(dict.fromkeys(names, same if same is not None and same == new else new))
         self._latest.update(found)
         return found
+
+    def _versions(self, own: _Pickled, pickled: dict[str, _Pickled]) -> Iterator[int]:
+        """A name has the same pickle after a reload, although a worker must look it up again."""
+        for name in own.named:
+            yield hash(pickled[name].data)
+        for name, is_function in own.references:
+            if module := self._modules.current.get(name):
+                # A patch replaces a function, but changes a class in place.
+                yield hash((module.reloads, module.source, module.patches if is_function else b""))
 
 
 def _is_mutable(value: object) -> bool:

@@ -46,8 +46,8 @@ class Global(NamedTuple):
 
     #: A pickled dictionary of values by name.
     data: bytes
-    #: The data of the functions and classes that it contains by name. When they change, it is loaded again.
-    contained: tuple[bytes, ...] = ()
+    #: Hashes of the functions and classes that it contains by name. When they change, it is loaded again.
+    versions: tuple[int, ...] = ()
 
 
 class Layout(NamedTuple):
@@ -156,12 +156,14 @@ class Mirror:
             loader, wanted = self._loaded.get(name), self._modules.get(name)
             if not (loader and wanted and wanted._replace(patches=b"") == loader.module._replace(patches=b"")):
                 self._unload(name)
+        has_reloaded = bool(self._outdated)
         for name in list(self._outdated):
             if name in self._modules:
                 importlib.import_module(name)
             self._outdated.pop(name, None)
         for name, loader in list(self._loaded.items()):
-            if name in sys.modules and loader.module != self._modules[name]:
+            # A patch can name a function of a reloaded module.
+            if name in sys.modules and (has_reloaded or loader.module != self._modules[name]):
                 loader.patch(sys.modules[name], self._modules[name])
         self._is_current = True
 

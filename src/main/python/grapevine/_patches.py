@@ -99,6 +99,8 @@ class Source:
         places = {place for place, value in members(module) if self._differs(place, value, namespace)}
         outdated = {name for name, value in namespace.items() if was_replaced(_home(value))}
         outdated.update(name for name, (origin, _) in self._imported.items() if was_replaced(origin))
+        imported = (name for name in outdated & self._imported.keys() & namespace.keys() if self._bindings[name] == 1)
+        places.update((name,) for name in imported if is_definition(namespace[name]))
         for name, inputs in self._inputs.items():
             if inputs & outdated and name in namespace and name not in self._variables:
                 outdated.add(name)

@@ -100,6 +100,8 @@ class CallPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         self.needs: dict[str, None] = {}
         #: Those of them that it contains by name.
         self.named: list[str] = []
+        #: The mirrored modules whose functions (True) or classes (False) it contains by name.
+        self.references: dict[tuple[str, bool], None] = {}
         #: The modules that its functions import when they run.
         self.imports: set[str] = set()
 
@@ -119,7 +121,10 @@ class CallPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         is_named = is_importable(value)
         is_missing = self._is_missing is not None and self._is_missing(value)
         if is_named and value.__module__ != MAIN and not is_missing:
-            return NotImplemented if value.__module__ in self._modules else super().reducer_override(value)
+            if value.__module__ not in self._modules:
+                return super().reducer_override(value)
+            self.references[value.__module__, not isinstance(value, type)] = None
+            return NotImplemented
         if is_named and self._names_globals:
             self.named.append(value.__qualname__.partition(".")[0])
             self.needs[self.named[-1]] = None
