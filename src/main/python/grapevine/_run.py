@@ -42,7 +42,7 @@ class Launcher:
         self.peer = peer
         self.project = project
         self.watchdog = Watchdog(peer)
-        pool = uuid.uuid4().hex[:8]
+        pool = "py-" + uuid.uuid4().hex[:8]
         self._payload = {**payload, "socket": True, "yields": True, "pool": pool}
         # `grapevine jobs` and `grapevine cancel` find the pool by these labels.
         self._labels = {"from": "python", "pool": pool, "name": _program_name()}
