@@ -171,7 +171,7 @@ record Pools(Terminal terminal, PeerClient peer) {
 
   private void cancelJob(String job) throws IOException {
     try {
-      peer.call("POST", "/api/v1/jobs/" + job + "/cancel");
+      peer.call("POST", "/api/v1/jobs/" + job + "/cancel?signal=NONE");
     } catch (PeerException refused) {
       boolean hasEnded = refused.status() == 409;
       if (!hasEnded) {
