@@ -15,6 +15,7 @@ import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.run.api.RunApi;
 import io.grapevine.run.consent.Consent;
+import io.grapevine.run.worker.Gpus;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.RunHandler;
 import io.grapevine.run.worker.RunPeer;
@@ -74,9 +75,15 @@ class RunConfiguration {
   }
 
   @Bean
+  Gpus grapevineGpus() {
+    return Gpus.ofThisMachine();
+  }
+
+  @Bean
   @DependsOn("grapevineConsent") // No command of a removed machine may be resumed.
   RunHandler grapevineRunHandler(
       Lending lending,
+      Gpus gpus,
       IdentityProperties identity,
       ObjectProvider<AccessProperties> access,
       NetworkProperties network,
@@ -110,7 +117,7 @@ class RunConfiguration {
         .filter(name -> new File(name).exists())
         .forEach(name -> secrets.add(Path.of(name)));
     return new RunHandler(
-        lending, data.resolve("runs"), secrets, worker.processors(), worker.onlyWhenIdle());
+        lending, gpus, data.resolve("runs"), secrets, worker.processors(), worker.onlyWhenIdle());
   }
 
   private static Path userFolder(

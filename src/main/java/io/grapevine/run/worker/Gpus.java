@@ -29,7 +29,8 @@ public final class Gpus {
     this.report = report;
   }
 
-  static Gpus ofThisMachine() {
+  /** Those that {@code nvidia-smi} reports. None is known before the first {@link #measure}. */
+  public static Gpus ofThisMachine() {
     String[] query = {"--query-gpu=index,utilization.gpu", "--format=csv,noheader,nounits"};
     return new Gpus(() -> Programs.ask("nvidia-smi", query).orElse(""));
   }

@@ -91,14 +91,19 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
    * @param onlyWhenIdle whether no run begins while another program uses a GPU
    */
   public RunHandler(
-      Lending lending, Path folder, List<Path> hidden, int processors, boolean onlyWhenIdle) {
+      Lending lending,
+      Gpus gpus,
+      Path folder,
+      List<Path> hidden,
+      int processors,
+      boolean onlyWhenIdle) {
     this(
         folder.toAbsolutePath().resolve("attempts"),
         new RunResources(
             lending,
             new WorkFolders(folder.toAbsolutePath(), new RunDisk(folder.toAbsolutePath())),
             Processors.ofThisMachine(processors, folder.toAbsolutePath().hashCode()),
-            Gpus.ofThisMachine(),
+            gpus,
             Stream.concat(hidden.stream(), Stream.of(folder)).toList(),
             RunResources.Times.DEFAULT),
         onlyWhenIdle);

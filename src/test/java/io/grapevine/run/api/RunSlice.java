@@ -5,6 +5,7 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.run.consent.Consent;
+import io.grapevine.run.worker.Gpus;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.RunHandler;
 import io.grapevine.testing.FakeChannels;
@@ -36,7 +37,13 @@ public class RunSlice {
 
   @Bean
   RunHandler handler(IdentityProperties identity, Lending lending) {
-    return new RunHandler(lending, identity.keyFile().resolveSibling("runs"), List.of(), 0, false);
+    return new RunHandler(
+        lending,
+        Gpus.ofThisMachine(),
+        identity.keyFile().resolveSibling("runs"),
+        List.of(),
+        0,
+        false);
   }
 
   @Bean

@@ -15,6 +15,13 @@ public final class Lendings {
     return HAS_SANDBOX;
   }
 
+  /** One idle GPU, which has no device. */
+  public static Gpus oneGpu() {
+    Gpus gpus = new Gpus(() -> "0, 0\n");
+    gpus.measure();
+    return gpus;
+  }
+
   /** As for a normal user without containers. */
   public static Lending ofNormalUser(Path file) throws IOException {
     return new Lending(file, false, false, Optional::empty);
