@@ -15,6 +15,11 @@ fi
 wanted=$(echo "$python" && cat requirements.txt)
 if [ "$(cat "$venv/installed" 2>/dev/null)" != "$wanted" ]; then
   "$python" -m venv --clear "$venv"
-  "$venv/bin/pip" install -q --no-compile -r requirements.txt
+  if ! "$venv/bin/pip" install -q --no-compile -r requirements.txt; then
+    # As in .ci/run, root and GitHub must have all that the tests need.
+    if [ "$(id -u)" = 0 ] || [ -n "${GITHUB_ACTIONS:-}" ]; then exit 1; fi
+    echo "Skipped: pip cannot install src/test/system/python/requirements.txt."
+    exit 0
+  fi
   echo "$wanted" >"$venv/installed"
 fi
