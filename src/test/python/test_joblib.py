@@ -38,6 +38,10 @@ class FakeExecutor:
         self.futures: list[Future[Any]] = []
         self.aborted: list[Future[Any]] = []
         self.error: Exception | None = None
+        self.has_old_files = False
+
+    def _has_old_files(self) -> bool:
+        return self.has_old_files
 
     def submit(self, _: object, batch: Callable[[], Any]) -> Future[Any]:
         if self.error:
@@ -110,6 +114,12 @@ class BackendTest(unittest.TestCase):
         for value in "aaba":
             thread_names(Parallel(backend="grapevine", env={"A": value}))
         self.assertEqual([it.options["env"]["A"] for it in self.executors], ["a", "b"])
+
+    def test_changed_file_gets_a_new_executor(self) -> None:
+        thread_names(Parallel(backend="grapevine"))
+        self.executors[0].has_old_files = True
+        thread_names(Parallel(backend="grapevine"))
+        self.assertEqual(len(self.executors), 2)
 
     def test_edited_initializer_gets_a_new_executor(self) -> None:
         for initializer in (lambda: 1, lambda: 2):
