@@ -4,6 +4,8 @@ Each line of stdin is a cell. Its answer is one line on stdout: the value of an 
 the name of the exception.
 """
 
+from __future__ import annotations
+
 import functools
 import os
 import signal
@@ -11,6 +13,7 @@ import socket
 import sys
 import time
 import traceback
+from concurrent.futures import Future
 
 import grapevine
 
@@ -18,7 +21,7 @@ import grapevine
 Executor = functools.partial(grapevine.Executor, python=[os.path.realpath(sys.executable)])
 
 
-def ask(port):
+def ask(port: int) -> str:
     """Connects to the test, and returns the line that it sends. The line "die" kills the whole worker."""
     with socket.create_connection(("127.0.0.1", port)) as connection:
         line = connection.makefile().readline().strip()
@@ -28,16 +31,16 @@ def ask(port):
     return line
 
 
-def ask_in_block(port):
+def ask_in_block(port: int) -> str:
     with Executor(1) as pool:
         return pool.submit(ask, port).result()
 
 
-def keep_busy(pool):
+def keep_busy(pool: grapevine.Executor) -> list[Future[None]]:
     """Keeps more calls queued than the machine has slots, for ever. Returns the list of their futures that are done."""
-    done = []
+    done: list[Future[None]] = []
 
-    def submit(previous=None):
+    def submit(previous: Future[None] | None = None) -> None:
         if previous:
             done.append(previous)
         if not (previous and (previous.cancelled() or previous.exception())):
@@ -48,7 +51,7 @@ def keep_busy(pool):
     return done
 
 
-def run(cell):
+def run(cell: str) -> object:
     try:
         code = compile(cell, "<cell>", "eval")
     except SyntaxError:

@@ -81,7 +81,7 @@ class WarmWorkerTest(unittest.TestCase):
 
         data = bytearray(range(250)) * 40_000
         expected = [data[:index] + b"\xff" + data[index + 1 :] for index in range(3)]
-        futures = [self.pool.submit(change, pickle.PickleBuffer(data), index) for index in range(3)]
+        futures: list[Any] = [self.pool.submit(change, pickle.PickleBuffer(data), index) for index in range(3)]
         data[9] = 0
 
         self.assertTrue([future.result(PATIENCE) for future in futures] == expected)
