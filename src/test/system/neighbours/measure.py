@@ -137,12 +137,14 @@ class System:
 class Grapevine(System):
     """A requester and its workers in one process, connected over TCP. Jobs are submitted over HTTP, and signed."""
 
-    title = "Grapevine"
+    title = "Grapevine, plain jar"
     programs = (JAVA,)
-    warm_up_seconds = 70  # Java compiles for that long
+    options = ()
+    warm_up_seconds = 10
 
     def start(self):
-        self.launch(JAVA, "-jar", str(JAR), f"--server.port={self.port}", "--spring.profiles.active=local", f"--grapevine.local.workers={WORKERS}")
+        settings = (f"--server.port={self.port}", "--spring.profiles.active=local", f"--grapevine.local.workers={WORKERS}")
+        self.launch(JAVA, *self.options, "-jar", str(JAR), *settings)
 
     @staticmethod
     def client():
@@ -156,6 +158,14 @@ class Grapevine(System):
             return json.load(own.connection.getresponse())["result"]["json"]
 
         return job
+
+
+class GrapevineServer(Grapevine):
+    """With both of Java's compilers and a limited heap, as in the image."""
+
+    title = "Grapevine, server"
+    options = ("-XX:TieredStopAtLevel=4", "-Xms96m", "-Xmx600m", "-XX:MaxNewSize=96m")
+    warm_up_seconds = 70  # Java compiles for that long
 
 
 class Celery(System):
@@ -268,7 +278,7 @@ class Ray(System):
         return lambda: ray.get(task.remote(PAYLOAD), timeout=30)
 
 
-SYSTEMS = {"grapevine": Grapevine, "celery": Celery, "nats": Nats, "ray": Ray}
+SYSTEMS = {"grapevine": Grapevine, "grapevine-server": GrapevineServer, "celery": Celery, "nats": Nats, "ray": Ray}
 
 
 def checked(job):
@@ -345,7 +355,7 @@ def measure(name):
             loaded = under_load(name)
             figures.update({"rate": [len(loaded) / LOAD_SECONDS], "loaded": percentiles(loaded), "memory": [system.mebibytes()]})
             # The first connection may have been closed for its silence.
-            job = first_client(system) if name == "grapevine" else job
+            job = first_client(system) if isinstance(system, Grapevine) else job
             figures["warm"] = percentiles([timed(job) for _ in range(WARM_JOBS)])
             print(name, figures, file=sys.stderr)
             return figures
@@ -388,8 +398,8 @@ def plot(results, file):
         "warm": "Warm, one caller\nmedian ms, less is better",
         "rate": f"Warm, {CALLERS} callers\njobs/s, more is better",
     }
-    figure, axes = pyplot.subplots(1, len(panels), figsize=(9, 2.2), sharey=True, layout="constrained")
-    colours = ["#6b3fa0" if title == Grapevine.title else "#b0b0b0" for title in results]
+    figure, axes = pyplot.subplots(1, len(panels), figsize=(9, 2.4), sharey=True, layout="constrained")
+    colours = ["#6b3fa0" if title.startswith("Grapevine") else "#b0b0b0" for title in results]
     for axis, (key, title) in zip(axes, panels.items()):
         values = [figures[key][0] for figures in results.values()]
         axis.bar_label(axis.barh(list(results), values, color=colours), list(map(number, values)), padding=3)

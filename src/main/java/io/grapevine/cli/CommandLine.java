@@ -16,7 +16,6 @@ import io.grapevine.cli.commands.ServiceCommand;
 import io.grapevine.cli.launcher.ClassArchive;
 import io.grapevine.cli.launcher.Installer;
 import io.grapevine.cli.launcher.JavaOptions;
-import io.grapevine.cli.launcher.JavaOptions.Role;
 import io.grapevine.cli.launcher.QuitSignal;
 import io.grapevine.cli.launcher.Signals;
 import java.io.IOException;
@@ -48,8 +47,7 @@ public final class CommandLine {
         // First of all, since only a folder without data is known to be the user's own.
         new PeerFolders(terminal).remember();
       }
-      // A person starts a peer by a command, and an operator by the jar and its settings alone.
-      JavaOptions.apply(first(List.of(words)).isPresent() ? Role.PERSONAL : Role.SERVER);
+      JavaOptions.apply();
     } else {
       QuitSignal.watch();
     }

@@ -36,14 +36,12 @@ import java.util.stream.Stream;
  * be replaced.
  */
 public final class JavaOptions {
-  /** What a peer is for. No choice of compilers suits both; see docs/develop/benchmarks.md. */
-  public enum Role {
-    /** Does jobs all day. The optimising compiler C2 pays for itself after some 20 000 jobs. */
-    SERVER,
-
-    /** Shares a person's machine. With C1 alone it is quick from its first job, and smaller. */
-    PERSONAL
-  }
+  /**
+   * With the compiler C1 alone a peer is quick from its first job, and smaller. The optimising
+   * compiler C2 pays for itself after some 20 000 jobs, so the image uses both, and so does a
+   * server whose operator gives level 4. See docs/develop/benchmarks.md.
+   */
+  private static final String FIRST_COMPILER_ONLY = "-XX:TieredStopAtLevel=1";
 
   /** Options that decide the same matter. If the operator has set one, the others are left out. */
   private static final List<Pattern> MATTERS =
@@ -80,7 +78,7 @@ public final class JavaOptions {
    * Starts this process anew with each option that the operator has not set. Returns if none is
    * missing, or if the system does not allow it: then the peer runs as it is.
    */
-  public static void apply(Role role) {
+  public static void apply() {
     ProcessHandle.Info self = ProcessHandle.current().info();
     List<String> given = new ArrayList<>(List.of(self.arguments().orElse(new String[0])));
     int jar = given.indexOf("-jar");
@@ -89,7 +87,7 @@ public final class JavaOptions {
     }
     // With those from files and from variables such as JAVA_TOOL_OPTIONS.
     List<String> chosen = ManagementFactory.getRuntimeMXBean().getInputArguments();
-    List<String> missing = missing(role, chosen);
+    List<String> missing = missing(chosen);
     if (!missing.isEmpty()) {
       List<String> command = new ArrayList<>();
       command.add(self.command().get());
@@ -111,14 +109,12 @@ public final class JavaOptions {
   }
 
   /** The options to add to those that Java was started with. */
-  static List<String> missing(Role role, List<String> chosen) {
+  static List<String> missing(List<String> chosen) {
     if (has(chosen, ATTACHED)) {
       return List.of();
     }
     List<String> missing = new ArrayList<>(options());
-    if (role == Role.PERSONAL) {
-      missing.add("-XX:TieredStopAtLevel=1");
-    }
+    missing.add(FIRST_COMPILER_ONLY);
     missing.removeAll(chosen);
     MATTERS.stream()
         .filter(matter -> has(chosen, matter))

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.cli.launcher.JavaOptions.Role;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -38,7 +37,7 @@ class JavaOptionsTest {
   public static final class Program {
     /** Called by Java. */
     public static void main(String[] arguments) throws IOException {
-      JavaOptions.apply(Role.PERSONAL);
+      JavaOptions.apply();
       System.out.println(ProcessHandle.current().pid());
       System.out.println(ManagementFactory.getRuntimeMXBean().getInputArguments());
       System.in.readAllBytes();
@@ -122,36 +121,36 @@ class JavaOptionsTest {
     assertThat(run("-XX:+UseParallelGC").get(1))
         .contains("-XX:+UseParallelGC", "-XX:TieredStopAtLevel=1")
         .doesNotContain("Serial");
-    assertThat(JavaOptions.missing(Role.PERSONAL, List.of("-XX:TieredStopAtLevel=4")))
+    assertThat(JavaOptions.missing(List.of("-XX:TieredStopAtLevel=4")))
         .contains("-XX:+UseSerialGC")
         .noneMatch(option -> option.contains("Tiered"));
-    assertThat(JavaOptions.missing(Role.SERVER, List.of("-XX:CompileThresholdScaling=2")))
+    assertThat(JavaOptions.missing(List.of("-XX:CompileThresholdScaling=2")))
         .noneMatch(option -> option.contains("Threshold=") && option.contains("Tier"));
   }
 
   @Test
-  void serverKeepsTheOptimisingCompiler() {
-    assertThat(JavaOptions.missing(Role.SERVER, List.of()))
-        .contains("-XX:+UseSerialGC")
+  void serverWithBothCompilersStillGetsTheirTuning() {
+    assertThat(JavaOptions.missing(List.of("-XX:TieredStopAtLevel=4")))
+        .contains("-XX:Tier3DelayOn=1", "-XX:MaxInlineLevel=6")
         .noneMatch(option -> option.contains("TieredStopAtLevel"));
   }
 
   @Test
   void diagnosticOptionsAreLeftToAnOperatorWhoUnlocksThem() {
-    assertThat(JavaOptions.missing(Role.PERSONAL, List.of("-XX:+UnlockDiagnosticVMOptions")))
+    assertThat(JavaOptions.missing(List.of("-XX:+UnlockDiagnosticVMOptions")))
         .noneMatch(option -> option.matches(".*(Deflation|Cleanup).*"));
   }
 
   @Test
   void harmlessOptionLeavesOutNoOther() {
-    assertThat(JavaOptions.missing(Role.PERSONAL, List.of("--enable-native-access=ALL-UNNAMED")))
+    assertThat(JavaOptions.missing(List.of("--enable-native-access=ALL-UNNAMED")))
         .isNotEmpty()
-        .isEqualTo(JavaOptions.missing(Role.PERSONAL, List.of()));
+        .isEqualTo(JavaOptions.missing(List.of()));
   }
 
   @Test
   void processWithADebuggerIsNotReplaced() {
-    assertThat(JavaOptions.missing(Role.PERSONAL, List.of("-agentlib:jdwp=server=y"))).isEmpty();
+    assertThat(JavaOptions.missing(List.of("-agentlib:jdwp=server=y"))).isEmpty();
   }
 
   @Test
