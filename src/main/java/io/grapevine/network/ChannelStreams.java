@@ -7,6 +7,7 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.Swarm;
+import io.grapevine.libp2p.openssl.Libcrypto;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.ChannelRequest;
 import io.grapevine.network.wire.WireFields;
@@ -111,6 +112,8 @@ public final class ChannelStreams implements JobChannels {
   }
 
   private static FramedChannel channelOn(Stream stream, String name, boolean isWorker) {
+    // A channel lives long, and someone waits for each burst of bytes on it.
+    Libcrypto.linkInBackground();
     stream.readTimeout(UNLIMITED);
     stream.writeTimeout(UNLIMITED);
     return new FramedChannel(

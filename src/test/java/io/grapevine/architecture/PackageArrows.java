@@ -159,6 +159,7 @@ class PackageArrows {
           "network",
           with(
               STACK,
+              "libp2p.openssl",
               "libp2p.pubsub",
               "libp2p.discovery",
               "coordination",

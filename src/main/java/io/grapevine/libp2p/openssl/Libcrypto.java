@@ -15,6 +15,7 @@ import java.lang.invoke.MethodHandle;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.crypto.AEADBadTagException;
 
@@ -43,6 +44,7 @@ public final class Libcrypto {
   private static final int EVP_CTRL_AEAD_SET_TAG = 0x11;
 
   private static final AtomicLong BYTES_SEEN = new AtomicLong();
+  private static final AtomicBoolean IS_EXPECTED = new AtomicBoolean();
 
   private final SymbolLookup library = SymbolLookup.libraryLookup("libcrypto.so.3", Arena.global());
   private final MethodHandle shaInit = link("SHA256_Init", ADDRESS);
@@ -73,6 +75,19 @@ public final class Libcrypto {
     return bytes >= PIECE_MIN && BYTES_SEEN.addAndGet(bytes) > LINK_AFTER
         ? Loaded.LIBRARY
         : Optional.empty();
+  }
+
+  /**
+   * Links the library on another thread, so that a transfer that comes later neither begins with
+   * the JDK nor stops for the linking. It returns at once, and only the first call has an effect.
+   */
+  public static void linkInBackground() {
+    if (IS_EXPECTED.compareAndSet(false, true)) {
+      Thread.ofPlatform()
+          .daemon()
+          .name("grapevine-libcrypto")
+          .start(() -> Loaded.LIBRARY.ifPresent(_ -> BYTES_SEEN.addAndGet(LINK_AFTER)));
+    }
   }
 
   private static Optional<Libcrypto> load() {
