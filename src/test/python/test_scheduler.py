@@ -51,6 +51,20 @@ class SchedulerTest(unittest.TestCase):
             for worker in self.plan("send"):
                 self.finish(worker, SHORT)
 
+    def test_tasks_wait_for_the_machine_that_has_their_buffer_until_it_is_spread(self) -> None:
+        box, other, nas = self.idle_workers("box", "nas", "nas")
+        for _ in range(10):
+            self.scheduler.submit(Task("f", 1 << 30, ["array"]))
+        self.assertEqual([(it.verb, it.worker) for it in self.scheduler.plan()], [("send", nas), ("send", other)])
+        self.scheduler.spread("array")
+        self.assertEqual((self.plan("send"), self.scheduler.reserved), ([box], {}))
+
+    def test_tasks_with_buffers_of_their_own_go_to_all_machines_at_once(self) -> None:
+        workers = self.idle_workers("box", "nas")
+        for buffer in ("one", "other"):
+            self.scheduler.submit(Task("f", 1 << 30, [buffer]))
+        self.assertCountEqual(self.plan("send"), workers)
+
     def test_one_task_starts_one_worker(self) -> None:
         self.submit()
         self.assertEqual((len(self.plan()), self.plan()), (1, []))

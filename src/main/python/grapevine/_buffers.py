@@ -115,10 +115,9 @@ class Assembly:
         return parts
 
 
-def size_of(pickled: bytes) -> int:
-    """The bytes of a pickle together with those of the buffers that it refers to."""
-    buffers = pickled.buffers if isinstance(pickled, _Pickled) else []
-    return len(pickled) + sum(buffer.reference.size for buffer in buffers)
+def references(pickled: bytes) -> list[Reference]:
+    """The large buffers that a pickle refers to."""
+    return [buffer.reference for buffer in pickled.buffers] if isinstance(pickled, _Pickled) else []
 
 
 class _Pickled(bytes):

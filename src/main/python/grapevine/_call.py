@@ -13,7 +13,7 @@ from concurrent.futures import CancelledError, Future
 from typing import Any
 
 from . import _protocol as protocol
-from ._buffers import size_of
+from ._buffers import references
 from ._code import Replica, Snapshot
 from ._peer import GrapevineError
 from ._protocol import Message
@@ -21,6 +21,9 @@ from ._scheduler import Task
 
 #: How long `cancel` waits for a worker to give back a pipelined call.
 _RECALL_SECONDS = 2
+
+#: A smaller buffer is sent so soon that its calls should not wait for a machine that has it.
+_RESERVED_BYTES_MIN = 8 << 20
 
 _numbers = itertools.count()
 
@@ -42,7 +45,9 @@ class Call(Task):
     """
 
     def __init__(self, kind: Hashable, snapshot: Snapshot, arguments: bytes, withdraw: Callable[[int], None]) -> None:
-        super().__init__(kind, size_of(snapshot.function) + size_of(arguments))
+        buffers = references(snapshot.function) + references(arguments)
+        size = len(snapshot.function) + len(arguments) + sum(it.size for it in buffers)
+        super().__init__(kind, size, [it.digest for it in buffers if it.size >= _RESERVED_BYTES_MIN])
         self.number = next(_numbers)
         self.snapshot = snapshot
         self.arguments = arguments

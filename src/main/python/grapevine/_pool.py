@@ -7,6 +7,7 @@ prints, and completes futures, which runs their callbacks. So a callback may can
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import logging
 import os
@@ -31,6 +32,9 @@ from ._scheduler import Scheduler, Worker
 
 #: While the pool has a worker, calls must wait this long before it asks for more. A short burst is over by then.
 _GROWTH_DELAY_SECONDS = 0.25
+#: The longest time for which calls wait for the machine that has their large buffer, and how often that is reviewed.
+_RESERVATION_SECONDS_MAX = 2
+_REVIEW_SECONDS = 0.05
 _LOSSES_MAX = 3
 _EVENTS_PER_PLAN = 200
 
@@ -65,6 +69,7 @@ class Pool:
         self._replicas: dict[Worker[Call], Replica] = {}
         self._names: dict[str | None, str] = {}
         self._noted: set[str] = set()
+        self._reserved_at: dict[str, float] = {}
         self._backlog_since = 0.0
         self._start_failure: BaseException | None = None
         self._is_draining = self._has_explained = False
@@ -139,9 +144,11 @@ class Pool:
     def _manage(self) -> None:
         while not self._is_draining or self._remotes or self._scheduler.has_work:
             try:
-                self._inbox.get()()
+                with contextlib.suppress(queue.Empty):
+                    self._inbox.get(timeout=_REVIEW_SECONDS if self._scheduler.reserved else None)()
                 for _ in range(min(self._inbox.qsize(), _EVENTS_PER_PLAN)):
                     self._inbox.get()()
+                self._end_reservations()
                 self._carry_out_plan()
             except Exception as error:
                 self._break("The pool has failed.", error)
@@ -164,6 +171,17 @@ class Pool:
         if self._is_draining and not self._scheduler.has_work:
             for worker in list(self._scheduler.workers):
                 self._dismiss(worker)
+
+    def _end_reservations(self) -> None:
+        """After a buffer has arrived, its calls wait for that machine about as long as a second transfer would take."""
+        now = time.monotonic()
+        for buffer, machine in list(self._scheduler.reserved.items()):
+            began = self._reserved_at.setdefault(buffer, now)
+            asked = [remote.transfers.asked_at for it, remote in self._remotes.items() if it.machine == machine]
+            transfer_seconds = max([began, *asked]) - began
+            if now - began > min(2 * transfer_seconds + _GROWTH_DELAY_SECONDS, _RESERVATION_SECONDS_MAX):
+                del self._reserved_at[buffer]
+                self._scheduler.spread(buffer)
 
     def _start(self, worker: Worker[Call]) -> None:
         is_growth = self._scheduler.has_ready_worker

@@ -83,7 +83,7 @@ class RemoteWorker:
         self._report = report
         self._changed = threading.Condition()
         self._session = Session()
-        self._transfers = PoolTransfers(self.send)
+        self.transfers = PoolTransfers(self.send)
         self._channel: Channel | None = None
         self._opening: Run | None = None
         self._process_id: bytes | None = None
@@ -183,7 +183,7 @@ class RemoteWorker:
                 if messages and not has_answered:
                     has_answered = True
                     self._greet(channel, messages.pop(0))
-                if messages := self._transfers.handle(messages):
+                if messages := self.transfers.handle(messages):
                     self._report(messages)
         finally:
             with self._changed:

@@ -8,6 +8,10 @@ the worker releases those behind it, and its window is one again.
 
 Lanes. A call that failed for a missing module must avoid that machine. The queue has a lane for each set of avoided
 machines. Usually there is only the lane of the empty set.
+
+Reservations. Sending a large buffer to a second machine can take longer than the first one needs for all calls. So a
+new buffer is reserved for the first machine that gets it, and its calls wait for that machine until the pool calls
+`spread`. This is delay scheduling (Zaharia and others, EuroSys 2010).
 """
 
 from __future__ import annotations
@@ -24,6 +28,7 @@ _WINDOW_SECONDS = 0.05
 _WINDOW_MAX = 256
 _PIPELINED_BYTES_MAX = 1 << 16
 _KINDS_MAX = 100
+_SPREAD_MAX = 1000
 
 #: Rough costs of starting a worker, and of a pipelined call.
 _START_SECONDS = 0.5
@@ -36,11 +41,13 @@ class Task:
     Args:
         kind: Equal for calls of the same function, which profit from the same warm worker.
         size: The bytes that travel with the call.
+        buffers: The digests of those of its buffers that take long to send.
     """
 
-    def __init__(self, kind: Hashable, size: int) -> None:
+    def __init__(self, kind: Hashable, size: int, buffers: Collection[str] = ()) -> None:
         self.kind = kind
         self.size = size
+        self.buffers = buffers
         #: The machines that cannot run it.
         self.avoided: frozenset[str] = frozenset()
 
@@ -92,6 +99,9 @@ class Scheduler(Generic[T]):
         #: The lanes for which no further worker can be had.
         self._exhausted: set[frozenset[str]] = set()
         self._uses = 0
+        #: For each reserved buffer, the only machine that gets its tasks.
+        self.reserved: dict[str, str | None] = {}
+        self._spread: set[str] = set()
 
     @property
     def has_work(self) -> bool:
@@ -107,6 +117,13 @@ class Scheduler(Generic[T]):
     def withdraw(self, task: T) -> None:
         """Removes a task from the queue, if it is there."""
         self._lanes.get(task.avoided, OrderedDict()).pop(task, None)
+
+    def spread(self, buffer: str) -> None:
+        """Ends the reservation of a buffer, so that its tasks go to all machines."""
+        del self.reserved[buffer]
+        if len(self._spread) >= _SPREAD_MAX:
+            self._spread.clear()
+        self._spread.add(buffer)
 
     def placed(self, worker: Worker[T], machine: str) -> None:
         worker.machine = machine
@@ -197,9 +214,15 @@ class Scheduler(Generic[T]):
 
     def _assign_to_idle(self, lane: frozenset[str], sent: dict[Worker[T], list[T]]) -> None:
         tasks = self._lanes[lane]
-        while tasks and (idle := [it for it in self._idle() if it.serves(lane)]):
-            kind = next(iter(tasks)).kind
-            self._assign(tasks, max(idle, key=lambda it: (kind in it.kinds, it.last_used)), sent)
+        while tasks:
+            task = next(iter(tasks))
+            idle = [it for it in self._idle() if it.serves(lane) and not self._is_reserved_elsewhere(task, it)]
+            if not idle:
+                return
+            self._assign(tasks, max(idle, key=lambda it: (task.kind in it.kinds, it.last_used)), sent)
+
+    def _is_reserved_elsewhere(self, task: T, worker: Worker[T]) -> bool:
+        return any(self.reserved.get(buffer, worker.machine) != worker.machine for buffer in task.buffers)
 
     def _pipeline(self, lane: frozenset[str], sent: dict[Worker[T], list[T]]) -> None:
         """Deals tasks out in turn, so that a small burst is spread evenly."""
@@ -215,6 +238,7 @@ class Scheduler(Generic[T]):
         task, _ = tasks.popitem(last=False)
         if task.claim():
             worker.tasks[task] = None
+            self.reserved.update((buffer, worker.machine) for buffer in task.buffers if buffer not in self._spread)
             sent.setdefault(worker, []).append(task)
 
     def _resize(self, lanes: list[frozenset[str]]) -> Iterable[Action[T]]:
@@ -223,7 +247,8 @@ class Scheduler(Generic[T]):
         for worker in [it for it in self.workers if it.machine is None and it not in needed]:
             yield self._stop(worker)
         for lane in lanes:
-            if lane in self._exhausted:
+            # A worker that is idle in spite of the queue waits for a reservation to end, as a new one would.
+            if lane in self._exhausted or (self.reserved and any(it.serves(lane) for it in self._idle())):
                 continue
             coming = self._coming(lane)
             waiting = sum(worker.machine is None for worker in coming)

@@ -7,6 +7,7 @@ transfer, and neither side holds more than those chunks. A worker sends the chun
 from __future__ import annotations
 
 import collections
+import time
 from collections.abc import Callable, Iterator
 
 from . import _buffers
@@ -24,12 +25,15 @@ class PoolTransfers:
     def __init__(self, send: Callable[[list[Message]], object]) -> None:
         self._send = send
         self._assembly = _buffers.Assembly()
+        #: When the worker last asked for a chunk, by `time.monotonic`.
+        self.asked_at = 0.0
 
     def handle(self, messages: list[Message]) -> list[Message]:
         """Returns the messages that belong to no transfer. A large value is in the `parts` of its RETURNED."""
         others = []
         for message in messages:
             if message.kind == protocol.NEED:
+                self.asked_at = time.monotonic()
                 digest, offset = message.fields
                 buffer = _buffers.store.find(digest)
                 self._send([Message(protocol.CHUNK, message.fields, bytes(buffer.chunk(offset)) if buffer else b"")])
