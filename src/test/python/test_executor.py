@@ -117,6 +117,31 @@ class WarmWorkerTest(unittest.TestCase):
         self.assertRaises(TypeError, unpicklable.result, PATIENCE)
         self.assertRaisesRegex(GrapevineError, "exit code 9 on box", crashed.result, PATIENCE)
 
+    def test_exception_keeps_its_type_although_pickle_cannot_restore_it(self) -> None:
+        class RefusedError(Exception):
+            def __init__(self, status: int, reason: str) -> None:
+                super().__init__(f"{status} {reason}")
+                self.status = status
+
+        class ReadOnlyError(Exception):
+            def __setattr__(self, name: str, value: object) -> None:
+                raise AttributeError(name)
+
+        class EmptyError(Exception):
+            def __len__(self) -> int:
+                return 0
+
+        def fail(kind: type[Exception], has_lock: bool) -> None:
+            error = kind(404, "gone")
+            vars(error).update({"lock": threading.Lock()} if has_lock else {})
+            raise error
+
+        for has_lock in (False, True):
+            error: Any = self.pool.submit(fail, RefusedError, has_lock).exception(PATIENCE)
+            self.assertEqual((type(error), str(error), vars(error)), (RefusedError, "404 gone", {"status": 404}))
+        self.assertIsInstance(self.pool.submit(fail, ReadOnlyError, False).exception(PATIENCE), ReadOnlyError)
+        self.assertRaises(EmptyError, self.pool.submit(fail, EmptyError, False).result, PATIENCE)
+
     def test_prints_log_records_and_warnings_arrive_before_the_result(self) -> None:
         def talk() -> None:
             print("größe")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import logging
 import pickle
@@ -81,6 +82,16 @@ class CallFuture(Future[Any]):
         """Returns True if the call will never run. For a call that a worker holds, it asks that worker first."""
         return self._cancel(_RECALL_SECONDS)
 
+    def result(self, timeout: float | None = None) -> Any:
+        """Also raises an exception that counts as false, such as one of length 0, for which `Future` returns None."""
+        try:
+            value = super().result(timeout)
+            if self._exception is not None:
+                raise self._exception
+            return value
+        finally:
+            del self  # The traceback refers to this frame, and the future refers to the exception.
+
     def _cancel(self, patience: float | None = None) -> bool:
         """Without patience it does not wait, and a call that its worker gives back later is cancelled then."""
         with self._condition:
@@ -154,12 +165,7 @@ class CallFuture(Future[Any]):
 def remote_error(failure: Message, machine: str) -> BaseException:
     """Returns the exception of a message RAISED or BROKEN, with its traceback as the cause."""
     trace, remedy_for_module = failure.fields[-2:]
-    try:
-        error: BaseException = pickle.loads(failure.body)
-        if not isinstance(error, BaseException):
-            raise TypeError
-    except Exception:
-        error = GrapevineError("The call raised an exception that cannot be pickled. Its traceback is above.")
+    error = _load_error(*pickle.loads(failure.body))
     advice = ""
     if remedy_for_module:
         advice = f"\n{machine} lacks this module, and no other machine could run the call. {remedy_for_module}"
@@ -168,8 +174,23 @@ def remote_error(failure: Message, machine: str) -> BaseException:
             "\nCalls have the project as it was when the executor was made, without caches and secrets."
             " Name other files: Executor(files=[…])"
         )
-    error.__cause__ = RemoteTraceback(f"on {machine}\n{trace.rstrip()}{advice}")
+    # The class may be frozen.
+    BaseException.__setattr__(error, "__cause__", RemoteTraceback(f"on {machine}\n{trace.rstrip()}{advice}"))
     return error
+
+
+def _load_error(whole: bytes, outline: bytes, attributes: dict[str, bytes]) -> BaseException:
+    """If pickle cannot restore an exception, it is put together from its parts, without its constructor."""
+    with contextlib.suppress(Exception):
+        if isinstance(error := pickle.loads(whole), BaseException):
+            return error
+    with contextlib.suppress(Exception):
+        kind, arguments = pickle.loads(outline)
+        rebuilt: BaseException = kind.__new__(kind, *arguments)
+        BaseException.__setattr__(rebuilt, "args", arguments)
+        vars(rebuilt).update((name, pickle.loads(data)) for name, data in attributes.items())
+        return rebuilt
+    return GrapevineError("The call raised an exception that cannot be pickled. Its traceback is above.")
 
 
 def show(message: Message, future: CallFuture | None) -> None:

@@ -132,7 +132,7 @@ class _Runner:
         causes = (error, error.__cause__ or error.__context__) if isinstance(error, ImportError) else ()
         missing = next((it for it in causes if isinstance(it, ModuleNotFoundError)), None)
         remedy = _environment.advice(missing.name) if missing else ""
-        return Message(kind, (*fields, self._format(error), remedy), _try_to_pickle(error))
+        return Message(kind, (*fields, self._format(error), remedy), _pickle_error(error))
 
     def _format(self, error: BaseException) -> str:
         frames = error.__traceback__
@@ -180,6 +180,12 @@ class _LogForwarder(logging.Handler):
                 print(text, file=sys.stderr)
         except Exception:
             self.handleError(record)
+
+
+def _pickle_error(error: BaseException) -> bytes:
+    """Pickles an exception, and also its parts, for the many classes that pickle cannot construct or cannot write."""
+    attributes = {name: data for name, it in vars(error).items() if (data := _try_to_pickle(it))}
+    return pickle.dumps((_try_to_pickle(error), _try_to_pickle((type(error), error.args)), attributes))
 
 
 def _try_to_pickle(value: object) -> bytes:
