@@ -207,6 +207,67 @@ class CodeTest(unittest.TestCase):
             equal(there(lambda: (m.g(), m.C.ready)), (-2, False))
         """)
 
+    def test_setting_goes_along_whatever_the_type_of_its_new_value(self) -> None:
+        self.check("""
+            import fractions, threading
+            write("m.py", "RATE = 1 / 10\\nSEED = None\\nOUT = 'a'\\nCONFIG = {'rate': 1}\\nLOCK = None\\n"
+                          "def all(): return RATE, SEED, OUT, CONFIG")
+            import m
+            m.LOCK = threading.Lock()
+            for number in (1, 2):
+                m.RATE = m.SEED = fractions.Fraction(number, 3)
+                m.OUT = pathlib.Path(str(number))
+                equal(there(m.all), m.all())
+                m.CONFIG["rate"] = m.RATE
+                equal(there(m.all), m.all())
+        """)
+
+    def test_default_that_autoreload_has_replaced_goes_along(self) -> None:
+        self.check("""
+            write("m.py", "def f(a, b=1, *, c=2, seen=[]): return b, c")
+            import m
+            equal(there(m.f, 0), (1, 2))
+            m.f.__code__, m.f.__defaults__ = m.f.__code__.replace(), (3,)
+            equal(there(m.f, 0), (3, 2))
+        """)
+
+    def test_module_that_was_kept_over_a_new_import_is_the_old_one(self) -> None:
+        self.check("""
+            write("m.py", "N = abs(1)\\ndef f(): return N")
+            write("user.py", "import m\\ndef g(): return m.f()")
+            import m as old, user
+            equal(there(user.g), 1)
+            del sys.modules["m"]
+            write("m.py", "N = abs(22)\\ndef f(): return N")
+            import m
+            same(lambda: (m.f(), old.f(), user.g()))
+        """)
+
+    def test_global_is_not_out_of_date_after_its_deletion_or_in_a_lookup_by_name(self) -> None:
+        self.check("""
+            X = 1
+            equal(there(lambda: X), 1)
+            X = 2
+            equal(there(lambda: globals()["X"]), 2)
+            del X
+            assert "NameError" in str(there(lambda: X))
+            X = 2
+            equal(there(lambda: X), 2)
+        """)
+
+    def test_modules_are_changed_after_a_reload_and_not_after_an_import(self) -> None:
+        self.check("""
+            from caller import code
+            write("m.py", "def f(): pass")
+            write("other.py", "")
+            import m
+            snapshot, _ = capture(m.f)
+            import other
+            equal(code.has_changed_modules(snapshot), False)
+            reload(m)
+            equal(code.has_changed_modules(snapshot), True)
+        """)
+
     def test_module_that_a_worker_took_from_its_workspace_is_replaced(self) -> None:
         self.check("""
             write("../empty/m.py", "N = 1")

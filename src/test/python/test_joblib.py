@@ -38,7 +38,10 @@ class FakeExecutor:
         self.futures: list[Future[Any]] = []
         self.aborted: list[Future[Any]] = []
         self.error: Exception | None = None
-        self.has_old_files = False
+        self.has_old_files = self.has_old_initializer = False
+
+    def _has_old_initializer(self) -> bool:
+        return self.has_old_initializer
 
     def _has_old_files(self) -> bool:
         return self.has_old_files
@@ -105,6 +108,11 @@ class BackendTest(unittest.TestCase):
         with self.assertWarnsRegex(UserWarning, "without gpu"):
             self.assertEqual(thread_names(Parallel(1, backend="grapevine", gpu=1)), {threading.current_thread().name})
 
+    def test_local_option_runs_the_initializer_and_the_tasks_here(self) -> None:
+        seen: list[int] = []
+        parallel = Parallel(backend="grapevine", local=True, initializer=seen.append, initargs=[1])
+        self.assertEqual((thread_names(parallel), seen), ({threading.current_thread().name}, [1]))
+
     def test_negative_n_jobs_counts_from_the_lent_processors(self) -> None:
         for options, expected in [({}, [12, 11]), ({"cpus": 4}, [3, 2]), ({"cpus": 12}, [2, 2])]:
             with parallel_config("grapevine", **options):
@@ -124,6 +132,12 @@ class BackendTest(unittest.TestCase):
     def test_edited_initializer_gets_a_new_executor(self) -> None:
         for initializer in (lambda: 1, lambda: 2):
             thread_names(Parallel(backend="grapevine", initializer=initializer))
+        self.assertEqual(len(self.executors), 2)
+
+    def test_reloaded_initializer_gets_a_new_executor(self) -> None:
+        thread_names(Parallel(backend="grapevine", initializer=int))
+        self.executors[0].has_old_initializer = True
+        thread_names(Parallel(backend="grapevine", initializer=int))
         self.assertEqual(len(self.executors), 2)
 
     def test_broken_executor_fails_one_call_and_is_replaced(self) -> None:

@@ -21,6 +21,7 @@ from ._pickling import MAIN, CallPickler, is_definition, is_importable
 from ._sources import is_installed
 
 _IMMUTABLE = (type(None), bool, int, float, complex, str, bytes, types.ModuleType)
+_DYNAMIC_LOOKUPS = ("eval", "exec", "globals")
 
 
 class Files(Protocol):
@@ -55,6 +56,10 @@ class _Pickled(NamedTuple):
     rank: int
     #: The mutable objects in it, by their ids.
     objects: dict[int, object]
+
+
+#: Stands for a global that workers have got, and that the caller has deleted since.
+_DELETED = _Pickled(pickle.dumps({}), {}, [], {}, set(), 0, {})
 
 
 class Code:
@@ -102,6 +107,13 @@ class Code:
             self._constants.clear()
             return {module.file for module in self._modules.current.values()}
 
+    def has_changed_modules(self, snapshot: Snapshot) -> bool:
+        """Whether a module of that snapshot was reloaded or patched since."""
+        with self._lock:
+            if self._modules.refresh():
+                self._constants.clear()
+            return any(self._modules.current.get(name) != it for name, it in snapshot.modules.items())
+
     def _pickler(self, names_globals: bool = True) -> CallPickler:
         return CallPickler(self._modules.current, names_globals=names_globals)
 
@@ -120,6 +132,11 @@ class Code:
             if name in namespace and name not in pickled and name != "__builtins__":
                 pickled[name] = self._pickle_global(name, namespace[name])
                 names.extend(pickled[name].needs)
+            elif name in self._latest and name not in pickled:
+                pickled[name] = _DELETED
+            if name in _DYNAMIC_LOOKUPS:
+                # The call may read any global, so none that a worker already has may be out of date.
+                names.extend(it for it in self._latest if it not in _DYNAMIC_LOOKUPS)
         return pickled
 
     def _pickle_global(self, name: str, value: Any) -> _Pickled:

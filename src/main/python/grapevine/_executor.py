@@ -246,6 +246,10 @@ class Executor(concurrent.futures.Executor):
         """Whether a new executor would give its calls other files."""
         return self._project.has_changed(self._code.module_files())
 
+    def _has_old_initializer(self) -> bool:
+        """Whether the initializer of a new executor might run other code."""
+        return self._initializer is not None and self._code.has_changed_modules(self._setup)
+
     def _usable_pool(self) -> Pool | None:
         if self._is_shut_down:
             raise RuntimeError("cannot schedule new futures after shutdown")

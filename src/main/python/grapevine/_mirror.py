@@ -44,7 +44,7 @@ class Module(NamedTuple):
 class Global(NamedTuple):
     """One global of `__main__`, or several that share an object."""
 
-    #: A pickled dictionary of values by name.
+    #: A pickled dictionary of values by name. It is empty if the caller has deleted the global.
     data: bytes
     #: Hashes of the functions and classes that it contains by name. When they change, it is loaded again.
     versions: tuple[int, ...] = ()
@@ -147,8 +147,11 @@ class Mirror:
                 values = pickle.loads(wanted.data)
                 if isinstance(values.get("__file__"), str):
                     values["__file__"] = self._relocate(values["__file__"])
-                vars(sys.modules[MAIN]).update(values)
-                self._bound.update(dict.fromkeys(values, wanted))
+                namespace = vars(sys.modules[MAIN])
+                namespace.update(values)
+                if name not in values:
+                    namespace.pop(name, None)
+                self._bound.update(dict.fromkeys([name, *values], wanted))
 
     def _refresh_modules(self) -> None:
         # A module without a loader was imported from the workspace, before the caller described it.

@@ -10,19 +10,23 @@ from __future__ import annotations
 import ast
 import collections
 import contextlib
+import enum
 import importlib.util
 import inspect
+import numbers
 import sys
 import types
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Hashable, Iterator
+from pathlib import PurePath
 from typing import Any
 
-from ._pickling import MAIN, codes_in, imported_by, is_definition, is_importable, names_in
+from ._pickling import MAIN, codes_in, imported_by, is_definition, is_importable, is_superseded, names_in
 
 #: A global of a module, or a member of one of its classes: ("RATE",) or ("Model", "fit").
 Place = tuple[str, ...]
 
 _FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
+_CONSTANT_EXPRESSIONS = (ast.Constant, ast.BinOp, ast.UnaryOp, ast.Tuple, ast.List, ast.Dict)
 _ABSENT = object()
 
 
@@ -48,6 +52,7 @@ class Source:
         self._classes: set[Place] = set()
         #: Whether each function is decorated.
         self._functions: dict[Place, bool] = {}
+        self._defaults: dict[Place, dict[str, object]] = {}
         self._literals: dict[Place, object] = {}
         self._imported: dict[str, tuple[str, str]] = {}
         self._has_star = False
@@ -61,6 +66,7 @@ class Source:
             if isinstance(node, _FUNCTIONS):
                 names = [node.name]
                 self._functions[(*scope, node.name)] = bool(node.decorator_list)
+                self._defaults[(*scope, node.name)] = _constant_defaults(node.args)
             elif isinstance(node, ast.ClassDef) and not scope:
                 names = [node.name]
                 self._classes.add((node.name,))
@@ -68,8 +74,8 @@ class Source:
             elif isinstance(node, (ast.Assign, ast.AnnAssign)) and node.value:
                 targets = node.targets if isinstance(node, ast.Assign) else [node.target]
                 names = [it.id for it in targets if isinstance(it, ast.Name)]
-                with contextlib.suppress(ValueError, TypeError):
-                    self._literals.update(dict.fromkeys([(*scope, it) for it in names], ast.literal_eval(node.value)))
+                with contextlib.suppress(ValueError, TypeError, ArithmeticError):
+                    self._literals.update(dict.fromkeys([(*scope, it) for it in names], _constant(node.value)))
             elif isinstance(node, ast.ImportFrom) and not scope:
                 with contextlib.suppress(ImportError):
                     origin = importlib.util.resolve_name("." * node.level + (node.module or ""), self._package)
@@ -98,6 +104,7 @@ class Source:
         namespace = vars(module)
         places = {place for place, value in members(module) if self._differs(place, value, namespace)}
         outdated = {name for name, value in namespace.items() if was_replaced(_home(value))}
+        places.update((name,) for name in outdated if is_superseded(namespace[name]))
         outdated.update(name for name, (origin, _) in self._imported.items() if was_replaced(origin))
         imported = (name for name in outdated & self._imported.keys() & namespace.keys() if self._bindings[name] == 1)
         places.update((name,) for name in imported if is_definition(namespace[name]))
@@ -143,11 +150,14 @@ class Source:
                 or not function
                 or function.__code__.co_name != place[-1]
                 or function.__globals__ is not namespace
+                or _has_other_defaults(function, self._defaults[place])
             )
         if place in self._functions or place in self._classes:
             return is_definition(value) and _home(value) != namespace["__name__"] and is_importable(value)
         if place in self._literals:
-            return self._is_setting(place) and _is_plain(value) and repr(value) != repr(self._literals[place])
+            # A metaclass, such as that of enums, or `__slots__` replaces the literals of a class by objects of its own.
+            is_generated = len(place) > 1 and not _is_plain(value)
+            return self._is_setting(place) and not is_generated and _replaces(value, self._literals[place])
         if name in self._imported and len(place) == 1:
             origin, original = self._imported[name]
             current = getattr(sys.modules.get(origin), "__dict__", {}).get(original, _ABSENT)
@@ -189,12 +199,52 @@ def _home(value: Any) -> str:
     return str(getattr(value, "__module__", "")) if is_definition(value) else ""
 
 
+def _constant(node: ast.expr) -> object:
+    """Evaluates a literal, or arithmetic on literals such as `2 ** 10`. Raises `ValueError` for anything else."""
+    parts = [it for it in ast.walk(node) if isinstance(it, ast.expr)]
+    if not all(isinstance(it, _CONSTANT_EXPRESSIONS) for it in parts):
+        return ast.literal_eval(node)
+    return eval(compile(ast.Expression(node), "<constant>", "eval"), {})
+
+
+def _constant_defaults(parameters: ast.arguments) -> dict[str, object]:
+    """The defaults that are immutable constants, by the names of their parameters."""
+    positional = zip(reversed([*parameters.posonlyargs, *parameters.args]), reversed(parameters.defaults))
+    found: dict[str, object] = {}
+    for parameter, default in [*positional, *zip(parameters.kwonlyargs, parameters.kw_defaults)]:
+        with contextlib.suppress(ValueError, TypeError, ArithmeticError):
+            if default and isinstance(value := _constant(default), Hashable):
+                found[parameter.arg] = value
+    return found
+
+
+def _has_other_defaults(function: types.FunctionType, constants: dict[str, object]) -> bool:
+    """Defaults are no part of the code, and autoreload replaces them in place too."""
+    names = function.__code__.co_varnames[: function.__code__.co_argcount]
+    defaults = dict(zip(reversed(names), reversed(function.__defaults__ or ())), **(function.__kwdefaults__ or {}))
+    return any(_replaces(defaults.get(name, it), it) for name, it in constants.items())
+
+
+def _replaces(value: Any, literal: object) -> bool:
+    """Whether a setting has another value than in the source.
+
+    An object in the place of None, or inside a container, is taken for state, such as a connection or a registry.
+    """
+    if _is_plain(value):
+        return type(value) is not type(literal) or repr(value) != repr(literal)
+    if literal is None:
+        return issubclass(type(value), (PurePath, enum.Enum))
+    return type(value) is not type(literal)
+
+
 def _is_plain(value: Any, depth: int = 8) -> bool:
-    """Whether a value could be written as a literal."""
+    """Whether a value consists of literals and numbers of any type, such as those of numpy."""
     if type(value) in (tuple, list, set, frozenset, dict):
         items = value.items() if type(value) is dict else value
         return depth > 0 and all(_is_plain(it, depth - 1) for it in items)
-    return value is None or type(value) in (bool, int, float, complex, str, bytes)
+    numpy_scalar = getattr(sys.modules.get("numpy"), "generic", ())
+    is_number = issubclass(type(value), (numbers.Number, numpy_scalar)) and not issubclass(type(value), enum.Enum)
+    return value is None or is_number or type(value) in (str, bytes)
 
 
 def _read_at_import(node: ast.AST) -> Iterator[str]:

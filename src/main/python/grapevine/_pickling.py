@@ -30,6 +30,7 @@ from ._buffers import Split
 MAIN = "__main__"
 
 _CACHED_FUNCTION = type(functools.lru_cache(abs))
+_IMPORT_MACHINERY = ("__builtins__", "__loader__", "__spec__")
 _ATTRIBUTES = (
     "__name__",
     "__qualname__",
@@ -114,6 +115,9 @@ class CallPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         kind = type(value)
         if kind is types.CodeType:
             return _load_code, _pack_code(value, value.co_filename)
+        if kind is types.ModuleType and value.__name__ in self._modules and is_superseded(value):
+            state = {name: it for name, it in vars(value).items() if name not in _IMPORT_MACHINERY}
+            return types.ModuleType, (value.__name__,), state
         if not is_definition(value):
             return NotImplemented
         if getattr(value, "__module__", None) == __name__:
@@ -182,6 +186,11 @@ def is_importable(value: Any) -> bool:
         return functools.reduce(getattr, value.__qualname__.split("."), sys.modules[value.__module__]) is value
     except (AttributeError, KeyError, TypeError):
         return False
+
+
+def is_superseded(value: object) -> bool:
+    """Whether a value is a module whose name now leads to another one, as after `del sys.modules[name]`."""
+    return type(value) is types.ModuleType and sys.modules.get(value.__name__) is not value
 
 
 def codes_in(code: types.CodeType) -> Iterator[types.CodeType]:

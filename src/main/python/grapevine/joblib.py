@@ -102,6 +102,8 @@ class GrapevineBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[
         if n_jobs == 1 or self._options.get("local"):
             if own and not self._options.get("local"):
                 warnings.warn(f"With n_jobs=1 the tasks run in this process, without {', '.join(own)}.", stacklevel=4)
+            if self._options.get("local") and (initializer := self._options.get("initializer")):
+                initializer(*self._options.get("initargs", ()))
             raise FallbackToBackend(SequentialBackend(nesting_level=self.nesting_level))
         if _shared.is_worker:
             raise FallbackToBackend(ThreadingBackend(nesting_level=self.nesting_level))
@@ -192,10 +194,11 @@ class _Shared:
         self._processors_expire = 0.0
 
     def executor(self, options: dict[str, Any]) -> Executor:
-        """Returns the kept executor for these options, unless its files are out of date, or else a new one."""
+        """Returns the kept executor for these options, unless it is out of date, or else a new one."""
         key = _identity(options)
         with self._lock:
-            if key not in self._executors or self._executors[key]._has_old_files():
+            kept = self._executors.get(key)
+            if kept is None or kept._has_old_files() or kept._has_old_initializer():
                 self._executors[key] = Executor(**options)
             self._executors.move_to_end(key)
             if len(self._executors) > _KEPT_EXECUTORS_MAX:
