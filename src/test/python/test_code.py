@@ -336,6 +336,17 @@ class CodeTest(unittest.TestCase):
             assert "return m.f() + 1" in trace and "return 1 / 0" in trace, trace
         """)
 
+    def test_module_of_a_library_may_have_a_class_of_its_own(self) -> None:
+        self.check("""
+            write("../site-packages/library/__init__.py", "")
+            write("../site-packages/library/lazy.py", "import sys, types\\nclass Lazy(types.ModuleType): N = 1\\n"
+                                                      "sys.modules[__name__].__class__ = Lazy")
+            import library.lazy
+            same(lambda: library.lazy.N)
+            from library import lazy
+            same(lambda: lazy.N)
+        """)
+
 
 if __name__ == "__main__":
     unittest.main()

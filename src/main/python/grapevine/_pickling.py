@@ -118,6 +118,9 @@ class CallPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         if kind is types.ModuleType and value.__name__ in self._modules and is_superseded(value):
             state = {name: it for name, it in vars(value).items() if name not in _IMPORT_MACHINERY}
             return types.ModuleType, (value.__name__,), state
+        if kind is not types.ModuleType and _is_module(value) and sys.modules.get(value.__name__) is value:
+            # cloudpickle knows no subclasses, by which libraries import their members lazily.
+            return _module, (value.__name__,)
         if not is_definition(value):
             return NotImplemented
         if getattr(value, "__module__", None) == __name__:
@@ -258,16 +261,21 @@ def _reduce_function(function: types.FunctionType, home: str) -> Any:
             cells[index] = cell.cell_contents
     code = function.__code__
     reachable = [*cells.values(), *map(function.__globals__.get, _global_names(code))]
-    submodules = [it for value in reachable if type(value) is types.ModuleType for it in _submodules(value, code)]
+    submodules = [it for value in reachable if _is_module(value) for it in _submodules(value, code)]
     state = [getattr(function, name) for name in _ATTRIBUTES], cells, submodules
     return _make_function, (code, home), state, None, None, _fill_function
 
 
-def _submodules(module: types.ModuleType, code: types.CodeType) -> Iterator[types.ModuleType]:
+def _is_module(value: object) -> bool:
+    """Unlike `isinstance`, this does not wake a proxy."""
+    return issubclass(type(value), types.ModuleType)
+
+
+def _submodules(module: Any, code: types.CodeType) -> Iterator[types.ModuleType]:
     """After `import xml.dom`, the global is `xml`. A worker that imports only that would lack `xml.dom`."""
     for name in (name for inner in codes_in(code) for name in inner.co_names):
-        member = vars(module).get(name)
-        if type(member) is types.ModuleType and member.__name__ == f"{module.__name__}.{name}":
+        member: Any = vars(module).get(name)
+        if _is_module(member) and member.__name__ == f"{module.__name__}.{name}":
             yield member
             yield from _submodules(member, code)
 
