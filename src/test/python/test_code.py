@@ -347,6 +347,24 @@ class CodeTest(unittest.TestCase):
             same(lambda: lazy.N)
         """)
 
+    def test_exception_with_its_own_constructor_keeps_its_type_text_and_attributes(self) -> None:
+        self.check("""
+            import json, subprocess
+            class Refused(Exception):
+                def __init__(self, code, *, reason="none"):
+                    super().__init__(f"code {code}")
+                    self.reason = reason
+            class Absent(OSError):
+                def __init__(self, file): super().__init__(2, "absent", file)
+            for make in (
+                lambda: Refused(3, reason="busy"),
+                lambda: Absent("x.csv"),
+                lambda: subprocess.CalledProcessError(returncode=1, cmd="make"),
+                lambda: json.JSONDecodeError("bad", "{", 1),
+            ):
+                equal(*[(type(it), str(it), vars(it)) for it in (there(make), make())])
+        """)
+
 
 if __name__ == "__main__":
     unittest.main()

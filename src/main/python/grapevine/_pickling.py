@@ -11,6 +11,7 @@ worker's copy never overwrites that class.
 from __future__ import annotations
 
 import contextlib
+import copyreg
 import dis
 import functools
 import importlib
@@ -72,6 +73,9 @@ class _ResultPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
             return marshal.loads, (marshal.dumps(value),)
         if type(value) is types.FunctionType and value.__globals__ is vars(sys.modules[MAIN]):
             return _reduce_function(value, MAIN)
+        if _has_only_own_constructor(type(value)):
+            _, arguments, *state = value.__reduce__()
+            return (_make_exception, (type(value), arguments), *state)
         return super().reducer_override(value)
 
 
@@ -300,6 +304,26 @@ def _make_class(key: int, make: Callable[..., type], arguments: tuple[object, ..
     cls = make(*arguments)
     _class_keys[cls] = key
     return cls
+
+
+def _has_only_own_constructor(cls: type[Any]) -> bool:
+    """Whether this is an exception with an `__init__` in Python, and with no other say in how it is pickled.
+
+    pickle would call that `__init__` with the arguments of its base class, which fails or garbles the text.
+    """
+    if not issubclass(cls, BaseException) or cls in copyreg.dispatch_table:
+        return False
+    methods = ("__init__", "__new__", "__reduce__", "__reduce_ex__")
+    own = [name for name in methods if isinstance(getattr(cls, name), types.FunctionType)]
+    return own == ["__init__"] and not any(vars(it).get("__slots__") for it in cls.__mro__)
+
+
+def _make_exception(cls: type[BaseException], arguments: tuple[object, ...]) -> BaseException:
+    """Runs only the built-in constructor. The attributes follow as the state."""
+    error = cls.__new__(cls, *arguments)
+    constructors = (vars(it).get("__init__") for it in cls.__mro__)
+    next(it for it in constructors if isinstance(it, types.WrapperDescriptorType))(error, *arguments)
+    return error
 
 
 def _sent_class(key: int) -> type:
