@@ -365,6 +365,15 @@ class CodeTest(unittest.TestCase):
                 equal(*[(type(it), str(it), vars(it)) for it in (there(make), make())])
         """)
 
+    def test_module_that_parses_the_command_line_at_import_sees_that_of_the_caller(self) -> None:
+        self.check("""
+            write("m.py", "import argparse\\nparser = argparse.ArgumentParser()\\nparser.add_argument('--rate')\\n"
+                          "options = parser.parse_args()\\ndef rate(): return options.rate")
+            sys.argv += ["--rate", "2"]
+            import m
+            same(m.rate)
+        """)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -118,10 +118,11 @@ class Code:
         return CallPickler(self._modules.current, names_globals=names_globals)
 
     def _current_layout(self) -> Layout:
-        if sys.path != self._path or self._layout.places is not self._files.places:
+        argv = tuple(map(str, sys.argv))
+        if sys.path != self._path or self._layout.places is not self._files.places or self._layout.argv != argv:
             self._path = list(sys.path)
             folders = (os.path.realpath(entry) for entry in self._path)
-            self._layout = Layout(self._files.places, tuple(it for it in folders if not is_installed(it)))
+            self._layout = Layout(self._files.places, tuple(it for it in folders if not is_installed(it)), argv)
         return self._layout
 
     def _pickle_globals(self, names: list[str]) -> dict[str, _Pickled]:

@@ -51,12 +51,14 @@ class Global(NamedTuple):
 
 
 class Layout(NamedTuple):
-    """Where the caller's folders are in the workspace."""
+    """Where the caller's folders are in the workspace, and how it was started."""
 
     #: Pairs of an absolute path at the caller and a path from where the worker starts. The first match counts.
     places: tuple[tuple[str, str], ...] = ()
     #: The entries of the caller's `sys.path` that are not installed libraries.
     path: tuple[str, ...] = ()
+    #: The caller's `sys.argv`. A module that parses it at import would otherwise silently take its defaults.
+    argv: tuple[str, ...] = ()
 
 
 class Update(NamedTuple):
@@ -128,6 +130,7 @@ class Mirror:
         self._function, self._names = update.function, update.names
         if update.layout != self._layout:
             self._layout = update.layout
+            sys.argv[:] = update.layout.argv
             folders = [*filter(None, map(self._place, update.layout.path)), self._start]
             sys.path[1:1] = [it for it in folders if it not in sys.path]
         for name, module in update.modules.items():
