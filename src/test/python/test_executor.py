@@ -113,7 +113,8 @@ class WarmWorkerTest(unittest.TestCase):
         self.assertRegex(str(caught.exception.__cause__), r"(?s)^on box.*in divide\s+return 1 / number")
         with self.assertRaises(ModuleNotFoundError) as lacking:
             missing.result(PATIENCE)
-        self.assertIn("box lacks this module", str(lacking.exception.__cause__))
+        last = lacking.exception.__notes__[-1] if sys.version_info >= (3, 11) else str(lacking.exception.__cause__)
+        self.assertIn("box lacks this module", last)
         self.assertRaises(TypeError, unpicklable.result, PATIENCE)
         self.assertRaisesRegex(GrapevineError, "exit code 9 on box", crashed.result, PATIENCE)
 

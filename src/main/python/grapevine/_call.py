@@ -168,14 +168,18 @@ def remote_error(failure: Message, machine: str) -> BaseException:
     error = _load_error(*pickle.loads(failure.body))
     advice = ""
     if remedy_for_module:
-        advice = f"\n{machine} lacks this module, and no other machine could run the call. {remedy_for_module}"
+        advice = f"{machine} lacks this module, and no other machine could run the call. {remedy_for_module}"
     elif isinstance(error, FileNotFoundError):
         advice = (
-            "\nCalls have the project as it was when the executor was made, without caches and secrets."
+            "Calls have the project as it was when the executor was made, without caches and secrets."
             " Name other files: Executor(files=[…])"
         )
+    if advice and sys.version_info >= (3, 11):
+        # A note is printed last, and the cause may be pages above that.
+        vars(error).setdefault("__notes__", []).append(advice)
+        advice = ""
     # The class may be frozen.
-    BaseException.__setattr__(error, "__cause__", RemoteTraceback(f"on {machine}\n{trace.rstrip()}{advice}"))
+    BaseException.__setattr__(error, "__cause__", RemoteTraceback(f"on {machine}\n{trace.rstrip()}\n{advice}".rstrip()))
     return error
 
 
