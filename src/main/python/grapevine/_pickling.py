@@ -65,7 +65,7 @@ def split(value: object) -> Split:
 
 
 class _ResultPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
-    def reducer_override(self, value: object) -> Any:
+    def reducer_override(self, value: Any) -> Any:
         if isinstance(value, type) and value in _class_keys:
             return _sent_class, (_class_keys[value],)
         if isinstance(value, types.CodeType):
@@ -74,8 +74,8 @@ class _ResultPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         if type(value) is types.FunctionType and value.__globals__ is vars(sys.modules[MAIN]):
             return _reduce_function(value, MAIN)
         if _has_only_own_constructor(type(value)):
-            _, arguments, *state = value.__reduce__()
-            return (_make_exception, (type(value), arguments), *state)
+            reduced = value.__reduce__()
+            return (_make_exception, (type(value), reduced[1]), *reduced[2:])
         return super().reducer_override(value)
 
 
@@ -122,9 +122,9 @@ class CallPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         if kind is types.ModuleType and value.__name__ in self._modules and is_superseded(value):
             state = {name: it for name, it in vars(value).items() if name not in _IMPORT_MACHINERY}
             return types.ModuleType, (value.__name__,), state
-        if kind is not types.ModuleType and _is_module(value) and sys.modules.get(value.__name__) is value:
+        if kind is not types.ModuleType and _is_module(value) and sys.modules.get(name := value.__name__) is value:
             # cloudpickle knows no subclasses, by which libraries import their members lazily.
-            return _module, (value.__name__,)
+            return _module, (name,)
         if not is_definition(value):
             return NotImplemented
         if getattr(value, "__module__", None) == __name__:
