@@ -374,6 +374,22 @@ class CodeTest(unittest.TestCase):
             same(m.rate)
         """)
 
+    def test_script_may_use_cached_property_and_singledispatch(self) -> None:
+        self.check("""
+            import functools
+            class Box:
+                @functools.cached_property
+                def items(self): return [1, "a"]
+            @functools.singledispatch
+            def show(value): return "other"
+            @show.register
+            def _(value: int): return "int"
+            @show.register
+            def _(value: Box): return [*map(show, value.items)]
+            same(show, Box())
+            same(lambda: show(Box()))
+        """)
+
 
 if __name__ == "__main__":
     unittest.main()

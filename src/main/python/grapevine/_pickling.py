@@ -22,7 +22,7 @@ import sys
 import types
 import weakref
 from collections.abc import Callable, Container, Iterator
-from typing import Any
+from typing import Any, cast
 
 import cloudpickle
 
@@ -32,6 +32,7 @@ MAIN = "__main__"
 
 _CACHED_FUNCTION = type(functools.lru_cache(abs))
 _IMPORT_MACHINERY = ("__builtins__", "__loader__", "__spec__")
+_DISPATCHER_CODE = cast(types.FunctionType, functools.singledispatch(abs)).__code__
 _ATTRIBUTES = (
     "__name__",
     "__qualname__",
@@ -125,6 +126,9 @@ class CallPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         if kind is not types.ModuleType and _is_module(value) and sys.modules.get(name := value.__name__) is value:
             # cloudpickle knows no subclasses, by which libraries import their members lazily.
             return _module, (name,)
+        if kind is functools.cached_property:
+            # Before Python 3.12 it holds a lock.
+            return kind, (value.func,), {"attrname": value.attrname}
         if not is_definition(value):
             return NotImplemented
         if getattr(value, "__module__", None) == __name__:
@@ -140,6 +144,9 @@ class CallPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
             self.named.append(value.__qualname__.partition(".")[0])
             self.needs[self.named[-1]] = None
             return _find, (MAIN, value.__qualname__)
+        if kind is types.FunctionType and value.__code__ is _DISPATCHER_CODE:
+            # Its closure holds weak references.
+            return functools.singledispatch, (value.__wrapped__,), dict(value.registry), None, None, _fill_dispatcher
         if kind is types.FunctionType:
             return self._reduce_function(value, is_named and is_missing)
         if kind is _CACHED_FUNCTION:
@@ -294,6 +301,11 @@ def _fill_function(function: Any, state: tuple[list[object], dict[int, object], 
         setattr(function, name, value)
     for index, value in state[1].items():
         function.__closure__[index].cell_contents = value
+
+
+def _fill_dispatcher(dispatcher: Any, registry: dict[type, object]) -> None:
+    for cls, implementation in registry.items():
+        dispatcher.register(cls, implementation)
 
 
 def _make_cached(function: Callable[..., object], parameters: dict[str, Any]) -> object:
