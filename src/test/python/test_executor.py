@@ -139,7 +139,8 @@ class WarmWorkerTest(unittest.TestCase):
 
         for has_lock in (False, True):
             error: Any = self.pool.submit(fail, RefusedError, has_lock).exception(PATIENCE)
-            self.assertEqual((type(error), str(error), vars(error)), (RefusedError, "404 gone", {"status": 404}))
+            attributes = {"status": 404, "lock": None} if has_lock else {"status": 404}
+            self.assertEqual((type(error), str(error), vars(error)), (RefusedError, "404 gone", attributes))
         self.assertIsInstance(self.pool.submit(fail, ReadOnlyError, False).exception(PATIENCE), ReadOnlyError)
         self.assertRaises(EmptyError, self.pool.submit(fail, EmptyError, False).result, PATIENCE)
 

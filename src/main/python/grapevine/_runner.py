@@ -184,7 +184,7 @@ class _LogForwarder(logging.Handler):
 
 def _pickle_error(error: BaseException) -> bytes:
     """Pickles an exception, and also its parts, for the many classes that pickle cannot construct or cannot write."""
-    attributes = {name: data for name, it in vars(error).items() if (data := _try_to_pickle(it))}
+    attributes = {name: _try_to_pickle(it) or pickle.dumps(None) for name, it in vars(error).items()}
     return pickle.dumps((_try_to_pickle(error), _try_to_pickle((type(error), error.args)), attributes))
 
 
