@@ -50,6 +50,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Crawls over several workers, also when the requester dies. */
 @Tag("slow")
@@ -224,7 +225,9 @@ class CrawlTest {
     Optional<byte[]> block = lines.next();
     while (block.isPresent() && (block.get().length > 0 || !lines.isCaughtUp())) {
       for (String text : new String(block.get(), UTF_8).lines().toList()) {
-        JsonNode line = JsonMapper.shared().readTree(text);
+        ObjectNode line = (ObjectNode) JsonMapper.shared().readTree(text);
+        // These requesters store no names, so a line has one only once its worker was heard.
+        line.remove("workerName");
         String url = line.at(line.has("result") ? "/result/url" : "/url").asString();
         JsonNode earlier = pages.put(url, line);
         assertThat(earlier == null)
