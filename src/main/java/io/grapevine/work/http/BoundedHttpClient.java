@@ -44,6 +44,7 @@ public final class BoundedHttpClient implements AutoCloseable {
   private static final int HEADER_COUNT_MAX = 200;
 
   private final CloseableHttpClient client;
+  private volatile boolean isClosed;
 
   /**
    * @param tls trust and protocols of https targets; host names are always checked
@@ -125,6 +126,8 @@ public final class BoundedHttpClient implements AutoCloseable {
     } catch (ExecutionException failed) {
       switch (failed.getCause()) {
         case IOException broken -> throw broken;
+        case IllegalStateException refused when isClosed ->
+            throw new IOException("the peer is stopping", refused);
         case RuntimeException broken -> throw broken;
         case null, default -> throw new IllegalStateException(failed);
       }
@@ -183,6 +186,7 @@ public final class BoundedHttpClient implements AutoCloseable {
 
   @Override
   public void close() {
+    isClosed = true;
     Closer.closeQuietly(client);
   }
 }
