@@ -53,7 +53,7 @@ EXPOSE 8080 4001
 # Liveness, not readiness: an orchestrator must not replace a healthy peer that is starting or stopping.
 HEALTHCHECK --interval=15s --timeout=10s --start-period=60s --retries=3 CMD ["/grapevine/probe", "/actuator/health/liveness"]
 # No shell, so Java is process 1 and gets the signals. Put further options into JAVA_TOOL_OPTIONS. The JVM exits when it is out of memory.
-# Beside its heap it needs up to 200 MB, which 60 % leaves from a limit of 512 MB on.
+# Beside its heap it needs up to 300 MB, which 60 % leaves from a limit of 768 MB on.
 # New objects would get a third of the heap, which full queues need.
 ENTRYPOINT ["java", "-XX:MaxRAMPercentage=60", "-XX:MaxNewSize=96m", "-XX:+ExitOnOutOfMemoryError", "@options"]
 ARG VERSION=unknown

@@ -120,7 +120,7 @@ ingress:
   tlsSecret: ""
   annotations: {}
 
-# The heap is 60 % of the limit, and the rest of Java needs up to 200 MB. So the limit must be at least 512Mi.
+# The heap is 60 % of the limit, and the rest of Java needs up to 300 MB. So the limit must be at least 768Mi.
 resources:
   requests:
     cpu: 250m

@@ -294,7 +294,7 @@ class HelmChartTest {
     int heapPercent = Integer.parseInt(first("MaxRAMPercentage=(\\d+)", "Dockerfile"));
 
     // What values.yaml promises for the smallest limit.
-    assertThat(512 * (100 - heapPercent) / 100).isGreaterThanOrEqualTo(200);
+    assertThat(768 * (100 - heapPercent) / 100).isGreaterThanOrEqualTo(300);
   }
 
   @Test
