@@ -20,6 +20,8 @@ def main() -> None:
     from grapevine._channel import listen
     from grapevine._supervisor import Supervisor
 
+    # Once glibc has freed a block of this size, it reuses smaller ones. That halves the page faults of a transfer.
+    bytes(16 << 20)
     Supervisor(listen(), os.environ.get("GRAPEVINE_WANTED")).serve()
 
 
