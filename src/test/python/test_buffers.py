@@ -99,6 +99,16 @@ class BufferStoreTest(unittest.TestCase):
 
             self.assertEqual(made.call_count, 1)
 
+    def test_object_is_read_once_at_one_moment_and_again_afterwards(self) -> None:
+        store, data = BufferStore(), content()
+        with store.at_one_moment():
+            first = store.keep(memoryview(data))
+            data[1] = 255  # No sample sees this byte.
+            self.assertIs(store.keep(memoryview(data)), first)
+            self.assertIsNot(store.keep(memoryview(data[:])), first)
+
+        self.assertEqual(store.keep(memoryview(data)).chunk(0)[1], 255)
+
     def test_copies_beyond_the_limit_leave_the_memory(self) -> None:
         store = BufferStore(memory_max=3 * LARGE)
         buffers = [store.keep(memoryview(content(seed))) for seed in range(3)]

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import collections
+import contextlib
 import hashlib
 import os
 import tempfile
 import threading
 import weakref
+from collections.abc import Iterator
 from typing import NamedTuple
 
 #: The most bytes of a buffer that one message carries.
@@ -17,6 +19,7 @@ _MEMORY_MAX = 1 << 30
 _RECENT_MAX = 256 << 20
 _SPOOL_MAX = 1 << 30
 _SAMPLES = 256
+_COMPARED_MAX = 16
 
 
 class Reference(NamedTuple):
@@ -54,6 +57,12 @@ class Buffer:
         return all(content.read(at).startswith(view[at : at + CHUNK]) for at in range(0, len(view), CHUNK))
 
 
+class _Compared(threading.local):
+    """The objects whose content is known to be that of a buffer. It is None where objects may change."""
+
+    owners: dict[Buffer, object] | None = None
+
+
 class BufferStore:
     """Keeps one copy of each large buffer that was submitted. Safe for several threads.
 
@@ -69,6 +78,7 @@ class BufferStore:
         self._by_sample: weakref.WeakValueDictionary[tuple[int, bytes], Buffer] = weakref.WeakValueDictionary()
         self._recent: collections.OrderedDict[Buffer, None] = collections.OrderedDict()
         self._spool: weakref.ref[_Spool] | None = None
+        self._compared = _Compared()
 
     def find(self, digest: str) -> Buffer | None:
         """Returns None if nothing refers to that buffer any more. It never waits for `keep`."""
@@ -84,6 +94,15 @@ class BufferStore:
         with self._lock:
             self._recent.clear()
 
+    @contextlib.contextmanager
+    def at_one_moment(self) -> Iterator[None]:
+        """Within it this thread changes no object, so one that it keeps repeatedly is read only once."""
+        self._compared.owners = {}
+        try:
+            yield
+        finally:
+            self._compared.owners = None
+
     def keep(self, view: memoryview) -> Buffer:
         """Returns the present content of contiguous bytes.
 
@@ -92,12 +111,18 @@ class BufferStore:
         """
         # An odd step reaches every byte of an array's items, and not only their constant ones.
         sample = len(view), bytes(view[:: len(view) // _SAMPLES | 1])
+        owners = self._compared.owners
+        if owners is None or view.obj is None or memoryview(view.obj).nbytes != len(view):
+            owners = {}
         with self._lock:
             buffer = self._by_sample.get(sample)
-            if buffer is None or not buffer.matches(view):
+            if buffer is None or not (owners.get(buffer) is view.obj or buffer.matches(view)):
                 buffer = Buffer(self._copy(view))
                 buffer = self._by_digest.setdefault(buffer.reference.digest, buffer)
                 self._by_sample[sample] = buffer
+            if len(owners) >= _COMPARED_MAX:
+                owners.clear()
+            owners[buffer] = view.obj
             self._remember(buffer)
             return buffer
 

@@ -18,6 +18,7 @@ from collections.abc import Callable, Generator, Hashable, Iterable, Iterator, M
 from concurrent.futures import BrokenExecutor, Future
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
+from ._buffers import store
 from ._call import Call, CallFuture
 from ._code import Code, Snapshot
 from ._environment import Environment
@@ -164,7 +165,11 @@ class Executor(concurrent.futures.Executor):
         sizes = [len(it) for it in iterables if isinstance(it, Sized)]
         display = Progress(min(sizes) if sizes and len(sizes) == len(iterables) else None) if progress else None
         futures = self._submit_each(fn, zip(*iterables), chunksize, display)
-        results = _results(collections.deque(itertools.islice(futures, buffersize)), futures, deadline, display)
+        # Other iterables, and local calls, run code between two items that may change an array.
+        is_fixed = self._pool and all(type(it) in (list, tuple, range, itertools.repeat) for it in iterables)
+        with store.at_one_moment() if is_fixed else contextlib.nullcontext():
+            submitted = collections.deque(itertools.islice(futures, buffersize))
+        results = _results(submitted, futures, deadline, display)
         return cast("Iterator[_T]", results if chunksize == 1 else _flatten(results))
 
     def abort(self, future: Future[Any]) -> None:
