@@ -18,10 +18,17 @@ theirs = pytest.importorskip("test.test_concurrent_futures", reason="needs Debia
 theirs.assert_python_ok = functools.partial(theirs.assert_python_ok, PYTHONPATH=os.environ["PYTHONPATH"])
 
 #: The workers that must be up before a test begins. These tests expect a call to start at once.
-WARM_WORKERS = {"test_cancel_futures": 1, "test_first_exception": 2, "test_map_timeout": 1, "test_timeout": 1}
+WARM_WORKERS = {
+    "test_cancel_futures": 1,
+    "test_first_completed": 1,
+    "test_first_exception": 2,
+    "test_first_exception_some_already_complete": 1,
+    "test_map_timeout": 1,
+    "test_timeout": 1,
+}
 
-#: As a function of this module, it would make each worker import pytest.
-PROCESS_ID = "__import__('time').sleep(0.2) or __import__('os').getpid()"
+#: Imports the functions that the tests call. As a function of this module, it would make each worker import pytest.
+WARM_UP = f"__import__('{theirs.__name__}') and __import__('time').sleep(0.2) or __import__('os').getpid()"
 
 
 class OurPool(theirs.ExecutorMixin, unittest.TestCase):  # type: ignore[misc, name-defined]
@@ -35,7 +42,7 @@ class OurPool(theirs.ExecutorMixin, unittest.TestCase):  # type: ignore[misc, na
         needed = WARM_WORKERS.get(self._testMethodName, 0)
         workers: set[int] = set()
         while len(workers) < needed:
-            workers = set(self.executor.map(eval, [PROCESS_ID] * needed))
+            workers = set(self.executor.map(eval, [WARM_UP] * needed))
 
 
 for name, tests in {

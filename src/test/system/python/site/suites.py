@@ -40,6 +40,6 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         raise pytest.UsageError(f"{PAGE.name} lists tests that {SUITE} does not have: {', '.join(sorted(unknown))}")
     for test in tests:
         if test.originalname in timed:
-            test.add_marker(pytest.mark.flaky(reruns=2))
+            test.add_marker(pytest.mark.timed)
     config.hook.pytest_deselected(items=[it for it in tests if it.originalname in left_out])
     items[:] = [it for it in tests if it.originalname not in left_out]
