@@ -4,11 +4,12 @@ import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Path;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -66,10 +67,10 @@ public interface PeerHttp {
    * Lets other peers call the HTTP API of this one from now on. A peer of a network that is open to
    * all ignores this, since strangers are members there.
    *
-   * @param socket Unix domain socket where the API listens
+   * @param server gives the address on this machine where the API listens for such calls
    * @param contextPath below which it is; empty for none
    */
-  void serve(Path socket, String contextPath);
+  void serve(Supplier<SocketAddress> server, String contextPath);
 
   /**
    * Lets other peers also call {@code GET} on this path. Such a call needs the proof of a key with

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.channels.ClosedByInterruptException;
@@ -39,7 +40,7 @@ public final class Disk {
   /** Syncs that run at the same time. A file system commits them together. */
   private static final int PARALLEL_MAX = 32;
 
-  private static final boolean IS_WINDOWS = System.getProperty("os.name", "").startsWith("Windows");
+  private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 
   private Disk() {}
 

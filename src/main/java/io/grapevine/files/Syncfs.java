@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -51,7 +52,7 @@ final class Syncfs {
 
   /** One directory of each file system with these paths, or none if the call does not fit all. */
   static List<Path> oneOfEach(Collection<Path> paths) throws IOException {
-    if (!"Linux".equals(System.getProperty("os.name"))
+    if (!OperatingSystem.LINUX.isCurrent()
         || !reportsErrors(System.getProperty("os.version", ""))
         || !Syncfs.class.getModule().isNativeAccessEnabled()) {
       return List.of();

@@ -14,17 +14,16 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
+import java.net.SocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.hc.core5.http.ClassicHttpResponse;
@@ -40,8 +39,7 @@ import org.apache.hc.core5.http.impl.io.SessionInputBufferImpl;
 
 /**
  * HTTP/1.1 over libp2p streams (libp2p specification "HTTP"), one request for each stream. The
- * called peer forwards it to its own web server over a Unix domain socket, which no other user of
- * the machine can open.
+ * called peer forwards it to its own web server together with the {@link TunnelSecret}.
  */
 final class HttpTunnel implements PeerHttp {
   /** Longest request with its headers, in bytes. */
@@ -141,11 +139,10 @@ final class HttpTunnel implements PeerHttp {
   }
 
   @Override
-  public void serve(Path socket, String contextPath) {
+  public void serve(Supplier<SocketAddress> server, String contextPath) {
     if (!serves) {
       return;
     }
-    UnixDomainSocketAddress address = UnixDomainSocketAddress.of(socket);
     host.register(
         new ProtocolBinding(
             Topics.HTTP_PROTOCOL,
@@ -153,10 +150,9 @@ final class HttpTunnel implements PeerHttp {
             stream -> {
               String request =
                   admitted(head(stream.input()), contextPath, lists, stream.remotePeer());
-              try (SocketChannel server = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-                server.connect(address);
-                Channels.newOutputStream(server).write(request.getBytes(ISO_8859_1));
-                copy(Channels.newInputStream(server), stream.output());
+              try (SocketChannel socket = SocketChannel.open(server.get())) {
+                Channels.newOutputStream(socket).write(request.getBytes(ISO_8859_1));
+                copy(Channels.newInputStream(socket), stream.output());
               }
               stream.closeWrite();
             }));

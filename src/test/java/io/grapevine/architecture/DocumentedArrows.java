@@ -71,6 +71,7 @@ class DocumentedArrows {
         type.getDirectDependenciesFromSelf()
             .forEach(arrow -> topLevel(arrow.getTargetClass()).ifPresent(used::add));
         used.remove(origin.get());
+        used.remove("os");
       }
     }
     return arrows;

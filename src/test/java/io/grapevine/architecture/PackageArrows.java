@@ -27,6 +27,9 @@ class PackageArrows {
   private static final String BASE = "io.grapevine.";
   private static final Set<String> NAMED = new TreeSet<>();
 
+  private static final Set<String> CORES =
+      Set.of("job", "scheduler", "worker", "ledger", "membership");
+
   /** The interface of work types, without the packages below it. */
   private static final String WORK = BASE + "work";
 
@@ -104,6 +107,7 @@ class PackageArrows {
       only("libp2p.pubsub", with(STACK, "libp2p.gossip", "org.slf4j"));
 
   @ArchTest static final ArchRule limitsStandOnTheJdkAlone = only("limits");
+  @ArchTest static final ArchRule osStandsOnTheJdkAlone = only("os");
 
   @ArchTest
   static final ArchRule jobSeesPeer =
@@ -332,6 +336,9 @@ class PackageArrows {
     allowed.add(named(origin));
     if (!origin.startsWith("libp2p")) {
       allowed.add(named("limits"));
+      if (!CORES.contains(origin)) {
+        allowed.add(named("os"));
+      }
     }
     for (String other : others) {
       boolean outside = Stream.of("org.", "com.", "tools.", "javax.").anyMatch(other::startsWith);

@@ -13,6 +13,7 @@ import io.grapevine.testing.FakeFiles;
 import io.grapevine.testing.Settings;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.SocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -24,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -165,7 +167,7 @@ public abstract class RestTest {
         }
 
         @Override
-        public void serve(Path socket, String contextPath) {}
+        public void serve(Supplier<SocketAddress> server, String contextPath) {}
       };
     }
 

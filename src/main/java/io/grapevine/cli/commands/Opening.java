@@ -7,6 +7,7 @@ import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.libp2p.identity.SecretFile;
+import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
@@ -26,7 +27,7 @@ final class Opening {
     if (!fragment.isEmpty()) {
       terminal.say("the link works once, for ten minutes; the login ends when the peer stops");
     }
-    boolean isMac = System.getProperty("os.name").startsWith("Mac");
+    boolean isMac = OperatingSystem.MACOS.isCurrent();
     boolean hasScreen =
         terminal.variable("DISPLAY").or(() -> terminal.variable("WAYLAND_DISPLAY")).isPresent();
     if (terminal.isInteractive() && (isMac || hasScreen)) {

@@ -94,8 +94,8 @@ public final class Access {
   }
 
   /**
-   * Whether another peer forwarded the call. Such calls come over a Unix domain socket, whose port
-   * is 0.
+   * Whether another peer forwarded the call. Such calls have a connector of their own, which
+   * reports the port 0.
    */
   public static boolean isForwarded(ServletRequest request) {
     return request.getLocalPort() == 0;

@@ -4,6 +4,7 @@ import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.Digest;
+import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.FolderIndex.Hashed;
 import io.grapevine.run.folder.MergePlan.Local;
 import java.io.IOException;
@@ -55,7 +56,7 @@ final class LocalFiles implements MergePlan.Here {
         }
       }
       long now = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
-      return new Traits(!"Linux".equals(System.getProperty("os.name")), FileStamp.IS_UNIX, now);
+      return new Traits(!OperatingSystem.LINUX.isCurrent(), FileStamp.IS_UNIX, now);
     }
 
     private static boolean storesModes(OpenFolder top, String name) {

@@ -2,6 +2,7 @@ package io.grapevine.work.runner;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.grapevine.os.OperatingSystem;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.invoke.MethodHandle;
@@ -58,7 +59,7 @@ final class HandlerThreads {
   /** The JVM ignores thread priorities on Linux, where each thread has a nice value of its own. */
   @SuppressWarnings("restricted") // the manifest allows native access
   private static void lowerPriority() {
-    if (!"Linux".equals(System.getProperty("os.name"))) {
+    if (!OperatingSystem.LINUX.isCurrent()) {
       return;
     }
     try {

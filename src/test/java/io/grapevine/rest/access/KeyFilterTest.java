@@ -8,6 +8,7 @@ import io.grapevine.rest.access.KeyAuthentication.Evidence;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.SocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -198,6 +200,6 @@ class KeyFilterTest {
     }
 
     @Override
-    public void serve(Path socket, String contextPath) {}
+    public void serve(Supplier<SocketAddress> server, String contextPath) {}
   }
 }

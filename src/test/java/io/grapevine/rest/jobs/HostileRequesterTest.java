@@ -17,10 +17,11 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
-import java.nio.file.Path;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -131,6 +132,6 @@ class HostileRequesterTest extends RestTest {
     }
 
     @Override
-    public void serve(Path socket, String contextPath) {}
+    public void serve(Supplier<SocketAddress> server, String contextPath) {}
   }
 }

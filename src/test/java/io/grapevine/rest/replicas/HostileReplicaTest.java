@@ -18,13 +18,14 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
-import java.nio.file.Path;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -210,7 +211,7 @@ class HostileReplicaTest extends RestTest {
           }
 
           @Override
-          public void serve(Path socket, String contextPath) {}
+          public void serve(Supplier<SocketAddress> server, String contextPath) {}
         };
     return new Replicas(service, peers, access, limit);
   }

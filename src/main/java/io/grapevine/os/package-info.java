@@ -1,0 +1,8 @@
+/**
+ * Tells which operating system this is, and calls the functions of Windows that Java lacks. Like
+ * the JDK, every package may use it, except for the cores and the network stack.
+ */
+@NullMarked
+package io.grapevine.os;
+
+import org.jspecify.annotations.NullMarked;
