@@ -5,6 +5,7 @@ import static java.nio.file.attribute.PosixFilePermission.OTHERS_READ;
 import static java.nio.file.attribute.PosixFilePermission.OTHERS_WRITE;
 
 import io.grapevine.files.Disk;
+import io.grapevine.libp2p.identity.OwnerAcl;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -20,7 +21,7 @@ import java.util.Objects;
 /**
  * Creates files and directories that other users of the machine cannot read, and refuses those that
  * other users may have planted. The user root is trusted, since containers get their volumes from
- * it. A file system without owners and modes has no such protection.
+ * it. On Windows, new files get an {@link OwnerAcl}, and existing ones are not checked.
  */
 public final class PrivateFiles {
   private static final String ROOT = "root";
@@ -37,6 +38,7 @@ public final class PrivateFiles {
   public static void createDirectories(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       Disk.createDirectories(directory, mode(directory, "rwx------"));
+      OwnerAcl.apply(directory);
     }
     if (!isPosix(directory)) {
       return;
@@ -52,7 +54,7 @@ public final class PrivateFiles {
 
   /** Creates an empty file with mode 600, durably. */
   public static void createFile(Path file) throws IOException {
-    Files.createFile(file, fileMode(file));
+    OwnerAcl.apply(Files.createFile(file, fileMode(file)));
     Disk.sync(file);
     Disk.sync(Objects.requireNonNull(file.toAbsolutePath().getParent()));
   }

@@ -1,5 +1,6 @@
 package io.grapevine.files;
 
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +28,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +45,67 @@ public final class Disk {
 
   private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 
+  /** The pauses between the tries of a call double up to this one, and add up to 1.3 seconds. */
+  private static final long PAUSE_MILLIS_MAX = 640;
+
+  @FunctionalInterface
+  private interface FileCall<T> {
+    T call() throws IOException;
+  }
+
   private Disk() {}
+
+  /**
+   * Renames a file or a directory atomically, and replaces a file that has the new name. On Windows
+   * it waits a moment for other programs to close both.
+   */
+  public static void rename(Path from, Path to) throws IOException {
+    Path _ = patiently(() -> Files.move(from, to, ATOMIC_MOVE));
+  }
+
+  /**
+   * Deletes a file or an empty directory as Unix does: also one that is read-only, or that another
+   * program has open for a moment.
+   */
+  public static void delete(Path path) throws IOException {
+    Path _ =
+        patiently(
+            () -> {
+              try {
+                Files.delete(path);
+              } catch (AccessDeniedException denied) {
+                if (!IS_WINDOWS) {
+                  throw denied;
+                }
+                Files.delete(Files.setAttribute(path, "dos:readonly", false, NOFOLLOW_LINKS));
+              }
+              return path;
+            });
+  }
+
+  /**
+   * Whether a call may have failed only because another program has the file open, which happens
+   * only on Windows. Java reports a sharing violation as a plain {@link FileSystemException}.
+   */
+  public static boolean mayBeInUse(IOException failure) {
+    return IS_WINDOWS
+        && (failure instanceof AccessDeniedException
+            || failure.getClass() == FileSystemException.class);
+  }
+
+  /** Virus scanners and the search index open each new file for some milliseconds. */
+  private static <T> T patiently(FileCall<T> call) throws IOException {
+    for (long pauseMillis = 10; ; pauseMillis *= 2) {
+      try {
+        return call.call();
+      } catch (IOException failed) {
+        if (!mayBeInUse(failed) || pauseMillis > PAUSE_MILLIS_MAX) {
+          throw failed;
+        }
+        LockSupport.parkNanos(pauseMillis * 1_000_000);
+      }
+    }
+  }
 
   /** Waits until the content of a file, or the entries of a directory, are on the disk. */
   public static void sync(Path path) throws IOException {
@@ -50,7 +113,7 @@ public final class Disk {
     if (isDirectory && IS_WINDOWS) {
       return; // Java cannot open a directory there.
     }
-    try (FileChannel channel = FileChannel.open(path, IS_WINDOWS ? WRITE : READ)) {
+    try (FileChannel channel = patiently(() -> FileChannel.open(path, IS_WINDOWS ? WRITE : READ))) {
       channel.force(true);
     } catch (FileSystemException | ClosedByInterruptException notSynced) {
       throw notSynced;
@@ -117,7 +180,7 @@ public final class Disk {
             ".grapevine-" + Long.toHexString(ThreadLocalRandom.current().nextLong()));
     try {
       sync(Files.write(draft, content, CREATE_NEW, WRITE));
-      Files.move(draft, file, ATOMIC_MOVE);
+      rename(draft, file);
     } finally {
       Files.deleteIfExists(draft);
     }

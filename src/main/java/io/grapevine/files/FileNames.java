@@ -3,8 +3,8 @@ package io.grapevine.files;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.os.OperatingSystem;
 import java.io.ByteArrayOutputStream;
-import java.io.File;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -20,15 +20,55 @@ import java.util.regex.Pattern;
  * the locale cannot show. Its URI keeps them.
  */
 public final class FileNames {
-  private static final boolean IS_WINDOWS = File.separatorChar == '\\';
+  private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 
-  /** Separators, streams, devices, and second names of other files. */
+  /**
+   * The places that make a name impossible on Windows, by Microsoft's "Naming Files, Paths, and
+   * Namespaces". Most such names would not fail, but lead to another file.
+   */
   private static final Pattern IMPOSSIBLE_ON_WINDOWS =
       Pattern.compile(
-          "(?i)[\\\\:*?\"<>|\\x00-\\x1f]|~\\d|(?<!^|[/.])[. ]+(/|$)"
-              + "|(^|/)(con|prn|aux|nul|com\\d|lpt\\d)([./]|$)");
+          """
+          [\\\\:*?"<>|\\x00-\\x1f\\p{Cs}]                 # separators, drives, streams, wildcards
+          | [.\\x20]\\z                                 # Windows would drop it
+          | (?<=^(?:con|prn|aux|nul|conin\\$|conout\\$|(?:com|lpt)[0-9\u00b9\u00b2\u00b3]))
+            (?=\\x20*(?:\\.|\\z))                        # devices, with any extension
+          | (?<=^[^.]{0,6})~(?=\\d{1,6}(?:\\.[^.]{1,3})?\\z) # the 8.3 alias of another name
+          """,
+          Pattern.COMMENTS | Pattern.CASE_INSENSITIVE);
+
+  /** APFS accepts only valid UTF-8. */
+  private static final Pattern IMPOSSIBLE_ON_MACOS = Pattern.compile("\\p{Cs}");
 
   private FileNames() {}
+
+  /**
+   * Returns the name of a file if a system can have it, and otherwise a similar one that it can
+   * have. On Windows, {@code 12:30.log} becomes {@code 12_30.log} and {@code aux.c} becomes {@code
+   * aux_.c}.
+   *
+   * @param name without slashes, and neither "." nor ".."
+   */
+  public static String possibleOn(OperatingSystem system, String name) {
+    return switch (system) {
+      case WINDOWS -> {
+        String replaced = IMPOSSIBLE_ON_WINDOWS.matcher(name).replaceAll("_");
+        yield replaced.equals(name) ? name : possibleOn(system, replaced);
+      }
+      case MACOS -> isAscii(name) ? name : IMPOSSIBLE_ON_MACOS.matcher(name).replaceAll("_");
+      case LINUX, OTHER -> name;
+    };
+  }
+
+  /** Whether a system can have all names of a path with slashes. */
+  public static boolean isPossibleOn(OperatingSystem system, String path) {
+    for (String name : path.split("/", -1)) {
+      if (!name.equals(".") && !name.equals("..") && !possibleOn(system, name).equals(name)) {
+        return false;
+      }
+    }
+    return true;
+  }
 
   /** The bytes of a path: UTF-8, and one byte for each lone surrogate. */
   public static byte[] toBytes(String path) {
@@ -79,11 +119,11 @@ public final class FileNames {
   /**
    * The path on this system for that of an entry, or for one that the user wrote.
    *
-   * @throws IOException if this system cannot have the name
+   * @throws ImpossibleNameException if this system cannot have the name
    */
   public static Path toPath(String path) throws IOException {
-    if (IS_WINDOWS && IMPOSSIBLE_ON_WINDOWS.matcher(path).find()) {
-      throw new IOException("Windows cannot have the name " + printable(path) + ". Rename it.");
+    if (IS_WINDOWS && !isPossibleOn(OperatingSystem.WINDOWS, path)) {
+      throw new ImpossibleNameException(path);
     }
     if (IS_WINDOWS || isAscii(path)) {
       return Path.of(path);

@@ -1,7 +1,5 @@
 package io.grapevine.files;
 
-import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
-
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.File;
@@ -59,7 +57,8 @@ final class KeptTrees {
         if (isKept && isKept(tree)) {
           Disk.sync(draft); // A loss of power must leave one of the two marks.
         }
-        written.add(Files.move(draft, mark(tree), ATOMIC_MOVE));
+        Disk.rename(draft, mark(tree));
+        written.add(mark(tree));
       }
     } finally {
       writing.readLock().unlock();

@@ -130,6 +130,7 @@ class PackageArrows {
           "worker",
           "ledger",
           "libp2p.peer",
+          "libp2p.identity",
           "org.slf4j",
           "com.sun.management",
           "tools.jackson",

@@ -15,6 +15,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Writes files that only their owner can read. A write is atomic, and durable when it returns.
@@ -48,11 +49,26 @@ public final class SecretFile {
     List<Path> directories = directoriesToSync(file);
     Path draft = draft(file, content);
     try {
-      Files.move(draft, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
+      rename(draft, file);
     } finally {
       Files.deleteIfExists(draft);
     }
     sync(directories);
+  }
+
+  /** Windows refuses while another program reads the old file, so it gets a second for that. */
+  private static void rename(Path draft, Path file) throws IOException {
+    for (int triesLeft = isPosix(file) ? 0 : 20; ; triesLeft--) {
+      try {
+        Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+        return;
+      } catch (FileSystemException inUse) {
+        if (triesLeft == 0) {
+          throw inUse;
+        }
+        LockSupport.parkNanos(50_000_000);
+      }
+    }
   }
 
   /** The directories that get a new entry: that of the file, and those above missing ones. */
@@ -93,6 +109,7 @@ public final class SecretFile {
             ".draft",
             mode(parent, OWNER_ONLY));
     try (FileChannel channel = FileChannel.open(draft, StandardOpenOption.WRITE)) {
+      OwnerAcl.apply(draft);
       ByteBuffer bytes = ByteBuffer.wrap(content);
       while (bytes.hasRemaining()) {
         channel.write(bytes);

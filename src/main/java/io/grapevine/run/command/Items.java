@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_16;
 
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.files.FileNames;
+import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -29,6 +30,9 @@ record Items(Map<String, List<String>> lists) {
   private static final int INPUT_MAX = 64_000_000;
   private static final String BYTE_ORDER_MARK = "\uFEFF";
   private static final int FOLDER_LENGTH_MAX = 60;
+
+  /** On Windows, a name such as a~2 is the short name of another file. */
+  private static final char NUMBER_SIGN = OperatingSystem.WINDOWS.isCurrent() ? '#' : '~';
 
   /**
    * @param options the values of {@code --each}
@@ -135,7 +139,9 @@ record Items(Map<String, List<String>> lists) {
       name = odd.matcher(name).replaceAll("_");
       int length = Math.min(FOLDER_LENGTH_MAX, name.codePointCount(0, name.length()));
       name = name.isEmpty() ? "_" : name.substring(0, name.offsetByCodePoints(0, length));
-      folders.add(used.add(name.toLowerCase(Locale.ROOT)) ? name : name + "~" + (index + 1));
+      name = FileNames.possibleOn(OperatingSystem.CURRENT, name);
+      folders.add(
+          used.add(name.toLowerCase(Locale.ROOT)) ? name : name + NUMBER_SIGN + (index + 1));
     }
     return folders;
   }

@@ -3,13 +3,13 @@ package io.grapevine.run.command;
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.Words;
+import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.folder.Project;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -254,7 +254,7 @@ final class KnownWorkspaces {
     // Another command may read the file just now.
     Path draft = file.resolveSibling(file.getFileName() + "." + System.nanoTime());
     try {
-      Files.move(Files.write(draft, Json.write(all)), file, StandardCopyOption.ATOMIC_MOVE);
+      Disk.rename(Files.write(draft, Json.write(all)), file);
     } catch (IOException unwritable) {
       boolean _ = draft.toFile().delete();
     }

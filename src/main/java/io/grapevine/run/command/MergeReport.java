@@ -1,6 +1,7 @@
 package io.grapevine.run.command;
 
 import io.grapevine.cli.client.Words;
+import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Change;
@@ -172,6 +173,8 @@ record MergeReport(Outcome outcome, Project project) {
       case RELATED -> "held back as part of the same database or rename: ";
       case SYMLINK -> "nothing is written through a symlink: ";
       case CASE -> "this disk takes the name for another one that differs in case: ";
+      case IMPOSSIBLE_NAME -> "this system cannot have the name: ";
+      case IMPOSSIBLE_LINK -> "a symlink comes to Windows as a text file with its target: ";
       case NOT_EMPTY -> "not removed, since it has other files here: ";
       case SECRET -> "a secret is never overwritten: ";
       case RESERVED -> "a run cannot change Grapevine's rules and keys: ";
@@ -194,6 +197,9 @@ record MergeReport(Outcome outcome, Project project) {
   }
 
   private static String reason(IOException failure) {
+    if (Disk.mayBeInUse(failure)) {
+      return "it is open in another program, or read-only";
+    }
     return switch (failure) {
       case AccessDeniedException _ -> "permission denied";
       case NoSuchFileException _ -> "its directory or its kept copy is gone";

@@ -14,6 +14,7 @@ import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
+import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.FileChangedException;
 import io.grapevine.run.folder.FileRules;
 import io.grapevine.run.folder.Folder;
@@ -308,7 +309,9 @@ final class RunFiles {
     Snapshot snapshot = folder.snapshot(listing, upload, bar);
     if (!snapshot.unsteady().isEmpty()) {
       List<String> names = snapshot.unsteady().stream().map(FileNames::printable).toList();
-      status.say("left out, since a program here keeps rewriting it: " + Words.some(names));
+      String cause =
+          OperatingSystem.WINDOWS.isCurrent() ? "locks or keeps rewriting" : "keeps rewriting";
+      status.say("left out, since a program here " + cause + " it: " + Words.some(names));
     }
     return snapshot;
   }

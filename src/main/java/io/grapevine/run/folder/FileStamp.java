@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the system says of a file without reading it. While the stamp is the same, so is the file.
  *
- * @param mode type and permissions, as on Unix
+ * @param mode type and permissions, as on Unix. On Windows a file has 0644 and a folder 0755
  * @param changed when the inode last changed, in nanoseconds; a program cannot set it
  */
 record FileStamp(int mode, long size, long modified, long changed, long inode, int links) {
@@ -47,12 +47,26 @@ record FileStamp(int mode, long size, long modified, long changed, long inode, i
       }
       BasicFileAttributes it =
           Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS);
+      int type = it.isDirectory() ? FOLDER | 0755 : FILE | 0644;
       int mode =
-          it.isSymbolicLink() ? LINK : it.isOther() ? 0 : it.isDirectory() ? FOLDER | 0700 : FILE;
+          it.isSymbolicLink() ? LINK | 0777 : it.isOther() && leadsElsewhere(path) ? 0600 : type;
       long modified = it.lastModifiedTime().to(NANOSECONDS);
-      return new FileStamp(mode | 0600, it.size(), modified, modified, 0, 1);
+      return new FileStamp(mode, it.size(), modified, modified, 0, 1);
     } catch (NoSuchFileException absent) {
       return null;
+    }
+  }
+
+  /**
+   * Tells a junction, which is never followed, from the reparse points that stand for ordinary
+   * files, as those of OneDrive do.
+   */
+  private static boolean leadsElsewhere(Path path) {
+    try {
+      Path folder = path.toAbsolutePath().resolveSibling("").toRealPath();
+      return !path.toRealPath().equals(folder.resolve(path.getFileName()));
+    } catch (IOException dangling) {
+      return true;
     }
   }
 
@@ -94,6 +108,16 @@ record FileStamp(int mode, long size, long modified, long changed, long inode, i
 
   boolean isFolder() {
     return (mode & TYPE) == FOLDER;
+  }
+
+  /** Whether it has these permission bits. That is always so on a system without any. */
+  boolean hasMode(int permissions) {
+    return !IS_UNIX || (mode & 0777) == permissions;
+  }
+
+  /** Whether it has this modification time, which NTFS stores in steps of 100 nanoseconds. */
+  boolean hasTime(long nanos) {
+    return IS_UNIX ? modified == nanos : Math.abs(modified - nanos) < 100;
   }
 
   /** Whether its owner may read and write it, and enter it if it is a folder. */

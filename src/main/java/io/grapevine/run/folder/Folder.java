@@ -101,7 +101,7 @@ public final class Folder {
               folder.forEachName(folder::delete);
             }
           });
-      Files.delete(root);
+      Disk.delete(root);
     }
   }
 

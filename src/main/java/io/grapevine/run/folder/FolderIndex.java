@@ -2,6 +2,7 @@ package io.grapevine.run.folder;
 
 import static java.nio.file.StandardOpenOption.APPEND;
 
+import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
@@ -12,7 +13,6 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.zip.CRC32;
@@ -30,14 +30,22 @@ import org.jspecify.annotations.Nullable;
  * <p>It is a cache: if its file is missing, damaged or cannot be written, files are hashed again.
  */
 public final class FolderIndex {
-  private static final int MAGIC = 0x47564902;
-  private static final int RECORD_SIZE = 2 + 40 + Digest.SIZE_BYTES + 12;
+  private static final int MAGIC = 0x47564903;
+  private static final int RECORD_SIZE = 2 + 40 + Digest.SIZE_BYTES + 14;
   private static final int OUTDATED_MIN = 100;
 
-  /** A file with this stamp has this content. */
-  public record Hashed(FileStamp stamp, BlobId content) {
+  /**
+   * A file with this stamp has this content.
+   *
+   * @param mode that of the stamp; on Windows, the one that its content suggests
+   */
+  public record Hashed(FileStamp stamp, BlobId content, int mode) {
+    Hashed(FileStamp stamp, BlobId content) {
+      this(stamp, content, stamp.mode());
+    }
+
     Tree.Entry entry(String path) {
-      return new Tree.Entry(path, Tree.Type.FILE, stamp.mode(), stamp.modified(), content, null);
+      return new Tree.Entry(path, Tree.Type.FILE, mode, stamp.modified(), content, null);
     }
   }
 
@@ -147,7 +155,8 @@ public final class FolderIndex {
         new FileStamp(
             in.getInt(), in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getInt());
     Digest digest = Digest.ofDigest(take(in, Digest.SIZE_BYTES));
-    files.put(path, new Hashed(stamp, new BlobId(digest, in.getLong(), in.getInt())));
+    BlobId content = new BlobId(digest, in.getLong(), in.getInt());
+    files.put(path, new Hashed(stamp, content, in.getChar()));
   }
 
   private static byte[] encode(Map<String, Hashed> files) {
@@ -160,7 +169,8 @@ public final class FolderIndex {
       out.putChar((char) path.length).put(path).putInt(stamp.mode()).putLong(stamp.size());
       out.putLong(stamp.modified()).putLong(stamp.changed()).putLong(stamp.inode());
       out.putInt(stamp.links()).put(content.digest().toBytes());
-      records.writeBytes(out.putLong(content.size()).putInt(content.indexSize()).array());
+      out.putLong(content.size()).putInt(content.indexSize());
+      records.writeBytes(out.putChar((char) entry.getValue().mode()).array());
     }
     return records.toByteArray();
   }
@@ -201,7 +211,7 @@ public final class FolderIndex {
       ByteBuffer header = ByteBuffer.allocate(Integer.BYTES + Digest.SIZE_BYTES);
       Files.write(draft, segment(header.putInt(MAGIC).put(secret()).array()));
       Files.write(draft, segment(encode(files)), APPEND);
-      Files.move(draft, to, StandardCopyOption.ATOMIC_MOVE);
+      Disk.rename(draft, to);
     } finally {
       Files.deleteIfExists(draft);
     }

@@ -5,6 +5,7 @@ import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.BlobId;
+import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.FolderIndex.Hashed;
 import io.grapevine.run.folder.WorkingCopy.Changes;
 import io.grapevine.run.folder.WorkingCopy.Inputs;
@@ -203,6 +204,12 @@ final class FolderScan {
 
   private void scan(OpenFolder folder, String path, @Nullable Entry before, boolean isInCache)
       throws IOException {
+    if (before != null && OpenFolder.obstacle(OperatingSystem.CURRENT, before) != null) {
+      // It was never here, so it must not count as deleted.
+      differing.add(path);
+      leaveOut(path, "this system cannot have such a name or link, so the command ran without it");
+      return;
+    }
     try {
       FileStamp stamp = folder.stamp(FileNames.name(path));
       if (inputs.isShared(path)) {
@@ -267,7 +274,7 @@ final class FolderScan {
         && switch (before.type()) {
           case FOLDER -> true;
           case LINK -> folder.isLinkTo(FileNames.name(before.path()), before.target());
-          case FILE -> stamp.size() == before.size() && stamp.modified() == before.modifiedNanos();
+          case FILE -> stamp.size() == before.size() && stamp.hasTime(before.modifiedNanos());
         };
   }
 
@@ -282,7 +289,7 @@ final class FolderScan {
     }
     Known known = index.get(before.path());
     return switch (before.type()) {
-      case FOLDER -> (stamp.mode() & 0777) == (before.mode() | 0500);
+      case FOLDER -> stamp.hasMode(before.mode() | 0500);
       case LINK -> folder.isLinkTo(FileNames.name(before.path()), before.target());
       case FILE ->
           known != null
@@ -320,7 +327,7 @@ final class FolderScan {
     } else if (stamp.type() == Tree.Type.LINK) {
       addLink(folder, path);
     } else {
-      leaveOut(path, "is a pipe, a socket or a device");
+      leaveOut(path, Listing.SPECIAL);
     }
   }
 
@@ -439,7 +446,10 @@ final class FolderScan {
     // The file may have got another time here than it has at the requester.
     boolean keepsTime = known != null && known.stamp().modified() == stamp.modified();
     long time = known != null && keepsTime ? known.entry().modifiedNanos() : stamp.modified();
-    Entry entry = new Entry(path, Tree.Type.FILE, stamp.mode(), time, hashed.content(), null);
+    // A system without modes must not change those of the requester.
+    Entry base = FileStamp.IS_UNIX ? null : sent.entry(path);
+    int mode = base != null && base.type() == Tree.Type.FILE ? base.mode() : hashed.mode();
+    Entry entry = new Entry(path, Tree.Type.FILE, mode, time, hashed.content(), null);
     if (isIdle) {
       // A running command may write again within the same step of the clock.
       index.found(entry, stamp);

@@ -10,6 +10,7 @@ import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
+import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.FolderIndex.Hashed;
 import io.grapevine.run.folder.WorkingCopy.Inputs;
 import io.grapevine.run.folder.WorkingCopy.Room;
@@ -211,6 +212,13 @@ final class FolderSync {
       throws IOException {
     Parallel.checkInterrupt();
     String name = FileNames.name(path);
+    if (wanted != null && OpenFolder.obstacle(OperatingSystem.CURRENT, wanted) != null) {
+      // The command runs without it, and the scan names it. An earlier tree may have had a file.
+      if (FileNames.isPossibleOn(OperatingSystem.CURRENT, name)) {
+        folder.delete(name);
+      }
+      return;
+    }
     FileStamp stamp = folder.stamp(name);
     if (wanted == null) {
       if (stamp != null && keepOrDelete(folder, path, stamp, 0)) {
@@ -234,7 +242,7 @@ final class FolderSync {
     }
     if (isFolder(wanted)) {
       FileStamp now = stamp != null ? stamp : requireNonNull(folder.stamp(name));
-      if ((now.mode() & 0777) != modeOf(wanted) || !now.isUsable()) {
+      if (!now.hasMode(modeOf(wanted)) || !now.isUsable()) {
         OpenFolder.makeUsable(folder.path().resolve(FileNames.toPath(name)), now);
         folderModes.put(path, modeOf(wanted));
       }
@@ -341,10 +349,10 @@ final class FolderSync {
     boolean isSame = requireNonNull(wanted.content()).equals(present);
     boolean isTouched =
         known == null
-            ? stamp.modified() != wanted.modifiedNanos()
+            ? !stamp.hasTime(wanted.modifiedNanos())
             : known.isPlaced()
                 ? known.entry().modifiedNanos() < wanted.modifiedNanos()
-                : stamp.modified() != wanted.modifiedNanos()
+                : !stamp.hasTime(wanted.modifiedNanos())
                     && known.entry().modifiedNanos() == wanted.modifiedNanos();
     // Only a large file is worth changing in place.
     if (!isOwn || !(isSame || (present != null && stamp.isUsable() && present.hasIndex()))) {
@@ -407,7 +415,7 @@ final class FolderSync {
     for (Placement placement : placements.values()) {
       long time = placement.entry().modifiedNanos();
       boolean isInPlace =
-          !placement.needsContent() && requireNonNull(placement.before()).modified() == time;
+          !placement.needsContent() && requireNonNull(placement.before()).hasTime(time);
       // A file that is newer than one that has moved must stay newer.
       boolean mustMove =
           (hasBuildCache && placement.isNewToCaches())
@@ -502,7 +510,7 @@ final class FolderSync {
     }
     // Each call changes the ctime, by which git and uv recognise an unchanged file.
     FileStamp stamp = placement.needsContent() ? null : placement.before();
-    if (stamp == null || stamp.modified() != time) {
+    if (stamp == null || !stamp.hasTime(time)) {
       folder.setModified(name, time);
       stamp = folder.stamp(name);
     }

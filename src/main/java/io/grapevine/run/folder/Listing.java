@@ -1,6 +1,7 @@
 package io.grapevine.run.folder;
 
 import io.grapevine.files.FileNames;
+import io.grapevine.files.ImpossibleNameException;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import java.io.IOException;
@@ -32,6 +33,10 @@ public final class Listing {
 
   /** The reason for a symlink that is left out. */
   public static final String LEADS_OUTSIDE = "is a link that leads outside";
+
+  /** The reason for what is neither a file, a folder nor a symlink. */
+  static final String SPECIAL =
+      FileStamp.IS_UNIX ? "is a pipe, a socket or a device" : "is a junction or a socket";
 
   /** A file that is at {@code place} below {@code root}, and at {@code path} in the tree. */
   public record Found(String path, Path root, String place, FileStamp stamp) {
@@ -240,6 +245,8 @@ public final class Listing {
       } else {
         addFile(path, path, stamp);
       }
+    } catch (ImpossibleNameException ambiguous) {
+      leftOut.put(path, "has a name that Windows reserves");
     } catch (FileSystemException | IllegalArgumentException unreadable) {
       leftOut.put(path, "cannot be read");
     }
@@ -247,7 +254,7 @@ public final class Listing {
 
   private void addFile(String path, String place, FileStamp stamp) {
     if (!stamp.isFile()) {
-      leftOut.put(path, "is a pipe, a socket or a device");
+      leftOut.put(path, SPECIAL);
     } else if (stamp.size() > BlobId.SIZE_MAX) {
       leftOut.put(path, "has more than 512 GiB");
     } else {

@@ -112,6 +112,11 @@ final class LocalFiles implements MergePlan.Here {
     return traits.hasModes();
   }
 
+  @Override
+  public OperatingSystem system() {
+    return OperatingSystem.CURRENT;
+  }
+
   private Seen look(String path) {
     Seen known = seen.get(path);
     if (known == null) {

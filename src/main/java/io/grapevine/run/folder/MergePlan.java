@@ -5,6 +5,8 @@ import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Change;
 import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.BlobId;
+import io.grapevine.job.Digest;
+import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.Conflict.Reason;
 import java.text.Normalizer;
 import java.util.ArrayDeque;
@@ -45,6 +47,10 @@ import org.jspecify.annotations.Nullable;
  * run moves {@code src/a} to {@code lib/a} and removes {@code src}, while the user edits {@code
  * src/a}. Then {@code src/a} and {@code src} stay, and the run's file becomes {@code lib/a.run-7}.
  *
+ * <p>What this system cannot have is treated as a conflict, so it is neither lost nor in the way.
+ * On Windows, {@code 12:30.log} becomes {@code 12_30.log.run-7}, and the symlink {@code latest}
+ * becomes a text file {@code latest.run-7} with its target.
+ *
  * <p>An undo is the same plan for the inverse changes, without copies.
  */
 final class MergePlan {
@@ -66,6 +72,9 @@ final class MergePlan {
 
     /** Whether the disk stores permission bits. */
     boolean hasModes();
+
+    /** It decides which names are possible, and whether symlinks are. */
+    OperatingSystem system();
   }
 
   /**
@@ -103,6 +112,7 @@ final class MergePlan {
   private final Map<String, Reason> held = new TreeMap<>();
   private final Map<String, String> renames = new TreeMap<>();
   private final Map<String, String> copies = new HashMap<>();
+  private final Map<String, String> linkTargets = new HashMap<>();
   private final Set<String> takenByCopies = new HashSet<>();
   private final SequencedMap<String, Change> steps = new TreeMap<>();
 
@@ -173,7 +183,24 @@ final class MergePlan {
     return changes.values().stream()
         .filter(change -> !held.containsKey(change.path()))
         .filter(change -> !Objects.equals(change.before(), change.after()))
+        .filter(change -> here.hasModes() || !changesOnlyMode(change))
         .toList();
+  }
+
+  /** A disk without modes cannot keep such a change, so each run would report it again. */
+  private static boolean changesOnlyMode(Change change) {
+    Entry before = change.before();
+    Entry after = change.after();
+    return before != null
+        && after != null
+        && isMetadataOnly(change)
+        && before.mode() != after.mode();
+  }
+
+  /** The content of the file at a path if it stands for a symlink; else null. No result has it. */
+  byte @Nullable [] linkText(String path) {
+    String target = linkTargets.get(path);
+    return target == null ? null : FileNames.toBytes(target);
   }
 
   /** The old path of each renamed file, by its new path. */
@@ -229,7 +256,10 @@ final class MergePlan {
     Local local = local(change.path());
     Entry before = change.before();
     Entry after = change.after();
-    if (isFolder(after) && local.isLink() && !local.holds(before)) {
+    Reason obstacle = after == null ? null : OpenFolder.obstacle(here.system(), after);
+    if (obstacle != null) {
+      return obstacle;
+    } else if (isFolder(after) && local.isLink() && !local.holds(before)) {
       return Reason.SYMLINK;
     } else if (before != null && after != null && isMetadataOnly(change)) {
       boolean isLost = isFolder(after) ? local.isPresent() : before.mode() != after.mode();
@@ -464,19 +494,27 @@ final class MergePlan {
     } else {
       restoreParent(path);
     }
+    String name = FileNames.possibleOn(here.system(), FileNames.name(path));
+    String target = here.system() == OperatingSystem.WINDOWS ? theirs.target() : null;
+    Entry wanted = target == null ? theirs : textFile(path, FileNames.toBytes(target));
     for (int number = movedParent == null ? 1 : 0; ; number++) {
-      String copy = FileNames.join(folder, copyName(FileNames.name(path), number));
+      String copy = FileNames.join(folder, copyName(name, number));
       Local local = here.at(copy);
       if (!changes.containsKey(copy)
-          && (!local.isPresent() || local.holds(theirs))
+          && (!local.isPresent() || local.holds(wanted))
           && takenByCopies.add(here.foldsCase() ? folded(copy) : copy)) {
         if (!local.isPresent()) {
-          steps.put(copy, new Change(copy, null, theirs.at(copy)));
+          steps.put(copy, new Change(copy, null, wanted.at(copy)));
+          linkTargets.compute(copy, (_, _) -> target);
         }
         copies.put(path, copy);
         return copy;
       }
     }
+  }
+
+  private static Entry textFile(String path, byte[] text) {
+    return Entry.file(path, new BlobId(Digest.of(text), text.length), 0);
   }
 
   /** The suffix goes before that of a sidecar, so that SQLite finds {@code a.db.run-7-wal}. */

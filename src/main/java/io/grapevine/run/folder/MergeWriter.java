@@ -2,8 +2,11 @@ package io.grapevine.run.folder;
 
 import static io.grapevine.run.folder.MergePlan.isFolder;
 import static io.grapevine.run.folder.MergePlan.isMetadataOnly;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.grapevine.files.Blocks;
+import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree.Change;
 import io.grapevine.files.Tree.Entry;
@@ -263,6 +266,11 @@ final class MergeWriter {
       setMode(folder, name, entry.mode() | OWNER_ALL);
       return;
     }
+    byte[] linkText = plan.linkText(entry.path());
+    if (linkText != null) {
+      unsynced.add(Files.write(place(folder, name), linkText, CREATE_NEW, WRITE));
+      return;
+    }
     source.create(folder, name, entry);
     BlobId content = entry.content();
     if (content != null) {
@@ -339,7 +347,7 @@ final class MergeWriter {
 
   private void remove(Change step, OpenFolder folder, String name) throws IOException {
     require(here.stamp(step.path()), step.path(), folder, name);
-    Files.delete(place(folder, name));
+    Disk.delete(place(folder, name));
   }
 
   private void publish(Change step, OpenFolder folder, String name) throws IOException {
@@ -385,7 +393,10 @@ final class MergeWriter {
       folder.setModified(name, entry.modifiedNanos());
     }
     setMode(folder, name, entry.mode());
-    unsynced.add(place(folder, name));
+    // Windows syncs only what it may open for writing, and a time is not worth a failed merge.
+    if (FileStamp.IS_UNIX) {
+      unsynced.add(place(folder, name));
+    }
   }
 
   /** It leaves a mode alone that is right, so that a directory keeps an inherited setgid bit. */

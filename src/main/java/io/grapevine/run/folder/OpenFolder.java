@@ -6,7 +6,10 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.SPARSE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
+import io.grapevine.files.Tree;
+import io.grapevine.os.OperatingSystem;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -18,7 +21,6 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.SecureDirectoryStream;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.FileTime;
@@ -83,6 +85,20 @@ final class OpenFolder implements Closeable {
       places.add(place);
     }
     return places;
+  }
+
+  /**
+   * Why a system cannot have an entry of a tree; null if it can. On Windows a symlink needs a
+   * privilege, so none is created there, as in git.
+   */
+  static Conflict.@Nullable Reason obstacle(OperatingSystem system, Tree.Entry entry) {
+    if (system == OperatingSystem.LINUX) {
+      return null;
+    } else if (!FileNames.isPossibleOn(system, FileNames.name(entry.path()))) {
+      return Conflict.Reason.IMPOSSIBLE_NAME;
+    }
+    boolean isLink = entry.target() != null;
+    return isLink && system == OperatingSystem.WINDOWS ? Conflict.Reason.IMPOSSIBLE_LINK : null;
   }
 
   OpenFolder enter(String name) throws IOException {
@@ -230,7 +246,7 @@ final class OpenFolder implements Closeable {
         && to.stream instanceof SecureDirectoryStream<Path> other) {
       secure.move(from, other, place);
     } else {
-      Files.move(path.resolve(from), to.path.resolve(place), StandardCopyOption.ATOMIC_MOVE);
+      Disk.rename(path.resolve(from), to.path.resolve(place));
     }
   }
 
@@ -244,7 +260,7 @@ final class OpenFolder implements Closeable {
       try (OpenFolder folder = of(root, next)) {
         folder.forEachName(child -> folder.deleteOrMoveUp(child, folders));
       }
-      Files.delete(root.resolve(next));
+      Disk.delete(root.resolve(next));
     }
   }
 
@@ -263,7 +279,7 @@ final class OpenFolder implements Closeable {
     } else if (stream instanceof SecureDirectoryStream<Path> secure) {
       secure.deleteFile(file);
     } else {
-      Files.delete(path.resolve(file));
+      Disk.delete(path.resolve(file));
     }
   }
 

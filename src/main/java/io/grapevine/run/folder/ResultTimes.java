@@ -4,6 +4,7 @@ import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Change;
 import io.grapevine.files.Tree.Entry;
+import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -103,7 +104,9 @@ final class ResultTimes {
     try (OpenFolder folder = OpenFolder.of(root, path)) {
       folder.forEachName(
           name -> {
-            FileStamp stamp = folder.stamp(name);
+            boolean isPossible =
+                FileStamp.IS_UNIX || FileNames.isPossibleOn(OperatingSystem.CURRENT, name);
+            FileStamp stamp = isPossible ? folder.stamp(name) : null;
             if (stamp == null || !stamp.isFile() || stamp.modified() < floor) {
               return;
             }

@@ -229,7 +229,9 @@ public final class Selection {
         return scope.isSecret()
             || !(folded.endsWith(".pem") && stamp.isFile() && Secrets.isPublic(place(path)));
       }
-      if (!stamp.isFile() || !Secrets.mayBeKey(folded, stamp.mode(), stamp.size())) {
+      // Without modes, any file may be a private one.
+      int mode = FileStamp.IS_UNIX ? stamp.mode() : 0600;
+      if (!stamp.isFile() || !Secrets.mayBeKey(folded, mode, stamp.size())) {
         return false;
       }
       long detail = rootHash + SendMemory.detail(stamp);

@@ -52,14 +52,15 @@ public final class SharedFiles {
   /** Whether a file has its mode, size and time. Its content can differ nevertheless. */
   static boolean looksIntact(FileStamp stamp, Entry entry) {
     return stamp.isFile()
-        && (stamp.mode() & 07777) == readOnly(entry.mode())
+        && (!FileStamp.IS_UNIX || (stamp.mode() & 07777) == readOnly(entry.mode()))
         && stamp.size() == entry.size()
-        && stamp.modified() == entry.modifiedNanos();
+        && stamp.hasTime(entry.modifiedNanos());
   }
 
   /** Whether this is one of the shared files, and nothing has touched it since it was verified. */
   boolean isVerified(FileStamp stamp) {
-    return Objects.equals(verified.get(stamp.inode()), stamp.changed());
+    // Windows has no change time, and no sandbox between a command and these files.
+    return !FileStamp.IS_UNIX || Objects.equals(verified.get(stamp.inode()), stamp.changed());
   }
 
   private static String nameOf(Entry entry) {

@@ -2,6 +2,7 @@ package io.grapevine.run.folder;
 
 import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
+import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
@@ -10,6 +11,7 @@ import io.grapevine.run.folder.FolderIndex.Hashed;
 import io.grapevine.run.folder.Listing.Found;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.util.ArrayList;
@@ -28,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * read, and their blocks go to a sink as they are read, so each byte is read and hashed once.
  *
  * <p>Each file is as it was at some moment. One that has vanished since it was listed is not in the
- * tree. One that is rewritten without a pause is left out and named.
+ * tree. One that is rewritten without a pause, or that a program on Windows has locked, is left out
+ * and named.
  */
 public final class Snapshot {
   /** Small files of one folder that a thread reads in a row, with the folder opened once. */
@@ -78,7 +81,7 @@ public final class Snapshot {
     return tree;
   }
 
-  /** The paths of the files that are not in the tree, since they changed during each read. */
+  /** The paths of the files that are not in the tree, since they kept changing or were locked. */
   public Set<String> unsteady() {
     return Collections.unmodifiableSet(unsteady);
   }
@@ -163,6 +166,11 @@ public final class Snapshot {
           }
         } catch (NoSuchFileException _) {
           // The file has vanished, and the tree is as if that had happened a moment earlier.
+        } catch (FileSystemException unreadable) {
+          if (!Disk.mayBeInUse(unreadable)) {
+            throw unreadable;
+          }
+          receiver.accept(file, null, startMillis);
         }
       }
     } catch (NoSuchFileException | NotDirectoryException _) {

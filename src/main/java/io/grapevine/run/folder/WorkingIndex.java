@@ -10,7 +10,6 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -184,7 +183,7 @@ final class WorkingIndex {
     Path draft = file.resolveSibling(file.getFileName() + ".new");
     try {
       write(draft);
-      Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+      Disk.rename(draft, file);
       isSaved = true;
       unsavedBytes = 0;
     } catch (IOException unwritable) {

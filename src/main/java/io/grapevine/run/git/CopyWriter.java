@@ -218,7 +218,7 @@ final class CopyWriter {
       try (Stream<Path> paths = Files.walk(top)) {
         for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
           if (!kept.contains(path)) {
-            Files.delete(path);
+            Disk.delete(path);
           }
         }
       }

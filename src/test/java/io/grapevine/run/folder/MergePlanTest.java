@@ -8,6 +8,7 @@ import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
+import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.Conflict.Reason;
 import io.grapevine.run.folder.MergePlan.Local;
 import java.util.Collection;
@@ -62,11 +63,59 @@ class MergePlanTest {
     assertThat(steps(plan)).containsExactly("+s.db.run-7", "+s.db.run-7-wal");
   }
 
+  @Test
+  void namesThatDifferOnlyInNormalizationCollide() {
+    MergePlan plan = plan(Tree.EMPTY, tree("e\u0301=1", "\u00e9=2"), Tree.EMPTY);
+
+    assertThat(steps(plan)).containsExactly("+e\u0301", "+\u00e9.run-7");
+  }
+
+  @Test
+  void nameThatWindowsCannotHaveIsChangedAndHoldsNothingBack() {
+    Tree there = tree("12:30/a?=1", "12:30/a_=2", "..\\up=3", "ok=4");
+
+    MergePlan plan = plan(OperatingSystem.WINDOWS, Tree.EMPTY, there, Tree.EMPTY);
+
+    assertThat(steps(plan))
+        .containsExactly(
+            "+.._up.run-7", "+12_30.run-7", "+12_30.run-7/a_", "+12_30.run-7/a_.run-7", "+ok");
+    assertThat(plan.conflicts())
+        .containsExactly(
+            new Conflict("..\\up", Reason.IMPOSSIBLE_NAME, ".._up.run-7"),
+            new Conflict("12:30", Reason.IMPOSSIBLE_NAME, "12_30.run-7"));
+  }
+
+  @Test
+  void symlinkComesToWindowsAsItsTargetAndOnlyOnce() {
+    Tree there = Tree.of(List.of(Entry.link("latest", "v2")));
+
+    MergePlan first = plan(OperatingSystem.WINDOWS, Tree.EMPTY, there, Tree.EMPTY);
+    MergePlan second = plan(OperatingSystem.WINDOWS, Tree.EMPTY, there, tree("latest.run-7=v2"));
+
+    assertThat(first.linkText("latest.run-7")).asString(UTF_8).isEqualTo("v2");
+    assertThat(second.steps()).isEmpty();
+    assertThat(second.conflicts())
+        .containsExactly(new Conflict("latest", Reason.IMPOSSIBLE_LINK, "latest.run-7"));
+  }
+
+  @Test
+  void newModeIsNoChangeOnADiskWithoutModes() {
+    Tree sent = tree("tool=1");
+    BlobId content = sent.entries().getFirst().content();
+    Tree there = Tree.of(List.of(new Entry("tool", Tree.Type.FILE, 0755, 0, content, null)));
+
+    assertThat(plan(sent, there, sent).accepted()).isEmpty();
+  }
+
   private static List<String> steps(MergePlan plan) {
     return plan.steps().stream().map(it -> (it.after() == null ? "-" : "+") + it.path()).toList();
   }
 
   private static MergePlan plan(Tree sent, Tree there, Tree here) {
+    return plan(OperatingSystem.MACOS, sent, there, here);
+  }
+
+  private static MergePlan plan(OperatingSystem system, Tree sent, Tree there, Tree here) {
     MergePlan.Here disk =
         new MergePlan.Here() {
           @Override
@@ -91,6 +140,11 @@ class MergePlanTest {
           @Override
           public boolean hasModes() {
             return false;
+          }
+
+          @Override
+          public OperatingSystem system() {
+            return system;
           }
         };
     return new MergePlan(sent, Tree.diff(sent, there), Map.of(), disk, ".run-7");
