@@ -226,33 +226,6 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.4</version>
-        <configuration><executable>java</executable></configuration>
-        <executions>
-          <execution>
-            <!-- Spring Boot's plugin would compile them with the JDK that runs Maven. -->
-            <id>bean-definitions</id><phase>prepare-package</phase><goals><goal>exec</goal></goals>
-            <configuration>
-              <commandlineArgs>${quickJvm} -classpath %classpath src/build/java/GenerateBeans.java
-                "${project.build.outputDirectory}" "${project.build.directory}/bean-definitions"</commandlineArgs>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- Spotless knows no toolchains, and an older JDK cannot parse our sources. So a second Maven runs it on the JDK that compiles them. -->
-            <id>spotless</id><phase>${spotlessPhase}</phase><goals><goal>exec</goal></goals>
-            <configuration>
-              <commandlineArgs>${quickJvm} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -classpath "${maven.home}/boot/*"
-                "-Dmaven.home=${maven.home}" "-Dclassworlds.conf=${maven.home}/bin/m2.conf" "-Dmaven.multiModuleProjectDirectory=${project.basedir}"
-                org.codehaus.plexus.classworlds.launcher.Launcher -B -ntp "-Dmaven.repo.local=${settings.localRepository}" spotless:${spotlessGoal}</commandlineArgs>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.cyclonedx</groupId><artifactId>cyclonedx-maven-plugin</artifactId>
-        <executions><execution><phase>prepare-package</phase></execution></executions>
-      </plugin>
-      <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <!-- For SQLite's driver. -->
         <configuration><archive><manifestEntries><Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access></manifestEntries></archive></configuration>
@@ -314,6 +287,40 @@
             </configuration>
           </execution>
         </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.4</version>
+        <configuration><executable>java</executable></configuration>
+        <executions>
+          <execution>
+            <!-- Spring Boot's plugin would compile them with the JDK that runs Maven. -->
+            <id>bean-definitions</id><phase>prepare-package</phase><goals><goal>exec</goal></goals>
+            <configuration>
+              <commandlineArgs>${quickJvm} -classpath %classpath src/build/java/GenerateBeans.java
+                "${project.build.outputDirectory}" "${project.build.directory}/bean-definitions"</commandlineArgs>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- It needs target/grapevine.jar, so this plugin must follow the shade plugin. -->
+            <id>wheel</id><phase>package</phase><goals><goal>exec</goal></goals>
+            <configuration>
+              <commandlineArgs>-XX:+UseSerialGC -classpath "${project.build.directory}/grapevine.jar" src/build/java/BuildWheel.java</commandlineArgs>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- Spotless knows no toolchains, and an older JDK cannot parse our sources. So a second Maven runs it on the JDK that compiles them. -->
+            <id>spotless</id><phase>${spotlessPhase}</phase><goals><goal>exec</goal></goals>
+            <configuration>
+              <commandlineArgs>${quickJvm} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -classpath "${maven.home}/boot/*"
+                "-Dmaven.home=${maven.home}" "-Dclassworlds.conf=${maven.home}/bin/m2.conf" "-Dmaven.multiModuleProjectDirectory=${project.basedir}"
+                org.codehaus.plexus.classworlds.launcher.Launcher -B -ntp "-Dmaven.repo.local=${settings.localRepository}" spotless:${spotlessGoal}</commandlineArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.cyclonedx</groupId><artifactId>cyclonedx-maven-plugin</artifactId>
+        <executions><execution><phase>prepare-package</phase></execution></executions>
       </plugin>
     </plugins>
   </build>

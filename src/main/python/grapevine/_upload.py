@@ -12,6 +12,7 @@ import os
 import shutil
 import subprocess
 import sys
+import sysconfig
 import tempfile
 import time
 from collections.abc import Mapping
@@ -30,8 +31,14 @@ _CLOCK_NANOSECONDS = 10**7
 
 
 def find_command() -> str | None:
-    """A notebook's kernel or a service often lacks the folder of the command in its PATH."""
-    folders = [os.environ.get("PATH", ""), os.path.dirname(sys.executable), os.path.expanduser("~/.local/bin")]
+    """A notebook's kernel or a service often lacks the folder of the command in its PATH.
+
+    The wheel grapevine-run puts it among the scripts of this Python, or with `pip install --user` among the user's.
+    """
+    schemes = [it for it in sysconfig.get_scheme_names() if it.endswith("_user")]
+    scripts = [sysconfig.get_path("scripts"), *(sysconfig.get_path("scripts", it) for it in schemes)]
+    folders = [os.environ.get("PATH", ""), os.path.dirname(sys.executable), *scripts]
+    folders.append(os.path.expanduser("~/.local/bin"))
     return shutil.which("grapevine", path=os.pathsep.join(filter(None, folders)))
 
 

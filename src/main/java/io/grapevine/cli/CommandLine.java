@@ -18,6 +18,7 @@ import io.grapevine.cli.launcher.Installer;
 import io.grapevine.cli.launcher.JavaOptions;
 import io.grapevine.cli.launcher.QuitSignal;
 import io.grapevine.cli.launcher.Signals;
+import io.grapevine.cli.launcher.WindowsLauncher;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +43,9 @@ public final class CommandLine {
    */
   public static String[] runInProcess(String... words) {
     Terminal terminal = Terminal.ofProcess();
+    if (WindowsLauncher.isUsed()) {
+      launchOnWindows(terminal, words);
+    }
     if (startsPeer(words)) {
       if (Installer.jar().isPresent()) {
         // First of all, since only a folder without data is known to be the user's own.
@@ -76,6 +80,21 @@ public final class CommandLine {
       settings.add(LOG_FORMAT + "ecs");
     }
     return settings.toArray(String[]::new);
+  }
+
+  /** Does the two things that {@code grapevine.sh} does elsewhere before it starts Java. */
+  private static void launchOnWindows(Terminal terminal, String... words) {
+    if (words.length == 0) {
+      System.exit(new CommandLine(terminal).run(ServiceCommand.HELP.word()));
+    }
+    try {
+      if (startsPeer(words)) {
+        WindowsLauncher.runInPeerFolder(ThisProcess.arguments(List.of(words)), terminal);
+      }
+    } catch (IOException failed) {
+      terminal.say(CommandException.explain(failed));
+      System.exit(ServiceCommand.START.exitCode(failed));
+    }
   }
 
   /** The command that the first word names, even if the other words are wrong. */

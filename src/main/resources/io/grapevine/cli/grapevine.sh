@@ -1,6 +1,8 @@
 #!/bin/sh
-# The command of Grapevine. `java -jar grapevine.jar install` writes this file.
+# The command of Grapevine. `java -jar grapevine.jar install` writes this file, and so does the wheel.
+# It uses POSIX alone, since it also runs with the sh and the BSD tools of macOS.
 # Its variables begin with an underscore, so that they do not replace any that the user has exported.
+_script=@SCRIPT@
 _java=@JAVA@
 _jar=@JAR@
 _cache=@CACHE@
@@ -10,7 +12,7 @@ _cache=@CACHE@
 # Without a locale, as under cron, or with one that is not installed, Java loses each letter that is
 # not ASCII. The user's own setting is passed along, since a run gets that one.
 _locale=${LC_ALL-}
-export LC_ALL=C.UTF-8
+export LC_ALL=@LOCALE@
 
 # Java would give a closed descriptor to one of its own files, and a run would read or write that.
 # The output is opened for reading, so that a write still fails.
@@ -19,8 +21,8 @@ true 3>&2 || exec 2>/dev/null
 { true 3<&0; } 2>/dev/null || exec </dev/null
 
 case $1 in start | join)
-  _folder=$("$0" folder) && mkdir -p "$_folder" && cd "$_folder" || exit 1
-  exec "$_java" -jar "$_jar" "$@"
+  _folder=$(/bin/sh "$_script" folder) && mkdir -p "$_folder" && cd "$_folder" || exit 1
+  exec "$_java" -Dgrapevine.launcher="$_script" -jar "$_jar" "$@"
 esac
 
 # Java reads classes as it needs them, and crashes if the jar is overwritten meanwhile. So commands
@@ -60,4 +62,4 @@ _terminal=false
 [ -t 2 ] && [ "${TERM:-dumb}" != dumb ] && _terminal=true
 exec "$_java" $_compiler -XX:+UseSerialGC -XX:-UsePerfData -Xlog:disable -Dgrapevine.archive="$_archive" \
   -XX:+DisplayVMOutputToStderr -Dgrapevine.locale="$_locale" \
-  -Dgrapevine.terminal=$_terminal -Dgrapevine.script="$0" "$@"
+  -Dgrapevine.terminal=$_terminal -Dgrapevine.launcher="$_script" "$@"

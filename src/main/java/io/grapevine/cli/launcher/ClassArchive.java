@@ -1,40 +1,46 @@
 package io.grapevine.cli.launcher;
 
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+
+import io.grapevine.os.OperatingSystem;
 import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets the installed command start in a third of the time. While there is no archive of classes,
- * the script lets Java list those that it loads. After a command that succeeded, another process
- * makes the archive from that list, so no command waits for it.
+ * Lets the installed command start in a third of the time. While there is no CDS archive of its
+ * classes, the launcher lets Java list those that it loads. After a command that succeeded, another
+ * process makes the archive from that list, so no command waits for it.
  *
  * <p>The first run of a user often brings no files back, and so misses the classes of the merge,
  * which take 0.2 s to load. Listing costs next to nothing, so runs go on with it until one has
  * {@linkplain #noteAllLoaded loaded all}, and the archive is made once more.
  */
 public final class ClassArchive {
-  /** Set by the script: the archive that the command uses, or that it lists classes for. */
+  /** Set by the launcher: the archive that the command uses, or that it lists classes for. */
   private static final String ARCHIVE = "grapevine.archive";
 
-  /** Set by the script: the list that Java writes. */
+  /** Set by the launcher: the list that Java writes. In its name, %p is the id of the process. */
   private static final String LIST = "grapevine.classes";
 
-  /** Ends the name of the file that tells the script to list no more. */
+  /**
+   * Ends the name of the file that tells the launcher to list no more. Windows cannot replace an
+   * archive that is in use, so there this file is the final archive itself.
+   */
   private static final String FINAL = ".final";
 
-  /** Its arguments: java, the jar, the list, the archive, and the mark of a final one or "". */
-  private static final String DUMP =
-      """
-      nice "$1" -Xshare:dump -XX:+UseSerialGC -XX:+AOTClassLinking -cp "$2" \
-        -XX:SharedClassListFile="$3" -XX:SharedArchiveFile="$3.jsa" && mv -f "$3.jsa" "$4" &&
-        [ -n "$5" ] && : >"$5"
-      rm -f "$3" "$3.jsa"
-      """;
+  private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
+
+  /** A command leaves its list behind if it is killed, and always on Windows. */
+  private static final long LIST_MILLIS = TimeUnit.MINUTES.toMillis(IS_WINDOWS ? 10 : 24 * 60);
+
+  private static final long DUMP_MINUTES = 5;
 
   private static volatile boolean hasLoadedAll;
 
@@ -43,6 +49,22 @@ public final class ClassArchive {
   /** Notes that this command has taken the longest of the usual paths. */
   public static void noteAllLoaded() {
     hasLoadedAll = true;
+  }
+
+  /** The options with which {@link WindowsLauncher} starts a jar, as its archives are now. */
+  static List<String> options(Path jar) {
+    String archive = jar + ".jsa";
+    List<String> options = new ArrayList<>(List.of("-D" + ARCHIVE + "=" + archive));
+    if (Files.exists(Path.of(archive + FINAL))) {
+      options.add("-XX:SharedArchiveFile=" + archive + FINAL);
+      return options;
+    }
+    if (Files.exists(Path.of(archive))) {
+      options.add("-XX:SharedArchiveFile=" + archive);
+    }
+    Path list = jar.resolveSibling("%p.list");
+    options.addAll(List.of("-XX:DumpLoadedClassList=" + list, "-D" + LIST + "=" + list));
+    return options;
   }
 
   /**
@@ -58,36 +80,103 @@ public final class ClassArchive {
         return;
       }
       // Java refuses an archive that was made for another jar, or by another Java.
-      boolean isRefused = !System.getProperty("java.vm.info").contains("sharing");
-      if (isRefused && Files.deleteIfExists(Path.of(archive))) {
-        Files.deleteIfExists(Path.of(archive + FINAL));
+      if (!System.getProperty("java.vm.info").contains("sharing")) {
+        discard(archive);
       }
       if (list == null) {
         return;
       }
-      String mark = hasLoadedAll ? archive + FINAL : "";
-      boolean isBetter = hasLoadedAll || Files.notExists(Path.of(archive));
-      if (isTypical && isBetter && claim(Path.of((hasLoadedAll ? mark : archive) + ".begun"))) {
-        String jar = System.getProperty("java.class.path");
-        new ProcessBuilder("sh", "-c", DUMP, "sh", Installer.java(), jar, list, archive, mark)
-            .redirectOutput(Redirect.DISCARD)
-            .redirectError(Redirect.DISCARD)
-            .start();
-      } else {
-        Files.deleteIfExists(Path.of(list));
+      Path own = Path.of(list).toAbsolutePath();
+      if (own.endsWith("%p.list")) {
+        own = own.resolveSibling("pid" + ProcessHandle.current().pid() + ".list");
       }
-      deleteOldLists(Path.of(list).toAbsolutePath().resolveSibling(""));
+      deleteOldLists(own.resolveSibling(""));
+      boolean isBetter = hasLoadedAll || Files.notExists(Path.of(archive));
+      if (isTypical
+          && isBetter
+          && claim(Path.of(archive + (hasLoadedAll ? FINAL : "") + ".begun"))) {
+        startMaker(own, archive);
+      } else {
+        Files.deleteIfExists(own);
+      }
     } catch (IOException unwritable) {
       // The command works without an archive.
     }
   }
 
-  /** A command that is killed leaves its list behind. */
-  private static void deleteOldLists(Path folder) throws IOException {
+  private static void discard(String archive) throws IOException {
+    List<Path> files = List.of(Path.of(archive), Path.of(archive + FINAL));
+    if (files.stream().anyMatch(Files::exists)) {
+      files.forEach(ProgramFiles::delete);
+      if (IS_WINDOWS) {
+        WindowsLauncher.refresh(Installer.jar().orElseThrow());
+      }
+    }
+  }
+
+  private static void startMaker(Path list, String archive) throws IOException {
+    List<String> command = new ArrayList<>(IS_WINDOWS ? List.of() : List.of("nice"));
+    command.addAll(List.of(Installer.java(), "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+    command.addAll(List.of(ClassArchive.class.getName(), list.toString(), archive));
+    command.add(Boolean.toString(hasLoadedAll));
+    quiet(command).start();
+  }
+
+  /** Makes an archive. The arguments are the list, the archive, and whether it is the final one. */
+  public static void main(String[] arguments) throws IOException {
+    Path list = Path.of(arguments[0]);
+    Path draft = Path.of(list + ".jsa");
+    Path archive = Path.of(arguments[1]);
+    Path mark = Path.of(archive + FINAL);
+    boolean isFinal = Boolean.parseBoolean(arguments[2]);
+    Path jar = Installer.jar().orElseThrow();
+    List<String> java = new ArrayList<>(List.of(Installer.java(), "-cp", jar.toString()));
+    java.addAll(List.of("-XX:+UseSerialGC", "-XX:+AOTClassLinking"));
+    java.addAll(List.of("-XX:SharedClassListFile=" + list, "-XX:SharedArchiveFile=" + draft));
+    if (IS_WINDOWS) {
+      java.add(WindowsLauncher.NATIVE_ACCESS);
+    }
+    try {
+      if (!dump(java)) {
+        return;
+      }
+      Files.move(draft, IS_WINDOWS && isFinal ? mark : archive, ATOMIC_MOVE);
+      if (IS_WINDOWS) {
+        WindowsLauncher.refresh(jar);
+      } else if (isFinal) {
+        Files.write(mark, new byte[0]);
+      }
+    } finally {
+      ProgramFiles.delete(list);
+      ProgramFiles.delete(draft);
+    }
+  }
+
+  /**
+   * Lets a Java write an archive, and returns whether it has.
+   *
+   * @param java the program and its options; without any, it writes its base archive
+   */
+  static boolean dump(List<String> java) throws IOException {
+    List<String> command = new ArrayList<>(java);
+    command.add("-Xshare:dump");
+    Process process = quiet(command).start();
+    process.onExit().completeOnTimeout(process, DUMP_MINUTES, TimeUnit.MINUTES).join();
+    return process.destroyForcibly().onExit().join().exitValue() == 0;
+  }
+
+  private static ProcessBuilder quiet(List<String> command) {
+    return new ProcessBuilder(command)
+        .redirectOutput(Redirect.DISCARD)
+        .redirectError(Redirect.DISCARD);
+  }
+
+  private static void deleteOldLists(Path folder) {
     for (File file : Objects.requireNonNullElse(folder.toFile().listFiles(), new File[0])) {
       if (file.getName().endsWith(".list")
-          && System.currentTimeMillis() - file.lastModified() > TimeUnit.DAYS.toMillis(1)) {
-        Files.deleteIfExists(file.toPath());
+          && System.currentTimeMillis() - file.lastModified() > LIST_MILLIS) {
+        ProgramFiles.delete(file.toPath());
       }
     }
   }

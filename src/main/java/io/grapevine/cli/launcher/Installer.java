@@ -1,24 +1,35 @@
 package io.grapevine.cli.launcher;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Terminal;
-import java.io.ByteArrayInputStream;
+import io.grapevine.os.OperatingSystem;
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Optional;
 
-/** Puts the jar, the script {@code grapevine} and its completions into the user's own folders. */
+/**
+ * Installs the jar and its launcher in the user's own folders.
+ *
+ * <p>The launcher decides how Java starts. It is the script {@code grapevine.sh} on POSIX systems,
+ * and {@link WindowsLauncher} on Windows. The wheel has no launcher of its own: {@link WheelSetup}
+ * installs the same one.
+ */
 public final class Installer {
+  static final String MAIN_CLASS = "io.grapevine.GrapevineApplication";
+
+  /** Set by the launcher: the absolute path of the script, or on Windows of the argument file. */
+  static final String LAUNCHER = "grapevine.launcher";
+
+  private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
+
   private Installer() {}
 
   /** The jar that this process runs from; empty in a build's folder of classes. */
@@ -31,17 +42,22 @@ public final class Installer {
 
   /** The program that runs this process. */
   public static String java() {
-    return Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    return java(Path.of(System.getProperty("java.home")));
+  }
+
+  static String java(Path javaHome) {
+    return javaHome.resolve("bin").resolve(IS_WINDOWS ? "java.exe" : "java").toString();
   }
 
   /**
-   * The words that start another command of this program in the background. The installed script is
-   * preferred, since it runs from a copy of the jar that an upgrade does not change.
+   * The words that start this program again, for a service or a background process. If this process
+   * came from the installed command, they survive an upgrade and then start the new version. They
+   * never lead into a Python environment. On Windows the first word is a {@code java.exe}.
    */
   public static List<String> command() {
-    String script = System.getProperty("grapevine.script");
-    if (script != null) {
-      return List.of("/bin/sh", script);
+    Optional<Path> launcher = launcher();
+    if (launcher.isPresent()) {
+      return command(java(), launcher.get());
     }
     String classes = jar().map(Path::toString).orElse(System.getProperty("java.class.path"));
     return List.of(
@@ -51,75 +67,147 @@ public final class Installer {
         "--enable-native-access=ALL-UNNAMED",
         "-cp",
         classes,
-        "io.grapevine.GrapevineApplication");
+        MAIN_CLASS);
   }
 
-  public static void install(Path source, Terminal terminal) throws IOException {
-    if (File.separatorChar != '/') {
-      throw new CommandException(
-          "The command needs Linux or macOS. Here, write java -jar grapevine.jar in its place.");
-    }
-    Path jar = terminal.installation().resolve("grapevine.jar");
-    try (InputStream bytes = Files.newInputStream(source)) {
-      replace(jar, bytes, "rw-r--r--");
-    }
-    Path bin = terminal.home().resolve(".local/bin");
-    String script =
-        resource("grapevine.sh")
-            .replace("@JAVA@", quoted(java()))
-            .replace("@JAR@", quoted(jar.toString()))
-            .replace("@CACHE@", quoted(terminal.cache().toString()));
-    write(bin.resolve("grapevine"), script, "rwxr-xr-x");
-    Path shared = terminal.installation().resolveSibling(".").normalize();
-    Path zsh = shared.resolve("zsh/site-functions");
-    Path fish = terminal.base("XDG_CONFIG_HOME", ".config").resolve("fish/completions");
-    write(shared.resolve("bash-completion/completions/grapevine"), resource("complete.bash"));
-    write(zsh.resolve("_grapevine"), resource("complete.zsh"));
-    write(fish.resolve("grapevine.fish"), resource("complete.fish"));
+  static List<String> command(String java, Path launcher) {
+    return IS_WINDOWS
+        ? List.of(java, "@" + launcher, MAIN_CLASS)
+        : List.of("/bin/sh", launcher.toString());
+  }
 
-    terminal.json().line("installed").with("path", bin.resolve("grapevine")).print();
+  /** The launcher that has started this process; empty after {@code java -jar}. */
+  static Optional<Path> launcher() {
+    return Optional.ofNullable(System.getProperty(LAUNCHER)).map(Path::of);
+  }
+
+  /** Installs the command and its completions. The wheel's command adds only the completions. */
+  public static void install(Path source, Terminal terminal) throws IOException {
+    if (!IS_WINDOWS) {
+      for (Map.Entry<String, Path> file : completions(terminal).entrySet()) {
+        ProgramFiles.write(file.getValue(), ProgramFiles.resource(file.getKey()).getBytes(UTF_8));
+      }
+    }
     PrintStream out = terminal.out();
-    out.printf("Installed %s. Begin with: grapevine help%n", bin.resolve("grapevine"));
-    String shell = terminal.variable("SHELL").orElse("");
-    if (!List.of(terminal.variable("PATH").orElse("").split(":")).contains(bin.toString())) {
+    Optional<Path> wheel = WheelSetup.folder();
+    Path command = commandFile(terminal);
+    terminal.json().line("installed").with("path", wheel.orElse(command)).print();
+    if (wheel.isPresent()) {
       out.println(
-          shell.endsWith("fish")
-              ? "Your PATH lacks that folder. Run: fish_add_path ~/.local/bin"
-              : "Your PATH lacks that folder. Add to ~/.%s: export PATH=\"$HOME/.local/bin:$PATH\""
-                  .formatted(shell.endsWith("zsh") ? "zshrc" : "bashrc"));
+          IS_WINDOWS
+              ? "The wheel grapevine-run has installed the command already."
+              : "Installed completion for bash, zsh and fish.");
+    } else {
+      if (IS_WINDOWS) {
+        Path launcher = WindowsLauncher.install(source, program(terminal));
+        WindowsLauncher.writeBatchFile(command, command(java(), launcher), terminal.home());
+      } else {
+        installScript(source, program(terminal), command, java(), terminal);
+      }
+      out.printf("Installed %s. Begin with: grapevine help%n", command);
+      pathAdvice(terminal).ifPresent(out::println);
     }
-    if (shell.endsWith("zsh")) {
-      out.printf("For completion, add to ~/.zshrc before compinit: fpath+=(%s)%n", quoted(zsh));
+    if (terminal.variable("SHELL").orElse("").endsWith("zsh")) {
+      out.printf(
+          "For completion, add to ~/.zshrc before compinit: fpath+=(%s)%n", quoted(zsh(terminal)));
     }
+  }
+
+  /** Copies a jar, and writes the script that starts the copy with this Java. */
+  static void installScript(Path source, Path jar, Path script, String java, Terminal terminal)
+      throws IOException {
+    ProgramFiles.copy(source, jar);
+    ProgramFiles.writeScript(
+        script,
+        ProgramFiles.resource("grapevine.sh")
+            .replace("@SCRIPT@", quoted(script))
+            .replace("@JAVA@", quoted(java))
+            .replace("@JAR@", quoted(jar))
+            .replace("@CACHE@", quoted(terminal.cache()))
+            // Older versions of macOS lack C.UTF-8, and each one has this locale.
+            .replace("@LOCALE@", OperatingSystem.MACOS.isCurrent() ? "en_US.UTF-8" : "C.UTF-8"));
+  }
+
+  private static Optional<String> pathAdvice(Terminal terminal) {
+    Path bin = bin(terminal);
+    String path = terminal.variable("PATH").or(() -> terminal.variable("Path")).orElse("");
+    String shell = terminal.variable("SHELL").orElse("");
+    if (List.of(path.split(File.pathSeparator)).contains(bin.toString())) {
+      return Optional.empty();
+    }
+    String remedy =
+        IS_WINDOWS
+            ? "Add %s to Path under \"Edit environment variables for your account\".".formatted(bin)
+            : shell.endsWith("fish")
+                ? "Run: fish_add_path ~/.local/bin"
+                : "Add to ~/.%s: export PATH=\"$HOME/.local/bin:$PATH\""
+                    .formatted(shell.endsWith("zsh") ? "zshrc" : "bashrc");
+    return Optional.of("Your PATH lacks that folder. " + remedy);
+  }
+
+  /**
+   * Deletes what {@link #install} and the wheel's command have written, and says what is left for
+   * the user to do. The data of the peer and the records of runs stay.
+   *
+   * <p>Call it last, after the peer has stopped: it may delete the Java of this process.
+   */
+  public static void uninstall(Terminal terminal) throws IOException {
+    List<Path> paths = new ArrayList<>(completions(terminal).values());
+    paths.addAll(List.of(program(terminal), terminal.cache()));
+    // uv and pip put their command in the same place, and remove it themselves.
+    Path command = commandFile(terminal);
+    if (Files.isRegularFile(command, NOFOLLOW_LINKS)
+        && new String(Files.readAllBytes(command), UTF_8)
+            .contains(IS_WINDOWS ? MAIN_CLASS : LAUNCHER)) {
+      paths.add(command);
+    }
+    Optional<Path> wheel = WheelSetup.folder();
+    wheel.ifPresent(paths::add);
+    for (Path path : paths) {
+      if (!ProgramFiles.delete(path)) {
+        terminal.out().printf("%s is in use. Delete it when this command has ended.%n", path);
+      }
+    }
+    terminal
+        .out()
+        .println(
+            wheel.isPresent()
+                ? "To remove the command, run: uv tool uninstall grapevine-run (or the same with"
+                    + " pipx or pip)"
+                : "Removed the command grapevine.");
+  }
+
+  /** The installed jar, or on Windows the folder that has it. */
+  private static Path program(Terminal terminal) {
+    return terminal.installation().resolve(IS_WINDOWS ? "program" : "grapevine.jar");
+  }
+
+  private static Path bin(Terminal terminal) {
+    return terminal.home().resolve(".local/bin");
+  }
+
+  private static Path commandFile(Terminal terminal) {
+    return bin(terminal).resolve(IS_WINDOWS ? "grapevine.cmd" : "grapevine");
+  }
+
+  /** The place of each shell's completion, by the name of its resource. */
+  private static Map<String, Path> completions(Terminal terminal) {
+    return Map.of(
+        "complete.bash",
+        terminal.installation().resolveSibling("bash-completion/completions/grapevine"),
+        "complete.zsh",
+        zsh(terminal).resolve("_grapevine"),
+        "complete.fish",
+        terminal.base("XDG_CONFIG_HOME", ".config").resolve("fish/completions/grapevine.fish"));
+  }
+
+  private static Path zsh(Terminal terminal) {
+    return terminal.installation().resolveSibling("zsh/site-functions");
   }
 
   /** A text as one word of a shell. */
   public static String quoted(Object value) {
     String text = value.toString();
     return text.matches("[\\w./=:,@%+{}-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
-  }
-
-  private static String resource(String name) throws IOException {
-    try (InputStream file = Installer.class.getResourceAsStream("/io/grapevine/cli/" + name)) {
-      return new String(Objects.requireNonNull(file).readAllBytes(), UTF_8);
-    }
-  }
-
-  private static void write(Path file, String text) throws IOException {
-    write(file, text, "rw-r--r--");
-  }
-
-  private static void write(Path file, String text, String mode) throws IOException {
-    replace(file, new ByteArrayInputStream(text.getBytes(UTF_8)), mode);
-  }
-
-  /** A peer or a command that runs goes on with the old file. */
-  private static void replace(Path file, InputStream content, String mode) throws IOException {
-    Files.createDirectories(Objects.requireNonNull(file.getParent()));
-    Path fresh = file.resolveSibling(file.getFileName() + ".new");
-    Files.deleteIfExists(fresh);
-    Files.copy(content, fresh);
-    Files.setPosixFilePermissions(fresh, PosixFilePermissions.fromString(mode));
-    Files.move(fresh, file, ATOMIC_MOVE);
   }
 }

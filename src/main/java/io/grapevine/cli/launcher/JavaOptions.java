@@ -179,7 +179,7 @@ public final class JavaOptions {
    * times earlier than usual, put off profiling while C2 has a queue, and C2 inline less, so that
    * C2 has done most of its work after a minute of load on two cores.
    */
-  private static List<String> options() {
+  static List<String> options() {
     try (InputStream file = JavaOptions.class.getResourceAsStream("/io/grapevine/cli/options")) {
       return new String(Objects.requireNonNull(file).readAllBytes(), UTF_8).lines().toList();
     } catch (IOException unreadable) {
