@@ -1,5 +1,6 @@
 package io.grapevine.run.console;
 
+import io.grapevine.os.OperatingSystem;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.FileSystems;
@@ -35,9 +36,14 @@ final class FolderEvents {
 
   /**
    * Calls a listener with the name of each file that was written, until the result is closed. A
-   * folder has one listener at a time. If the system has no watch left, this polls instead.
+   * folder has one listener at a time. If the system has no inotify or no watch left, this polls
+   * instead.
    */
   static synchronized Closeable watch(Path folder, Consumer<String> listener) {
+    if (!OperatingSystem.LINUX.isCurrent()) {
+      // Java's WatchService looks every few seconds on macOS, and Windows reports a write late.
+      return Thread.ofVirtual().start(() -> poll(listener))::interrupt;
+    }
     try {
       if (service == null) {
         WatchService created = FileSystems.getDefault().newWatchService();

@@ -52,6 +52,7 @@ public final class OutputLog implements ChannelHandler, Closeable {
   private OutputCursor discarded = OutputCursor.START;
   private Closeable watch = () -> {};
   private String observedFile = "";
+  private long observedLength;
   private Runnable observer = () -> {};
   private boolean isClosed;
 
@@ -92,7 +93,7 @@ public final class OutputLog implements ChannelHandler, Closeable {
   }
 
   private synchronized void noteWrite(String file) {
-    if (file.equals(observedFile) || file.equals(FolderEvents.UNKNOWN)) {
+    if (file.equals(observedFile) || (file.equals(FolderEvents.UNKNOWN) && hasObservedChanged())) {
       observer.run();
     }
     for (StandardStream stream : StandardStream.values()) {
@@ -103,6 +104,12 @@ public final class OutputLog implements ChannelHandler, Closeable {
     if (file.equals(FolderEvents.UNKNOWN)) {
       refresh();
     }
+  }
+
+  private boolean hasObservedChanged() {
+    long before = observedLength;
+    observedLength = folder.resolve(observedFile).toFile().length();
+    return observedLength != before;
   }
 
   /** Without an event that says better, the output whose turn it is comes first. */

@@ -43,10 +43,10 @@ final class Affinity implements AutoCloseable {
         : List.of(cpuset(wanted));
   }
 
-  /** Confines a supervisor before it starts the command. */
-  void start(int supervisor) {
+  /** Confines the process of a supervisor before it starts the command. */
+  void start(Supervisor supervisor, int process) {
     applied = booking.affinity();
-    Processes.setAffinity(supervisor, applied);
+    supervisor.setAffinity(process, applied);
   }
 
   /**
@@ -54,7 +54,7 @@ final class Affinity implements AutoCloseable {
    *
    * @param engine the program that runs its container; empty if it has none
    */
-  void update(Processes processes, String engine) {
+  void update(Supervisor supervisor, String engine) {
     BitSet wanted = booking.affinity();
     if (!wanted.equals(applied)) {
       applied = wanted;
@@ -62,9 +62,9 @@ final class Affinity implements AutoCloseable {
     }
     if (passesLeft > 0) {
       passesLeft--;
-      processes.setAffinity(wanted);
+      supervisor.setAffinity(wanted);
       if (!engine.isEmpty()) {
-        Optional<String> _ = Programs.ask(engine, "update", cpuset(wanted), processes.name());
+        Optional<String> _ = Programs.ask(engine, "update", cpuset(wanted), supervisor.name);
       }
     }
   }

@@ -32,6 +32,8 @@ public final class CommandScript {
 
   private static final int PART_BYTES = 100_000;
 
+  private final List<String> command;
+  private final Map<String, String> variables;
   private final String text;
 
   /**
@@ -41,6 +43,8 @@ public final class CommandScript {
    * @param umask in octal digits; empty to keep that of the peer
    */
   CommandScript(List<String> command, Map<String, String> variables, Optional<String> umask) {
+    this.command = command;
+    this.variables = variables;
     StringBuilder script = new StringBuilder("set --");
     command.forEach(word -> script.append(" '").append(escape(word)).append('\''));
     umask.ifPresent(mask -> script.append(";umask '").append(escape(mask)).append('\''));
@@ -94,6 +98,16 @@ public final class CommandScript {
   /** A word as the shell reads it back unchanged. */
   static String quote(String word) {
     return "'" + escape(word) + "'";
+  }
+
+  /** The program and its arguments, for a system that has no shell. */
+  List<String> command() {
+    return command;
+  }
+
+  /** The variables that the script exports. */
+  Map<String, String> variables() {
+    return variables;
   }
 
   /** The script itself, for a shell that is in the sandbox already. */

@@ -3,72 +3,23 @@ package io.grapevine.run.worker;
 import io.grapevine.run.terminal.TerminalMode;
 import io.grapevine.run.terminal.WindowSize;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.Optional;
-import java.util.stream.IntStream;
 
-/**
- * The terminal of a command that runs. It is found anew for each call, so a later process of the
- * peer reaches it too.
- *
- * <p>A container has a second terminal. The engine's client keeps the first one raw, and passes on
- * keys and sizes; the mode and the foreground are those of the second.
- *
- * @param engine the program that runs the container; empty if the command has none
- */
-record CommandTerminal(Supervisor supervisor, Processes processes, String engine) {
-  void resize(WindowSize size) throws IOException {
-    try (Pty slave = supervisor.openTerminal(processes)) {
-      slave.resize(size);
-    }
-  }
+/** The terminal of a command that runs. Any thread may use it. */
+interface CommandTerminal {
+  /**
+   * Sets the size.
+   *
+   * @throws IOException if the command has no terminal, or has ended
+   */
+  void resize(WindowSize size) throws IOException;
 
-  TerminalMode mode() throws IOException {
-    Optional<TerminalSession> session = session();
-    if (session.isEmpty()) {
-      // The command is starting, or its image is still being pulled.
-      return TerminalMode.ORDINARY;
-    } else if (session.get().hasJobControl()) {
-      return TerminalMode.KEYS;
-    }
-    try (Pty slave =
-        engine.isEmpty()
-            ? supervisor.openTerminal(processes)
-            : Pty.open(Path.of("/proc/" + session.get().leader() + "/fd/0"))) {
-      return slave.mode();
-    }
-  }
+  /** How the command uses its terminal now. */
+  TerminalMode mode() throws IOException;
 
   /**
    * Sends a signal to the foreground of the terminal. Waits for a command that is about to start.
    *
    * @return false if the command does not run
    */
-  boolean signal(Signal signal) {
-    try {
-      return supervisor.awaitStart(processes)
-          && session().or(this::outerSession).filter(it -> it.signal(signal)).isPresent();
-    } catch (IOException ended) {
-      return false;
-    }
-  }
-
-  private Optional<TerminalSession> session() {
-    return engine.isEmpty() ? outerSession() : TerminalSession.among(containerInit());
-  }
-
-  private Optional<TerminalSession> outerSession() {
-    return TerminalSession.among(processes.marked());
-  }
-
-  /** Empty if the engine runs in a virtual machine, whose ids mean nothing here. */
-  private IntStream containerInit() {
-    return Programs.ask(engine, "inspect", "--format={{.State.Pid}} {{.Id}}", processes.name())
-        .map(String::strip)
-        .filter(answer -> answer.matches("[1-9][0-9]{0,8} [0-9a-f]{64}"))
-        .map(answer -> answer.split(" ", 2))
-        .filter(init -> Linux.read(Path.of("/proc", init[0], "cgroup")).contains(init[1]))
-        .stream()
-        .mapToInt(init -> Integer.parseInt(init[0]));
-  }
+  boolean signal(Signal signal);
 }

@@ -12,9 +12,10 @@ import java.util.stream.Stream;
 record ContainerEngine(String program, boolean isRootless) {
   private static final Pattern ROOTLESS = Pattern.compile("(?m)^ *rootless(: true)?$");
 
-  /** The first engine that answers. May take seconds. */
+  /** The first engine that answers; always empty except on Linux. May take seconds. */
   static Optional<ContainerEngine> find() {
     return Stream.of("docker", "podman")
+        .filter(_ -> Linux.IS_HERE)
         .flatMap(
             program ->
                 Programs.ask(program, "info").stream()

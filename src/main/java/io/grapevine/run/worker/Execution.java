@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -113,10 +114,10 @@ final class Execution {
     slot.book(job, payload);
     job.onSignal(events::release);
     console.output().onWrite(Supervisor.STATUS, events::release);
-    RunPorts ports = new RunPorts(awarded.toString(), payload.ports(), engine(), slot::processes);
+    RunPorts ports = supervisor.ports(awarded.toString(), payload.ports(), engine());
     job.serve(Tunnel.KIND, ports);
     if (payload.socket()) {
-      job.serve(RunSocket.KIND, new RunSocket(space.temporary(), RunSocket.PATIENCE));
+      job.serve(RunSocket.KIND, RunSocket.of(space.temporary(), supervisor.name));
     }
     if (!hasStarted()) {
       space.prepare(
@@ -169,7 +170,7 @@ final class Execution {
       return end;
     }
     int status;
-    try (var _ = TerminalChannels.serve(job, supervisor, slot.processes(), engine())) {
+    try (var _ = TerminalChannels.serve(job, supervisor, engine())) {
       status = await(job, payload, console, checkpoint);
     } finally {
       console.pause();
@@ -234,8 +235,8 @@ final class Execution {
    */
   boolean signal(Signal signal) {
     return supervisor.hasTerminal()
-        ? new CommandTerminal(supervisor, slot.processes(), engine()).signal(signal)
-        : supervisor.signal(signal, slot.processes());
+        ? supervisor.terminal(engine()).signal(signal)
+        : supervisor.signal(signal);
   }
 
   /**
@@ -249,10 +250,10 @@ final class Execution {
     long checked = slot.attempt().startNanos();
     long saved = begun;
     while (true) {
-      boolean isAlive = slot.isSupervised();
+      boolean isAlive = supervisor.isAlive();
       OptionalInt status = supervisor.status();
       if (status.isPresent() || !isAlive) {
-        if (slot.processes().hasRunOutOfMemory()) {
+        if (supervisor.hasRunOutOfMemory()) {
           slot.markOutOfMemory();
         } else if (!supervisor.hasEnteredSandbox()) {
           throw slot.sandboxFailure();
@@ -272,8 +273,7 @@ final class Execution {
       if (now - checked >= SECOND || eviction != null) {
         checked = now;
         machine.folders().disk().probe();
-        supervisor.trimOutput(console.output());
-        supervisor.repeatEndOfInput();
+        supervisor.maintain(console.output());
         slot.updateAffinity();
         requireWelcome(job, checkpoint);
         if (usesTooMuchMemory(payload)) {
@@ -318,7 +318,7 @@ final class Execution {
     long begun = System.nanoTime();
     while (!supervisor.hasWholeOutput()
         && !supervisor.hasLostOutput()
-        && slot.isSupervised()
+        && supervisor.isAlive()
         && job.signal().isEmpty()) {
       long waited = System.nanoTime() - begun;
       if (waited > machine.times().lateWriters().toNanos()) {
@@ -383,12 +383,12 @@ final class Execution {
   /** A command that names no amount may pass its share while the machine has memory left. */
   private boolean usesTooMuchMemory(RunPayload payload) {
     if (payload.memoryMb() > 0) {
-      return payload.image().isEmpty()
-          && slot.processes().useMoreThan((long) payload.memoryMb() << 20);
+      return payload.image().isEmpty() && supervisor.usesMoreThan((long) payload.memoryMb() << 20);
     }
-    long share =
-        Processes.memory() / Runtime.getRuntime().availableProcessors() * payload.cpus().orElse(1);
-    return Processes.isMemoryShort() && slot.processes().useMoreThan(share);
+    OptionalLong memory = machine.lending().runner().memoryIfShort();
+    int processors = Runtime.getRuntime().availableProcessors();
+    return memory.isPresent()
+        && supervisor.usesMoreThan(memory.getAsLong() / processors * payload.cpus().orElse(1));
   }
 
   /** A failure does not end the command: the requester may sleep. */

@@ -24,9 +24,10 @@ import java.util.stream.Collectors;
  * The interactive shells that a user opens inside a command that runs.
  *
  * <p>The peer does not enter the sandbox, nor build a second one. It asks a process that is inside
- * already ({@link Supervisor#runInside}), so a shell inherits the command's namespaces, Landlock
- * domain, seccomp filter, cgroup and mark. It can signal the command's processes, can do no more
- * than they can, and ends with them. In a container, the engine's {@code exec} does the same.
+ * already ({@link LinuxSupervisor#runInside}), so a shell inherits the command's namespaces,
+ * Landlock domain, seccomp filter, cgroup and mark. It can signal the command's processes, can do
+ * no more than they can, and ends with them. In a container, the engine's {@code exec} does the
+ * same.
  *
  * <p>The peer holds the master of the shell's terminal. When that closes, with the channel or with
  * the peer, the shell gets SIGHUP. The exit status comes through a second pseudo-terminal, since
@@ -57,8 +58,7 @@ final class InnerShells implements AutoCloseable {
 
   private static final Pattern EXIT = Pattern.compile("exit ([0-9]{1,3})\r\n");
 
-  private final Supervisor supervisor;
-  private final Processes processes;
+  private final LinuxSupervisor supervisor;
   private final String engine;
 
   // Guarded by this.
@@ -68,9 +68,8 @@ final class InnerShells implements AutoCloseable {
   /**
    * @param engine the program that runs the container; empty if the command has none
    */
-  InnerShells(Supervisor supervisor, Processes processes, String engine) {
+  InnerShells(LinuxSupervisor supervisor, String engine) {
     this.supervisor = supervisor;
-    this.processes = processes;
     this.engine = engine;
   }
 
@@ -81,7 +80,7 @@ final class InnerShells implements AutoCloseable {
    * @throws ChannelException with a text for the user, if the shell does not start or is ended
    */
   void serve(WindowSize size, String type, Channel channel) throws IOException {
-    if (!supervisor.awaitStart(processes) || supervisor.status().isPresent()) {
+    if (!supervisor.awaitStart() || supervisor.status().isPresent()) {
       throw new ChannelException("The command has ended.");
     }
     Path multiplexer = supervisor.terminalMultiplexer();
@@ -129,7 +128,7 @@ final class InnerShells implements AutoCloseable {
     if (!engine.isEmpty()) {
       words.addAll(List.of(Programs.find(engine).map(Path::toString).orElse(engine), "exec"));
       words.addAll(Launches.CONTAINER_TERMINAL);
-      words.addAll(List.of("--interactive", processes.name()));
+      words.addAll(List.of("--interactive", supervisor.name));
     }
     words.addAll(List.of("sh", "-c", INNER_SCRIPT, "sh", type));
     return words.stream().map(CommandScript::quote).collect(Collectors.joining(" "))

@@ -89,7 +89,9 @@ final class Inotify implements ChangeWatch {
 
   /** As {@link #open}, but small folders may have half of the instances. */
   static Optional<ChangeWatch> openAtAnySize(Path root, int entries) {
-    if ((entries < ENTRIES_MIN && !hasInstancesToSpare()) || !reserve(1, entries)) {
+    if (!Linux.IS_HERE
+        || (entries < ENTRIES_MIN && !hasInstancesToSpare())
+        || !reserve(1, entries)) {
       return Optional.empty();
     }
     int descriptor = Linux.call("inotify_init1", IN_NONBLOCK_CLOEXEC);

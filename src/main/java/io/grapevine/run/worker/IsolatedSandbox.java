@@ -58,14 +58,18 @@ final class IsolatedSandbox implements Sandbox {
     Path project = projectPath(layout);
     List<String> wrapper = new ArrayList<>();
     add(wrapper, program, "--unshare-user", "--unshare-pid", "--unshare-ipc", "--cap-drop", "ALL");
-    add(wrapper, "--new-session", "--info-fd", Supervisor.WRAPPER_STATUS_FD, "--chdir", "/");
+    add(wrapper, "--new-session", "--info-fd", LinuxSupervisor.WRAPPER_STATUS_FD, "--chdir", "/");
     add(wrapper, "--proc", "/proc", "--dev", "/dev", "--bind", layout.temporary(), TMP);
     if (Files.isDirectory(Path.of("/proc/sys/fs/mqueue"))) {
       // This shows the POSIX message queues that an item leaves.
       add(wrapper, "--mqueue", "/dev/mqueue");
     }
     // The terminal of the command is none of the sandbox's own, and ttyname has to find it.
-    add(wrapper, "--dev-bind-try", layout.attempt().resolve(Supervisor.TERMINAL), "/dev/console");
+    add(
+        wrapper,
+        "--dev-bind-try",
+        layout.attempt().resolve(ShellSupervisor.TERMINAL),
+        "/dev/console");
     addReadable(wrapper, layout);
     layout.devices().forEach(device -> add(wrapper, "--dev-bind", device, device));
     add(wrapper, "--bind", layout.home(), HOME, "--bind", layout.project(), project);

@@ -78,7 +78,7 @@ final class ItemShell implements AutoCloseable {
   private static final int MSG_DONTWAIT_NOSIGNAL = 0x4040;
   private static final int ANSWER_BYTES_MAX = 16;
 
-  private final Supervisor supervisor;
+  private final LinuxSupervisor supervisor;
   private final byte[] marker;
   private final int socket;
   private final int[] pipes = {-1, -1};
@@ -91,7 +91,7 @@ final class ItemShell implements AutoCloseable {
    *
    * @param marker a text that no command can guess
    */
-  ItemShell(Supervisor supervisor, String marker) throws IOException {
+  ItemShell(LinuxSupervisor supervisor, String marker) throws IOException {
     this.supervisor = supervisor;
     this.marker = marker.getBytes(US_ASCII);
     try (Arena memory = Arena.ofConfined()) {
@@ -114,7 +114,8 @@ final class ItemShell implements AutoCloseable {
    * @param temporary the temporary directory of the sandbox
    * @return false if the sandbox did not start
    */
-  boolean connect(Processes processes, Path temporary) throws IOException {
+  boolean connect(Path temporary) throws IOException {
+    Processes processes = supervisor.processes();
     Linux.call("close", shellsEnd);
     shellsEnd = -1;
     Path files = Path.of("/proc/" + processes.supervisor() + "/fd");

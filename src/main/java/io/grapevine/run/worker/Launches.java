@@ -134,7 +134,7 @@ final class Launches {
     command.add("--shm-size=2g");
     payload.terminal().ifPresent(_ -> command.addAll(CONTAINER_TERMINAL));
     command.addAll(affinity.containerOptions(engine));
-    command.addAll(RunPorts.publishing(payload.ports()));
+    command.addAll(LinuxPorts.publishing(payload.ports()));
     Stream.of(space.work(), space.temporary(), space.home())
         .forEach(folder -> command.add("--volume=%s:%<s".formatted(folder)));
     if (payload.socket() || payload.yields()) {

@@ -109,7 +109,7 @@ public final class Lending {
     this.file = file;
     this.isOpen = isOpen;
     this.levels = levels;
-    if (Files.exists(file) && !isOpen && Linux.IS_HERE) {
+    if (Files.exists(file) && !isOpen) {
       load();
       engine = engines.get();
       retrySandbox();
@@ -277,10 +277,6 @@ public final class Lending {
       return Optional.of(
           "This peer needs no key, so a command could use it. Remove grapevine.access.open.");
     }
-    if (!Linux.IS_HERE) {
-      return Optional.of(
-          "Only Linux on x86-64 or Arm can be lent. Start a peer in a virtual machine with Linux.");
-    }
     engine = engines.get();
     if (level.isEmpty()) {
       return engine.isPresent() ? Optional.empty() : Optional.of(text(levels.absent()));
@@ -341,7 +337,7 @@ public final class Lending {
 
   /** The finding of {@code doctor}; none for a peer that could never be lent. */
   public List<Finding> examine() {
-    if (isOpen || !Linux.IS_HERE) {
+    if (isOpen) {
       return List.of();
     }
     SandboxStatus status = sandbox();
@@ -355,17 +351,21 @@ public final class Lending {
                   status.summary());
       return List.of(new Finding(Finding.Severity.OK, "sandbox", message, status.advice()));
     }
-    // Root never has a sandbox, and is no fault of a peer that is not meant to run commands.
+    // Root, macOS and Windows never have a sandbox, which is no fault that the owner could mend.
     Finding.Severity severity =
         isSandboxBroken()
             ? Finding.Severity.ERROR
-            : Linux.user() == 0 ? Finding.Severity.OK : Finding.Severity.WARNING;
+            : !Linux.IS_HERE || Linux.user() == 0 ? Finding.Severity.OK : Finding.Severity.WARNING;
     return List.of(new Finding(severity, "sandbox", status.summary(), status.advice()));
   }
 
   /** The program that runs containers; empty if none answered when lending began. */
   public Optional<String> containers() {
     return engine.map(ContainerEngine::program);
+  }
+
+  Runner runner() {
+    return levels.runner();
   }
 
   Optional<ContainerEngine> engine() {

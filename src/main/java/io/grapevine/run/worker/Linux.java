@@ -26,9 +26,7 @@ final class Linux {
   static final boolean IS_X86 = "amd64".equals(System.getProperty("os.arch"));
 
   /** Whether this machine is one that the class knows. */
-  static final boolean IS_HERE =
-      "Linux".equals(System.getProperty("os.name"))
-          && (IS_X86 || "aarch64".equals(System.getProperty("os.arch")));
+  static final boolean IS_HERE = Runner.HERE == Runner.LINUX;
 
   private static final int ARGUMENTS = 6;
   private static final int O_CLOEXEC = 0x80000;

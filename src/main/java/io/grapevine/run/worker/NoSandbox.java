@@ -9,7 +9,9 @@ final class NoSandbox implements Sandbox {
     return new Entrance(
         Entrance.NEW_SESSION,
         layout.project(),
-        RestrictedSandbox.shortTemporary(layout),
+        Runner.HERE == Runner.WINDOWS
+            ? layout.temporary()
+            : RestrictedSandbox.shortTemporary(layout),
         Map.of("HOME", System.getProperty("user.home")),
         Confinement.NONE);
   }

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -27,9 +26,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * All processes of one run, found by a mark. A process can leave its parent, its session and its
- * variables. But it inherits its resource limits, so the mark is a random value of the limit for
- * file locks, which Linux does not enforce. The {@link SeccompFilter} forbids changing it.
+ * All processes of one run on Linux, found by a mark. A process can leave its parent, its session
+ * and its variables. But it inherits its resource limits, so the mark is a random value of the
+ * limit for file locks, which Linux does not enforce. The {@link SeccompFilter} forbids changing
+ * it.
  *
  * @param supervisor the id of the supervising shell and of its process group; 0 before the start
  */
@@ -56,21 +56,12 @@ record Processes(long mark, int supervisor, Optional<Cgroup> cgroup) {
   private record Scan(long atNanos, Map<Long, List<Integer>> ids) {}
 
   Processes(long mark, int supervisor) {
-    this(mark, supervisor, Cgroup.of(nameOf(mark)));
-  }
-
-  /** A new mark, which no process has yet. */
-  static Processes create() {
-    return new Processes(new SecureRandom().nextLong(1L << 40, 1L << 59), 0);
+    this(mark, supervisor, Cgroup.of(Supervisor.nameOf(mark)));
   }
 
   /** The name of the run for its cgroup, container and sandbox. */
   String name() {
-    return nameOf(mark);
-  }
-
-  private static String nameOf(long mark) {
-    return "grapevine-" + mark;
+    return Supervisor.nameOf(mark);
   }
 
   /**
@@ -122,10 +113,9 @@ record Processes(long mark, int supervisor, Optional<Cgroup> cgroup) {
     return cgroup.filter(Cgroup::hasRunOutOfMemory).isPresent();
   }
 
-  /** Removes what the run has outside of its directories, after its processes have ended. */
+  /** Removes the cgroup of the run, after its processes have ended. */
   void release() {
     cgroup.ifPresent(Cgroup::remove);
-    RestrictedSandbox.removeLink(name());
     // As the first process of a container, the peer inherits the orphans and has to reap them.
     if (ProcessHandle.current().pid() == 1) {
       marked().forEach(orphan -> Linux.call("waitpid", orphan, 0, /* WNOHANG */ 1));

@@ -50,7 +50,7 @@ final class Processors {
    */
   static Processors ofThisMachine(int limit, int seed) {
     int available = Runtime.getRuntime().availableProcessors();
-    Matcher line = ALLOWED.matcher(Linux.read(Path.of("/proc/self/status")));
+    Matcher line = ALLOWED.matcher(Linux.IS_HERE ? Linux.read(Path.of("/proc/self/status")) : "");
     BigInteger mask =
         line.find()
             ? new BigInteger(line.group(1).replace(",", ""), 16)

@@ -15,12 +15,14 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The programs of this machine and of its user, and the places that they need to read. */
 final class Programs {
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(20);
+  private static final boolean IS_WINDOWS = Runner.HERE == Runner.WINDOWS;
   private static final Path HOME = Path.of(System.getProperty("user.home"));
 
   /** Name resolution needs the last ones, which are often links to elsewhere. */
@@ -40,16 +42,29 @@ final class Programs {
    * {@code nvidia-smi} in the last one.
    */
   private static final List<Path> PATH =
-      Stream.of(
-              under(HOME, ".local/bin bin .cargo/bin .pyenv/shims .pixi/bin go/bin"),
-              Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
-                  .filter(folder -> folder.startsWith("/"))
-                  .map(Path::of),
-              under(HOME, "/usr/local/bin /usr/bin /bin"),
-              Stream.of(Path.of("/usr/lib/wsl/lib")).filter(Files::isDirectory))
-          .flatMap(folders -> folders)
-          .distinct()
-          .toList();
+      IS_WINDOWS
+          ? List.of()
+          : Stream.of(
+                  under(HOME, ".local/bin bin .cargo/bin .pyenv/shims .pixi/bin go/bin"),
+                  Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
+                      .filter(folder -> folder.startsWith("/"))
+                      .map(Path::of),
+                  Stream.of(Path.of("/opt/homebrew/bin")).filter(Files::isDirectory),
+                  under(
+                      HOME,
+                      "/usr/local/bin /usr/bin /bin" + (Linux.IS_HERE ? "" : " /usr/sbin /sbin")),
+                  Stream.of(Path.of("/usr/lib/wsl/lib")).filter(Files::isDirectory))
+              .flatMap(folders -> folders)
+              .distinct()
+              .toList();
+
+  /** The variables of the peer that programs need on Windows. The others may be secrets. */
+  private static final Pattern OF_WINDOWS =
+      Pattern.compile(
+          "(?i)PATH(EXT)?|System(Root|Drive)|windir|ComSpec|OS|TE?MP|(LOCAL)?APPDATA|PUBLIC"
+              + "|USER(NAME|PROFILE|DOMAIN)|HOME(DRIVE|PATH)|ALLUSERSPROFILE|COMPUTERNAME"
+              + "|(Common)?Program(Files.*|W6432|Data)|NUMBER_OF_PROCESSORS|PROCESSOR_\\w+"
+              + "|PSModulePath|CUDA_PATH\\w*|JAVA_HOME");
 
   private Programs() {}
 
@@ -57,8 +72,11 @@ final class Programs {
     return Stream.of(names.split(" ", -1)).map(folder::resolve);
   }
 
-  /** What every command may read, and what the owner has added. */
+  /** What every command in a sandbox may read, and what the owner has added. */
   static List<Path> readable(List<Path> added) {
+    if (!Linux.IS_HERE) {
+      return List.of();
+    }
     return Stream.concat(under(HOME, OF_SYSTEM + " " + OF_USER), added.stream()).toList();
   }
 
@@ -83,9 +101,17 @@ final class Programs {
 
   /** The variables with which a command finds programs, although it has another home folder. */
   static Map<String, String> variables() {
+    if (IS_WINDOWS) {
+      return windowsVariables();
+    }
     Map<String, String> variables = new TreeMap<>();
     variables.put("PATH", PATH.stream().map(Path::toString).collect(Collectors.joining(":")));
     variables.put("USER", System.getProperty("user.name"));
+    if (!Linux.IS_HERE) {
+      // The command has the owner's home. On macOS each user also has a temporary directory.
+      Optional.ofNullable(System.getenv("TMPDIR")).ifPresent(it -> variables.put("TMPDIR", it));
+      return variables;
+    }
     if (Files.isDirectory(HOME.resolve(".local/lib"))) {
       variables.put("PYTHONUSERBASE", HOME.resolve(".local").toString());
     }
@@ -95,9 +121,27 @@ final class Programs {
     return variables;
   }
 
+  private static Map<String, String> windowsVariables() {
+    Map<String, String> variables = WindowsCommand.newVariables();
+    variables.putAll(System.getenv());
+    variables.keySet().removeIf(OF_WINDOWS.asMatchPredicate().negate());
+    // Otherwise Python writes to a pipe in the ANSI code page.
+    variables.put("PYTHONUTF8", "1");
+    // The installers of uv and Git do not always add these. The second has sh and bash.
+    Stream.concat(
+            Stream.of(HOME.resolve(".local/bin")),
+            WindowsCommand.find("git", Optional.empty(), variables).stream()
+                .map(git -> git.resolveSibling("../bin").normalize()))
+        .filter(Files::isDirectory)
+        .forEach(folder -> variables.merge("PATH", folder.toString(), (a, b) -> a + ";" + b));
+    return variables;
+  }
+
   /** The file of a program for the peer's own use. */
   static Optional<Path> find(String program) {
-    return candidates(program).findFirst();
+    return IS_WINDOWS
+        ? WindowsCommand.find(program, Optional.empty(), variables())
+        : candidates(program).findFirst();
   }
 
   /** The first 64 KiB that a program prints; empty if it is missing, fails or hangs. */

@@ -79,7 +79,7 @@ final class RestrictedSandbox implements Sandbox {
     boolean _ = link(name).toFile().delete();
   }
 
-  private static Path link(String name) {
+  static Path link(String name) {
     return Path.of("/tmp", name);
   }
 }

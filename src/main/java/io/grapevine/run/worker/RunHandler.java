@@ -23,6 +23,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -312,6 +313,9 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   private Optional<Readiness> lack(Requirements wanted) {
     Lending lending = machine.lending();
     boolean wantsContainer = valueOf(RunPayload.CONTAINERS, wanted).isPresent();
+    if (wantsContainer && lending.runner() != Runner.LINUX) {
+      return Optional.of(Readiness.unequipped("runs no containers, which only Linux can lend"));
+    }
     if (wantsContainer && lending.engine().isEmpty()) {
       return Optional.of(Lack.NO_CONTAINERS.readiness());
     }
@@ -465,6 +469,9 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
             : payload.gpus() > machine.gpus().count()
                 ? Optional.of("has too few GPUs")
                 : lack(payload.requirements()).map(Readiness::obstacle);
+    if (payload.socket() && machine.lending().runner() == Runner.WINDOWS) {
+      lack = lack.or(() -> Optional.of("runs Windows, where a command gets no Unix socket"));
+    }
     if (lack.isPresent()) {
       throw WorkException.unreachable("This machine " + lack.get() + ".").after(Duration.ofDays(1));
     }
@@ -493,6 +500,12 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
       throws WorkException, InterruptedException {
     if (job.isCancelled() || job.signal().isPresent()) {
       throw new InterruptedException("the run was stopped");
+    }
+    if (failed.getCause() instanceof FileAlreadyExistsException) {
+      throw WorkException.unreachable(
+              "This machine cannot tell two files of the project apart, whose names differ only in"
+                  + " case. Rename one of them; its log has the name.")
+          .causedBy(failed);
     }
     String detail =
         failed instanceof DiskException
@@ -531,13 +544,12 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
 
   /**
    * Prepares a stop of the peer, while the network still works: checkpoints go to the requesters.
-   * If the whole machine shuts down, the commands get SIGTERM and 30 seconds before that. Returns
+   * If the commands cannot outlive the peer, they get SIGTERM and 30 seconds before that. Returns
    * within a minute.
    */
   @Override
   public void drain() throws InterruptedException {
-    String[] query = {"-c", "systemctl is-system-running || true"};
-    drain(!running.isEmpty() && Programs.ask("sh", query).orElse("").startsWith("stopping"));
+    drain(!running.isEmpty() && machine.lending().runner().isEndingCommands());
   }
 
   void drain(boolean isShutdown) throws InterruptedException {

@@ -51,6 +51,16 @@ final class RunSocket implements ChannelHandler {
     this.patience = patience;
   }
 
+  /**
+   * The socket of a run. Without {@code /proc}, the peer connects by the same short path as the
+   * command. There is no sandbox then, so a symlink leads nowhere that the command could not go.
+   *
+   * @param name that of the run's {@link Supervisor}
+   */
+  static RunSocket of(Path temporary, String name) {
+    return new RunSocket(Linux.IS_HERE ? temporary : RestrictedSandbox.link(name), PATIENCE);
+  }
+
   @Override
   public void serve(Channel channel) throws IOException, InterruptedException {
     Tunnel.join(awaitConnection(), channel);
@@ -77,6 +87,9 @@ final class RunSocket implements ChannelHandler {
   }
 
   private Optional<SocketChannel> connect() throws IOException {
+    if (!Linux.IS_HERE) {
+      return connect(UnixDomainSocketAddress.of(file));
+    }
     int descriptor = Linux.open(file, O_PATH | O_NOFOLLOW);
     if (descriptor < 0) {
       return Optional.empty();

@@ -13,6 +13,7 @@ final class SandboxLevels {
   private static final String WITHOUT_SANDBOX =
       "Machines that you trust as yourself can do without: use grapevine lend --no-sandbox.";
 
+  private final Runner runner;
   private final Function<SandboxLevel, Optional<String>> faults;
   private final Supplier<Optional<String>> remedy;
 
@@ -21,27 +22,31 @@ final class SandboxLevels {
    * @param remedy as {@link SandboxProbe#remedy}
    */
   SandboxLevels(
-      Function<SandboxLevel, Optional<String>> faults, Supplier<Optional<String>> remedy) {
+      Runner runner,
+      Function<SandboxLevel, Optional<String>> faults,
+      Supplier<Optional<String>> remedy) {
+    this.runner = runner;
     this.faults = faults;
     this.remedy = remedy;
   }
 
   /** Those of this machine. No sandbox holds root, who owns the files of the system. */
   static SandboxLevels ofThisMachine(boolean isRoot) {
-    SandboxProbe probe = new SandboxProbe(Path.of("/"));
-    if (!Linux.IS_HERE) {
-      return new SandboxLevels(
-          _ -> Optional.of("this is no Linux on x86-64 or Arm"), Optional::empty);
-    }
+    SandboxProbe probe = new SandboxProbe(Runner.HERE, Path.of("/"));
     if (isRoot) {
       return new SandboxLevels(
+          Runner.HERE,
           level ->
               level == SandboxLevel.NONE
                   ? probe.fault(level)
                   : Optional.of("this peer runs as root, and not as a normal user"),
           Optional::empty);
     }
-    return new SandboxLevels(probe::fault, probe::remedy);
+    return new SandboxLevels(Runner.HERE, probe::fault, probe::remedy);
+  }
+
+  Runner runner() {
+    return runner;
   }
 
   /** Why a level does not work; empty if it does. */
@@ -58,7 +63,8 @@ final class SandboxLevels {
 
   /** The status of a level that works. */
   SandboxStatus working(SandboxLevel level) {
-    String advice = level == SandboxLevel.ISOLATED ? null : improvement(level);
+    String advice =
+        level == SandboxLevel.ISOLATED || runner != Runner.LINUX ? null : improvement(level);
     return new SandboxStatus(level, level.meaning(), advice);
   }
 

@@ -3,12 +3,10 @@ package io.grapevine.run.worker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -16,7 +14,6 @@ import java.util.stream.Stream;
  * Finds out which levels work on this machine by running a command in them, and what would help.
  */
 final class SandboxProbe {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
 
   private static final String APPARMOR_PROFILE =
       "echo 'abi <abi/4.0>, profile bwrap /usr/bin/bwrap flags=(unconfined) { userns, }' | sudo tee"
@@ -28,90 +25,57 @@ final class SandboxProbe {
   private static final Pattern INTEROP_OFF =
       Pattern.compile("(?im)^\\[interop][^\\[]*^\\s*enabled\\s*=\\s*false");
 
+  private final Runner runner;
   private final Path root;
 
   /**
    * @param root where the settings of the system are; {@code /} except in tests
    */
-  SandboxProbe(Path root) {
+  SandboxProbe(Runner runner, Path root) {
+    this.runner = runner;
     this.root = root;
   }
 
   /** Why a level does not work now, as a clause; empty if it does. Takes some milliseconds. */
   Optional<String> fault(SandboxLevel level) {
+    if (level != SandboxLevel.NONE && runner != Runner.LINUX) {
+      return Optional.of("Grapevine has one only for Linux on x86-64 and Arm");
+    }
     if (level != SandboxLevel.NONE && startsWindowsPrograms()) {
       return Optional.of("WSL lets a command start Windows programs, which no sandbox holds");
     }
     if (level == SandboxLevel.RESTRICTED && Landlock.VERSION < Landlock.USABLE) {
       return Optional.of("this kernel lacks the Landlock of Linux 5.19");
     }
-    try {
-      Path directory = Files.createTempDirectory("grapevine-probe").toRealPath();
-      try {
-        return tryCommand(level, directory);
-      } finally {
-        WorkFolders.delete(directory);
-      }
+    try (TrialCommand trial = new TrialCommand(runner, level)) {
+      return tryCommand(level, trial);
     } catch (IOException refused) {
       return Optional.of(String.valueOf(refused.getMessage()));
     }
   }
 
   /** The command has to write in its project, and in a sandbox must not read the file beside it. */
-  private static Optional<String> tryCommand(SandboxLevel level, Path directory)
-      throws IOException {
-    Path secret = Files.createFile(directory.resolve("secret"));
-    Processes processes = Processes.create();
-    Sandbox.Entrance entrance = level.sandbox().prepare(layout(processes.name(), directory));
+  private Optional<String> tryCommand(SandboxLevel level, TrialCommand trial) throws IOException {
+    Path secret = Files.createFile(trial.directory.resolve("secret"));
     String script = "true >file" + (level == SandboxLevel.NONE ? "" : " && ! true <\"$0\"");
-    List<String> command = List.of("/bin/sh", "-c", script, secret.toString());
-    Supervisor supervisor = new Supervisor(directory);
-    try {
-      int process =
-          supervisor.start(
-              new Supervisor.Launch(
-                  entrance.wrapper(),
-                  new CommandScript(command, entrance.variables(), Optional.empty()),
-                  entrance.project().toString(),
-                  Programs.variables(),
-                  false,
-                  Optional.empty(),
-                  false,
-                  0,
-                  entrance.confinement()),
-              processes,
-              false);
-      supervisor.release();
-      long deadline = System.nanoTime() + LIMIT.toNanos();
-      while (processes.contains(process) && System.nanoTime() - deadline < 0) {
-        LockSupport.parkNanos(1_000_000);
-      }
-      new Processes(processes.mark(), process).end(Duration.ZERO);
-      Linux.call("waitpid", process, 0, /* WNOHANG */ 1);
-    } finally {
-      processes.release();
-    }
-    return supervisor.status().equals(OptionalInt.of(0))
+    trial.start(
+        runner == Runner.WINDOWS
+            ? List.of("cmd", "/c", "echo trial>file")
+            : List.of("/bin/sh", "-c", script, secret.toString()),
+        false,
+        Optional.empty());
+    return trial.awaitEnd().equals(OptionalInt.of(0))
         ? Optional.empty()
-        : Optional.of(supervisor.firstError());
-  }
-
-  private static Sandbox.Layout layout(String name, Path directory) throws IOException {
-    return new Sandbox.Layout(
-        name,
-        directory,
-        Files.createDirectory(directory.resolve("project")),
-        Optional.empty(),
-        Files.createDirectory(directory.resolve("home")),
-        Files.createDirectory(directory.resolve("tmp")),
-        new ReadablePaths(Programs.readable(List.of()), List.of(directory)),
-        List.of());
+        : Optional.of(trial.supervisor.firstError());
   }
 
   /**
    * The shell command that is most likely to make {@code isolated} work; empty if none is known.
    */
   Optional<String> remedy() {
+    if (runner != Runner.LINUX) {
+      return Optional.empty();
+    }
     List<String> steps = new ArrayList<>();
     if (Programs.find(IsolatedSandbox.PROGRAM).isEmpty()) {
       INSTALLERS.stream()

@@ -1,6 +1,6 @@
 package io.grapevine.run.worker;
 
-/** The signals that a peer sends to commands, with their numbers on Linux. */
+/** The signals that a peer sends to commands, with the numbers that POSIX gives them. */
 enum Signal {
   HUP(1),
   INT(2),
@@ -16,12 +16,12 @@ enum Signal {
 
   /** Sends this signal to a process. Returns false if there is no such process. */
   boolean sendTo(int process) {
-    return process > 1 && Linux.call("kill", process, number) == 0;
+    return process > 1 && Posix.call("kill", process, number) == 0;
   }
 
   /** Sends this signal to a process group. Returns false if there is no such group. */
   boolean sendToGroup(int group) {
     // The group 1 would become -1, which means all processes of the user.
-    return group > 1 && Linux.call("kill", -group, number) == 0;
+    return group > 1 && Posix.call("kill", -group, number) == 0;
   }
 }

@@ -22,8 +22,8 @@ import tools.jackson.databind.json.JsonMapper;
  * the processes under a {@link Supervisor}. For one thread at a time.
  *
  * <p>A single run has a slot for itself. The items of a sweep use one after another, and each is an
- * {@link Execution} of its own. They also share the sandbox and its {@link ItemShell}, as long as
- * they are short and leave nothing in it.
+ * {@link Execution} of its own. On Linux they also share the sandbox and its {@link ItemShell}, as
+ * long as they are short and leave nothing in it.
  *
  * <p>The {@link State} is in a file, so that the next process of the peer can go on with the
  * attempt that is under way.
@@ -41,7 +41,6 @@ final class Slot {
   private volatile State state;
   private @Nullable Resident resident;
   private boolean isBooked;
-  private boolean isChild;
   private boolean isEnded;
   private boolean isOutOfMemory;
   private boolean hadToKill;
@@ -93,7 +92,7 @@ final class Slot {
     this.state = state;
     this.affinity = new Affinity(machine.processors());
     this.isEnded = state.process() == 0;
-    this.supervisor = new Supervisor(folder);
+    this.supervisor = machine.lending().runner().supervisor(folder, state.mark(), state.process());
   }
 
   /** Takes folders and GPUs. The caller must {@link #close} it. */
@@ -102,12 +101,20 @@ final class Slot {
     List<Integer> gpus = machine.gpus().take(payload.gpus());
     List<String> folders = machine.folders().take(job.requester(), payload.project());
     String engine = payload.image().flatMap(_ -> machine.lending().containers()).orElse("");
-    long mark = Processes.create().mark();
+    long mark = Supervisor.newMark();
     String marker = UUID.randomUUID().toString();
     return new Slot(
         folder,
         machine,
-        new State(Processes.boot(), mark, folders, gpus, engine, marker, 0, Attempt.NONE));
+        new State(
+            machine.lending().runner().boot(),
+            mark,
+            folders,
+            gpus,
+            engine,
+            marker,
+            0,
+            Attempt.NONE));
   }
 
   /** One that an earlier process has left, with its folders and GPUs; empty if it never started. */
@@ -152,24 +159,15 @@ final class Slot {
     return supervisor;
   }
 
-  Processes processes() {
-    return new Processes(state.mark(), state.process());
-  }
-
   /**
    * Whether an adopted command runs or has ended by itself. A signal while no peer watched came
    * most likely from a service manager, which ends all processes of a service.
    */
   boolean hasSurvived() throws IOException {
     // In the other order, a command that ends between the two looks would seem to be lost.
-    boolean isRunning = isSupervised();
-    return state.boot().equals(Processes.boot())
+    boolean isRunning = supervisor.isAlive();
+    return state.boot().equals(machine.lending().runner().boot())
         && supervisor.status().orElse(isRunning ? 0 : KILLED) <= 128;
-  }
-
-  /** Whether the supervisor runs. */
-  boolean isSupervised() {
-    return processes().contains(state.process());
   }
 
   /** Gives a slot that is new or {@linkplain #recycle recycled} to an attempt. */
@@ -189,7 +187,7 @@ final class Slot {
 
   /** Follows a change of the other runs' bookings. */
   void updateAffinity() {
-    affinity.update(processes(), state.engine());
+    affinity.update(supervisor, state.engine());
   }
 
   /** The level of the sandbox that the previous item has left ready; empty if there is none. */
@@ -204,8 +202,9 @@ final class Slot {
   void start(JobContext job, RunPayload payload, Workspace space, RunConsole console)
       throws IOException {
     // A retry may find the temporary files of its first start, which must not count as clean.
-    if (resident != null || (attempt().starts() == 0 && isForItemShell(job, payload))) {
-      startItem(payload, space);
+    if (supervisor instanceof LinuxSupervisor linux
+        && (resident != null || (attempt().starts() == 0 && isForItemShell(job, payload)))) {
+      startItem(resident != null ? resident : startResident(linux, payload, space), payload);
       return;
     }
     Files.createDirectories(folder);
@@ -217,11 +216,11 @@ final class Slot {
                 affinity,
                 state.gpus(),
                 machine.lending().engine().orElseThrow(),
-                processes().name(),
+                supervisor.name,
                 folder.resolve("variables"))
             : Launches.inSandbox(
                 payload, affinity.threads(), state.gpus(), enterSandbox(payload, space));
-    supervise(supervisor.start(launch, processes(), job.share().isEmpty()));
+    supervise(supervisor.start(launch, job.share().isEmpty()));
     state = state.with(state.process(), attempt().started());
     console.prepare();
     save(state);
@@ -230,15 +229,13 @@ final class Slot {
   }
 
   private void supervise(int process) {
-    affinity.start(process);
-    isChild = true;
+    affinity.start(supervisor, process);
     isEnded = false;
     state = state.with(process, attempt());
   }
 
-  private void startItem(RunPayload payload, Workspace space) throws IOException {
-    Resident sandbox = resident != null ? resident : startResident(payload, space);
-    sandbox.shell().process().ifPresent(affinity::start);
+  private void startItem(Resident sandbox, RunPayload payload) throws IOException {
+    sandbox.shell().process().ifPresent(shell -> affinity.start(supervisor, shell));
     state = state.with(state.process(), attempt().started());
     sandbox
         .shell()
@@ -250,14 +247,15 @@ final class Slot {
     save(state);
   }
 
-  private Resident startResident(RunPayload payload, Workspace space) throws IOException {
+  private Resident startResident(LinuxSupervisor linux, RunPayload payload, Workspace space)
+      throws IOException {
     Files.createDirectories(folder);
-    ItemShell shell = new ItemShell(supervisor, state.marker());
+    ItemShell shell = new ItemShell(linux, state.marker());
     Sandbox.Entrance entrance;
     try {
       entrance = enterSandbox(payload, space);
       Supervisor.Launch launch = Launches.itemShell(payload, entrance);
-      supervise(supervisor.start(launch, processes(), false, shell.input()));
+      supervise(linux.start(launch, false, shell.input()));
     } catch (IOException | RuntimeException failed) {
       shell.close();
       throw failed;
@@ -265,7 +263,7 @@ final class Slot {
     Resident started = new Resident(shell, entrance);
     resident = started;
     save(state.with(state.process(), Attempt.NONE));
-    if (!shell.connect(processes(), space.temporary())) {
+    if (!shell.connect(space.temporary())) {
       throw sandboxFailure();
     }
     return started;
@@ -277,7 +275,7 @@ final class Slot {
         lending.level().orElseThrow(() -> new IOException("this machine has no sandbox now"));
     Sandbox.Layout layout =
         new Sandbox.Layout(
-            processes().name(),
+            supervisor.name,
             folder,
             space.work(),
             payload.path(),
@@ -361,14 +359,10 @@ final class Slot {
     }
     isEnded = true;
     supervisor.endInput();
-    boolean isOrderly = processes().end(grace);
+    boolean isOrderly = supervisor.end(grace);
     hadToKill |= !isOrderly;
-    if (isChild) {
-      Linux.call("waitpid", state.process(), 0, /* WNOHANG */ 1);
-      isChild = false;
-    }
     if (!state.engine().isEmpty()) {
-      String container = processes().name();
+      String container = supervisor.name;
       isOutOfMemory |=
           Programs.ask(state.engine(), "inspect", "--format={{.State.OOMKilled}}", container)
               .filter(answer -> answer.startsWith("true"))
@@ -399,7 +393,7 @@ final class Slot {
     machine.lending().unlockDirectory();
     machine.folders().expectNextItem(state.folders().getFirst());
     if (resident == null) {
-      WorkFolders.delete(folder);
+      supervisor.deleteFolder();
       return Files.notExists(folder);
     }
     try {
@@ -415,10 +409,10 @@ final class Slot {
   void close() {
     try {
       endProcesses(machine.times().grace());
-      processes().release();
+      supervisor.dispose();
       machine.lending().unlockDirectory();
       WorkFolders.delete(machine.folders().temporary(state.folders().getFirst()));
-      WorkFolders.delete(folder);
+      supervisor.deleteFolder();
     } finally {
       machine.folders().release(state.folders());
       affinity.close();

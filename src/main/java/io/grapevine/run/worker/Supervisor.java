@@ -1,76 +1,56 @@
 package io.grapevine.run.worker;
 
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.files.FileNames;
 import io.grapevine.run.console.OutputLog;
 import io.grapevine.run.console.RunInput;
-import io.grapevine.run.console.StandardStream;
-import io.grapevine.run.terminal.WindowSize;
-import java.io.File;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.concurrent.Callable;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * A shell in its own session that runs one command, with its input, output and exit status in the
- * files of one folder. The shell gets these files open, so the command cannot name or replace them.
- * It needs nothing of the peer's process, and a later peer can go on with the same folder.
+ * Runs the commands of one {@link Slot}, one at a time, and owns all their processes. This is all
+ * that a run needs from an operating system; each {@link Runner} has a subclass.
+ *
+ * <p>On every system the output and the progress of a command are in the files of one folder:
+ * {@code stdout}, {@code stderr} and {@code status}. The last one gets a line for each event:
  *
  * <pre>
- * sh                        waits for the command, and writes its exit status
- * |- cat, cat               copy its output and its errors into files
- * |- cat                    copies its input, if it has one
- * '- setsid or bwrap        the wrapper of the sandbox, which opens a new session
- *    '- the command         in a process group that has none of the above
+ * group 4711     the command is about to begin, and can take signals
+ * exit 3         it has ended with this status
+ * copy 0         one of its two outputs has ended; not 0 if the disk did not take all of it
  * </pre>
  *
- * <p>For a command with a terminal, the copies of output and input hold the master of the
- * pseudo-terminal. So the terminal, too, outlives the peer's process.
+ * <p>One thread starts and ends the commands. The channels of a run call the other methods from
+ * their own threads.
  */
-final class Supervisor {
+abstract class Supervisor {
   /** Bytes of each output that are kept from its beginning. */
   static final long HEAD = OutputLog.KEPT_BYTES;
 
   /** Bytes of each output that are kept before its end. */
   static final long TAIL = 64L << 20;
 
-  /**
-   * The file descriptor to which a wrapper may write {@code "child-pid": N}, as bubblewrap does.
-   */
-  static final int WRAPPER_STATUS_FD = 4;
-
-  /** The name of a symlink in the folder, which leads to the terminal if the command has one. */
-  static final String TERMINAL = "terminal";
-
-  /** The name of the file in which the shell reports. */
+  /** The name of the file in which the supervisor reports. */
   static final String STATUS = "status";
 
   /** With this line the status file has its block, so that the others fit on a full disk. */
@@ -83,19 +63,10 @@ final class Supervisor {
   /** From the release until the command runs, which takes milliseconds on an idle machine. */
   private static final Duration START_LIMIT = Duration.ofSeconds(10);
 
-  private static final int O_RDONLY = 0;
-  private static final int O_RDWR = 2;
-  private static final int O_NOCTTY = 0x100;
-  private static final int O_APPEND = 0x401; // with O_WRONLY
-  private static final int O_NONBLOCK = 0x800;
-  private static final int O_CLOEXEC = 0x80000;
-  private static final Path NO_INPUT = Path.of("/dev/null");
+  final Path folder;
 
-  /** The number of file descriptors that the shell gets. */
-  private static final int DESCRIPTORS = 10;
-
-  private final Path folder;
-  private volatile boolean isInputOver;
+  /** Unique on this machine, and not predictable by its other users. */
+  final String name;
 
   /**
    * A program to start.
@@ -117,8 +88,130 @@ final class Supervisor {
       long memoryBytes,
       Confinement confinement) {}
 
-  Supervisor(Path folder) {
+  Supervisor(Path folder, long mark) {
     this.folder = folder;
+    this.name = nameOf(mark);
+  }
+
+  /** A random number that tells the processes of one slot from all others. */
+  static long newMark() {
+    return new SecureRandom().nextLong(1L << 40, 1L << 59);
+  }
+
+  static String nameOf(long mark) {
+    return "grapevine-" + mark;
+  }
+
+  /**
+   * Prepares a command, which waits for {@link #release}. Its output is added to that of an earlier
+   * one.
+   *
+   * @param launch its confinement is closed afterwards
+   * @param admitsShells whether {@link #shells} is to work, which costs an idle process
+   * @return the id of a process, with which a later peer finds the command; 0 if it has failed
+   */
+  abstract int start(Launch launch, boolean admitsShells) throws IOException;
+
+  /** Lets the command begin. */
+  abstract void release();
+
+  /** The input of the command. */
+  abstract RunInput.Pipe stdin();
+
+  /** Ends the input of the command. Further calls do no harm. */
+  abstract void endInput();
+
+  /** Whether more lines may yet be added to the status. */
+  abstract boolean isAlive();
+
+  /**
+   * Sends a signal as a terminal does: to the command and its children in the foreground. Waits for
+   * a command that is about to start.
+   *
+   * @return false if the command does not run
+   */
+  abstract boolean signal(Signal signal);
+
+  /** The ids of all processes of the command that run now, and of the supervisor's own. */
+  abstract List<Integer> members();
+
+  /** Whether the processes together use more memory than this. */
+  abstract boolean usesMoreThan(long bytes);
+
+  /** Whether the system has stopped the command at its limit for memory. */
+  boolean hasRunOutOfMemory() throws IOException {
+    return false;
+  }
+
+  /** Does what is due once a second while the command runs. */
+  void maintain(OutputLog output) {}
+
+  /** Moves one new process to these CPUs, on a system that has CPU affinity. */
+  void setAffinity(int process, BitSet cpus) {}
+
+  /** Likewise for all processes. */
+  void setAffinity(BitSet cpus) {}
+
+  /** Whether the command was started with a terminal. */
+  abstract boolean hasTerminal();
+
+  /**
+   * The terminal of the command.
+   *
+   * @param engine the program that runs the container; empty if the command has none
+   */
+  abstract CommandTerminal terminal(String engine);
+
+  /** The shells that a user can open inside the run; empty on a system that has none. */
+  Optional<InnerShells> shells(String engine) {
+    return Optional.empty();
+  }
+
+  /** The way to the ports on which the command listens. */
+  RunPorts ports(String job, List<Integer> ports, String engine) {
+    return new LoopbackPorts(job, ports);
+  }
+
+  /**
+   * Asks all processes to end, and kills those that are left after a time. Ignores interrupts.
+   *
+   * @return whether all have ended without being killed
+   */
+  abstract boolean end(Duration grace);
+
+  /** Removes what the slot has outside of its directories, after its processes have ended. */
+  void dispose() {
+    RestrictedSandbox.removeLink(name);
+  }
+
+  /** Deletes the folder, whose files the channels of the run may still have open. */
+  void deleteFolder() {
+    WorkFolders.delete(folder);
+  }
+
+  /** Creates the outputs if they are missing, and begins a new status. */
+  void createFiles() throws IOException {
+    for (Path file : List.of(stdout(), stderr())) {
+      Files.write(file, new byte[0], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    }
+    Files.writeString(folder.resolve(STATUS), FIRST_LINE);
+  }
+
+  /** Adds lines to the status. */
+  synchronized void report(String lines) throws IOException {
+    try (OutputStream file = new FileOutputStream(folder.resolve(STATUS).toFile(), true)) {
+      file.write((lines + "\n").getBytes(UTF_8));
+    }
+  }
+
+  /**
+   * Reports a command that cannot begin as a shell would: as its own failure, with the reason.
+   *
+   * @param status 127 if the program is missing, and 126 otherwise
+   */
+  void refuse(int status, String reason) throws IOException {
+    note(reason);
+    report("group 0\nexit " + status + "\ncopy 0\ncopy 0");
   }
 
   Path stdout() {
@@ -129,273 +222,16 @@ final class Supervisor {
     return folder.resolve("stderr");
   }
 
-  /** The input of the command. */
-  RunInput.Pipe stdin() {
-    return new Input();
-  }
-
-  /**
-   * Starts the shell, which waits for {@link #release}. Output is added to that of an earlier one.
-   *
-   * @param launch its confinement is closed afterwards
-   * @param admitsShells whether {@link #runInside} is to work, which costs an idle process
-   * @return the id of the process, which has the mark
-   */
-  int start(Launch launch, Processes processes, boolean admitsShells) throws IOException {
-    return start(launch, processes, admitsShells, -1);
-  }
-
-  /**
-   * @param input a file descriptor for the stdin of a launch without input; negative for none
-   */
-  int start(Launch launch, Processes processes, boolean admitsShells, int input)
-      throws IOException {
-    isInputOver = false;
-    List<Integer> files = new ArrayList<>();
-    try (Arena memory = Arena.ofShared();
-        Confinement _ = launch.confinement()) {
-      for (Path file : List.of(stdout(), stderr())) {
-        Files.write(file, new byte[0], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-      }
-      Path status = Files.writeString(folder.resolve(STATUS), FIRST_LINE);
-      boolean hasInput = launch.hasInput() || launch.terminal().isPresent();
-      Path stdin = hasInput ? createFifo("stdin", memory) : NO_INPUT;
-      // Opening a FIFO for reading waits for a writer, so the last descriptor is opened first.
-      files.add(open(stdin, O_RDWR));
-      files.add(input < 0 ? open(stdin, O_RDONLY) : duplicate(input));
-      for (Path file : List.of(stdout(), stderr(), status)) {
-        files.add(open(file, O_APPEND));
-      }
-      files.add(open(createFifo("control", memory), O_RDWR));
-      if (launch.terminal().isPresent()) {
-        addTerminal(files, launch.terminal().get().size());
-      } else {
-        addPipe(files, memory);
-      }
-      files.add(open(admitsShells ? createFifo("shells", memory) : NO_INPUT, O_RDWR));
-      addPipe(files, memory);
-      // The shell opens the reading end again when it has a descriptor to spare.
-      Linux.call("close", files.remove(/* index */ files.size() - 2));
-      files.add(files.removeFirst());
-      int process = onOwnThread(() -> spawn(launch, files, memory));
-      mark(process, processes, launch.memoryBytes());
-      return process;
-    } finally {
-      files.forEach(file -> Linux.call("close", file));
-    }
-  }
-
-  private static void mark(int process, Processes processes, long memoryBytes) throws IOException {
-    try {
-      processes.add(process, memoryBytes);
-    } catch (IOException refused) {
-      Signal.KILL.sendTo(process);
-      Linux.call("waitpid", process, 0, 0);
-      throw refused;
-    }
-  }
-
-  private Path createFifo(String name, Arena memory) throws IOException {
-    Path fifo = folder.resolve(name);
-    Files.deleteIfExists(fifo);
-    Linux.require("mkfifo", memory.allocateFrom(fifo.toString()).address(), 0600);
-    return fifo;
-  }
-
-  private static void addPipe(List<Integer> files, Arena memory) throws IOException {
-    MemorySegment ends = memory.allocate(JAVA_INT, 2);
-    Linux.require("pipe2", ends.address(), O_CLOEXEC);
-    for (int end : ends.toArray(JAVA_INT)) {
-      files.add(renumber(end));
-    }
-    if (files.contains(-1)) {
-      throw new IOException("the peer has too many open files");
-    }
-  }
-
-  private void addTerminal(List<Integer> files, WindowSize size) throws IOException {
-    try (Pty master = Pty.create(Path.of("/dev/ptmx"), size)) {
-      Files.deleteIfExists(folder.resolve(TERMINAL));
-      Files.createSymbolicLink(folder.resolve(TERMINAL), master.slave());
-      files.add(renumber(master.share()));
-      files.add(open(master.slave(), O_RDWR | O_NOCTTY));
-    }
-  }
-
-  private static int open(Path path, int flags) throws IOException {
-    int file = renumber(Linux.open(path, flags));
-    if (file < 0) {
-      throw new IOException(path + " cannot be opened");
-    }
-    return file;
-  }
-
-  /** Moves a descriptor above those that the shell gets, so that no dup2 overwrites its source. */
-  private static int renumber(int file) {
-    int copy = duplicate(file);
-    Linux.call("close", file);
-    return copy;
-  }
-
-  private static int duplicate(int file) {
-    return Linux.call("fcntl", file, /* F_DUPFD_CLOEXEC */ 1030, DESCRIPTORS);
-  }
-
-  /**
-   * A command may trace and signal each thread in its sandbox, and so reach this whole process.
-   * Hence this returns only when the kernel has removed the thread.
-   */
-  private static int onOwnThread(Callable<Integer> work) throws IOException {
-    FutureTask<Integer> task = new FutureTask<>(work);
-    AtomicInteger id = new AtomicInteger();
-    Thread.ofPlatform()
-        .name("grapevine-spawn")
-        .start(
-            () -> {
-              id.set(Linux.call("syscall", /* gettid */ Linux.IS_X86 ? 186 : 178));
-              task.run();
-            });
-    while (!task.isDone() || Files.exists(Path.of("/proc/self/task/" + id.get()))) {
-      LockSupport.parkNanos(200_000);
-    }
-    if (task.state() != Future.State.SUCCESS) {
-      throw new IOException("the command cannot be started", task.exceptionNow());
-    }
-    return task.resultNow();
-  }
-
-  /** Not {@link ProcessBuilder}: it starts a lasting thread, which would be in the sandbox. */
-  private static int spawn(Launch launch, List<Integer> files, Arena memory) throws IOException {
-    List<String> variables = new ArrayList<>();
-    launch.own().forEach((name, value) -> variables.add(name + "=" + value));
-    launch.command().parts().forEach((name, value) -> variables.add(name + "=" + value));
-    long actions = memory.allocate(512, 8).address();
-    long attributes = memory.allocate(512, 8).address();
-    MemorySegment process = memory.allocate(JAVA_INT);
-    Linux.require("posix_spawnattr_init", attributes);
-    // A new session; no signal is blocked or ignored.
-    Linux.require("posix_spawnattr_setflags", attributes, 0x80 | 0x08 | 0x04);
-    long allSignals = memory.allocate(128, 8).fill((byte) -1).address();
-    Linux.require("posix_spawnattr_setsigdefault", attributes, allSignals);
-    Linux.require("posix_spawn_file_actions_init", actions);
-    try {
-      for (int number = 0; number < files.size(); number++) {
-        Linux.require("posix_spawn_file_actions_adddup2", actions, files.get(number), number);
-      }
-      passNoOtherFiles();
-      launch.confinement().enter();
-      long shell = memory.allocateFrom("/bin/sh").address();
-      long argv = strings(SupervisorScripts.arguments(launch), memory);
-      long envp = strings(variables, memory);
-      Linux.require("posix_spawn", process.address(), shell, actions, attributes, argv, envp);
-      return process.get(JAVA_INT, 0);
-    } finally {
-      Linux.call("posix_spawn_file_actions_destroy", actions);
-    }
-  }
-
-  /** Gives this thread its own table of open files, in which all close on exec. */
-  private static void passNoOtherFiles() throws IOException {
-    if (Linux.call("syscall", /* close_range */ 436, 3, Integer.MAX_VALUE, 2 | 4) == 0) {
-      return;
-    }
-    // Linux before 5.11, as on many a NAS.
-    Linux.require("unshare", /* CLONE_FILES */ 0x400);
-    String[] files = new File("/proc/thread-self/fd").list();
-    if (files == null) {
-      throw new IOException("the open files of the peer cannot be listed");
-    }
-    for (String file : files) {
-      Linux.call("fcntl", Integer.parseInt(file), /* F_SETFD */ 2, /* FD_CLOEXEC */ 1);
-    }
-  }
-
-  private static long strings(List<String> texts, Arena memory) {
-    MemorySegment pointers = memory.allocate(JAVA_LONG, texts.size() + 1L);
-    for (int i = 0; i < texts.size(); i++) {
-      byte[] bytes = FileNames.toBytes(texts.get(i) + "\0");
-      pointers.setAtIndex(JAVA_LONG, i, memory.allocateFrom(JAVA_BYTE, bytes).address());
-    }
-    return pointers.address();
-  }
-
-  /** Lets the command begin. */
-  void release() {
-    offer("control", new byte[] {'\n'}, 0, 1);
-  }
-
-  /**
-   * Sends a signal to the process group of the command. Waits for a command that is about to start.
-   *
-   * @return false if the command does not run
-   */
-  boolean signal(Signal signal, Processes processes) {
-    try {
-      if (!awaitStart(processes)) {
-        return false;
-      }
-      // A command in a PID namespace does not know the id that its group has outside.
-      int group = IntStream.concat(statuses("child-pid"), statuses("group")).findFirst().orElse(0);
-      return processes.hasGroup(group) && signal.sendToGroup(group);
-    } catch (IOException ended) {
-      return false;
-    }
-  }
-
   /** Waits for a command that is about to start. Returns false if it does not. */
-  boolean awaitStart(Processes processes) throws IOException {
+  boolean awaitStart() throws IOException {
     long deadline = System.nanoTime() + START_LIMIT.toNanos();
     while (!hasEnteredSandbox()) {
-      if (!processes.contains(processes.supervisor()) || System.nanoTime() - deadline > 0) {
+      if (!isAlive() || System.nanoTime() - deadline > 0) {
         return false;
       }
       LockSupport.parkNanos(1_000_000);
     }
     return true;
-  }
-
-  boolean hasTerminal() {
-    return Files.isSymbolicLink(folder.resolve(TERMINAL));
-  }
-
-  /**
-   * Opens the slave of the command's terminal.
-   *
-   * @throws IOException if the command has none, or has ended
-   */
-  Pty openTerminal(Processes processes) throws IOException {
-    Pty slave = Pty.open(folder.resolve(TERMINAL));
-    // The shell holds the slave until the command has ended. Then its number may be another's.
-    if (status().isPresent() || !processes.contains(processes.supervisor())) {
-      slave.close();
-      throw new IOException("the command has ended");
-    }
-    return slave;
-  }
-
-  /** The first process of the sandbox's own namespaces; empty if it has none. */
-  OptionalInt init() throws IOException {
-    return statuses("child-pid").findFirst();
-  }
-
-  /** The device that creates pseudo-terminals which the command can open. */
-  Path terminalMultiplexer() throws IOException {
-    OptionalInt init = init();
-    return Path.of(
-        init.isPresent() ? "/proc/" + init.getAsInt() + "/root/dev/pts/ptmx" : "/dev/ptmx");
-  }
-
-  /**
-   * Lets a shell inside the sandbox run a line, which must not take long. That shell was forked
-   * from the process that became the command, and so has exactly its rights, its directory and its
-   * variables. Only its PATH is that of the peer; the command's is its second argument.
-   *
-   * @param line of less than 4096 bytes, which a FIFO takes whole or not at all
-   * @return false if the line was not accepted
-   */
-  boolean runInside(String line) {
-    byte[] bytes = (line + "\n").getBytes(UTF_8);
-    return offer("shells", bytes, 0, bytes.length) == bytes.length;
   }
 
   /** Whether the wrapper has done its work. If not, an exit status is that of the wrapper. */
@@ -414,34 +250,6 @@ final class Supervisor {
     }
   }
 
-  /** Ends the input of the command. Further calls do no harm. */
-  void endInput() {
-    isInputOver = true;
-    release();
-  }
-
-  /**
-   * Types Ctrl+D into a terminal whose input has ended. Call it every second: a terminal has no
-   * lasting end of file, and loses a Ctrl+D that waits while a program changes the mode.
-   */
-  void repeatEndOfInput() {
-    if (isInputOver && hasTerminal()) {
-      offer("stdin", new byte[] {4}, 0, 1);
-    }
-  }
-
-  /** Writes to a pipe without waiting, and returns the number of bytes that it took. */
-  private int offer(String name, byte[] bytes, int offset, int length) {
-    int pipe = Linux.open(folder.resolve(name), O_RDWR | O_NONBLOCK);
-    try (Arena memory = Arena.ofConfined()) {
-      MemorySegment piece = memory.allocate(Math.min(length, 64 << 10));
-      MemorySegment.copy(bytes, offset, piece, JAVA_BYTE, 0, (int) piece.byteSize());
-      return Math.max(0, Linux.call("write", pipe, piece.address(), piece.byteSize()));
-    } finally {
-      Linux.call("close", pipe);
-    }
-  }
-
   /** The exit status of the command, 128 and more after a signal; empty while it runs. */
   OptionalInt status() throws IOException {
     return statuses("exit").findFirst();
@@ -457,7 +265,7 @@ final class Supervisor {
     return statuses("copy").filter(status -> status == 0).count() == 2;
   }
 
-  private IntStream statuses(String kind) throws IOException {
+  IntStream statuses(String kind) throws IOException {
     try (InputStream file = new FileInputStream(folder.resolve(STATUS).toFile())) {
       byte[] bytes = new byte[STATUS_BYTES_MAX];
       return STATUS_LINE
@@ -468,7 +276,7 @@ final class Supervisor {
     }
   }
 
-  /** The time since the command has ended; zero if it was killed together with this shell. */
+  /** The time since the command has ended; zero if it was killed together with its supervisor. */
   Duration sinceEnd() throws IOException {
     if (status().isEmpty()) {
       return Duration.ZERO;
@@ -510,19 +318,6 @@ final class Supervisor {
     }
   }
 
-  /** Frees the disk under the middle of endless output. The offsets stay as they are. */
-  void trimOutput(OutputLog log) {
-    for (StandardStream stream : StandardStream.values()) {
-      Path output = folder.resolve(stream.fileName());
-      long middle = log.discard(stream, output.toFile().length() - TAIL) - HEAD;
-      if (middle > 0) {
-        int file = Linux.open(output, O_RDWR);
-        Linux.call("fallocate", file, /* a hole, at the same size */ 3, HEAD, middle);
-        Linux.call("close", file);
-      }
-    }
-  }
-
   /** Copies the beginning and the end of an output, with a mark if something was between them. */
   static void copy(Path output, long head, long tail, OutputStream to) throws IOException {
     try (SeekableByteChannel file = Files.newByteChannel(output)) {
@@ -536,46 +331,6 @@ final class Supervisor {
         file.position(head + middle);
       }
       in.transferTo(to);
-    }
-  }
-
-  /** It opens the FIFO for each call, since the command sees no end while any writer has it. */
-  private final class Input implements RunInput.Pipe {
-    private static final int POLLOUT = 4;
-
-    @Override
-    public int offer(byte[] bytes, int offset, int length) {
-      return hasEnded() ? 0 : Supervisor.this.offer("stdin", bytes, offset, length);
-    }
-
-    /** Without its shell the FIFO has no reader, and would swallow any amount. */
-    private boolean hasEnded() {
-      try {
-        return status().isPresent();
-      } catch (IOException gone) {
-        return true;
-      }
-    }
-
-    @Override
-    public void awaitRoom() {
-      if (hasEnded()) {
-        LockSupport.parkNanos(20_000_000);
-        return;
-      }
-      int pipe = Linux.open(folder.resolve("stdin"), O_RDWR | O_NONBLOCK);
-      try (Arena memory = Arena.ofConfined()) {
-        // A struct pollfd on a little-endian machine.
-        MemorySegment request = memory.allocateFrom(JAVA_INT, pipe, POLLOUT);
-        Linux.call("poll", request.address(), 1, 1000);
-      } finally {
-        Linux.call("close", pipe);
-      }
-    }
-
-    @Override
-    public void end() {
-      endInput();
     }
   }
 }

@@ -4,7 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The shell scripts between a {@link Supervisor} and its command, in the order in which they run.
+ * The shell scripts between a {@link LinuxSupervisor} and its command, in the order in which they
+ * run.
  */
 final class SupervisorScripts {
   /**
@@ -19,7 +20,8 @@ final class SupervisorScripts {
    *   <li>3 gets the exit status of the command and of both copies, which fail on a full disk.
    *       Reading a master always ends with an error, so another cat does the writing then.
    *   <li>4 brings a first line that starts the command, and a second one that ends its input.
-   *   <li>7 is the FIFO with the lines for {@link Supervisor#runInside}. The wrapper gets it as 5.
+   *   <li>7 is the FIFO with the lines for {@link LinuxSupervisor#runInside}. The wrapper gets it
+   *       as 5.
    * </ul>
    *
    * <p>The shell's own word for a signal, such as "Terminated", is no output of the command.
@@ -64,8 +66,8 @@ final class SupervisorScripts {
    * only here do the pipes become the outputs: the init of bubblewrap keeps its own open while any
    * process lives, and would make each daemon look like a writer.
    *
-   * <p>It leaves a shell behind for {@link Supervisor#runInside}. The second setsid forks, so that
-   * shell is no child of the command. With {@code &}, all that it starts would ignore SIGINT.
+   * <p>It leaves a shell behind for {@link LinuxSupervisor#runInside}. The second setsid forks, so
+   * that shell is no child of the command. With {@code &}, all that it starts would ignore SIGINT.
    *
    * <p>Its arguments are the directory, the descriptor for errors, and the loader of the command.
    */

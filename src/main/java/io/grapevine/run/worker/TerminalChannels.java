@@ -8,6 +8,7 @@ import io.grapevine.run.terminal.ShellMessage;
 import io.grapevine.run.terminal.WindowSize;
 import io.grapevine.work.JobContext;
 import java.io.IOException;
+import java.util.Optional;
 
 /**
  * The channels for the terminals of one start of a command.
@@ -18,14 +19,12 @@ import java.io.IOException;
  *   <li>{@code shell/80x24/TERM} carries the {@link ShellMessage}s of a shell inside the run.
  * </ul>
  */
-record TerminalChannels(CommandTerminal terminal, InnerShells shells) implements AutoCloseable {
+record TerminalChannels(CommandTerminal terminal, Optional<InnerShells> shells)
+    implements AutoCloseable {
   /** Serves the channels in place of those of an earlier start. */
-  static TerminalChannels serve(
-      JobContext job, Supervisor supervisor, Processes processes, String engine) {
+  static TerminalChannels serve(JobContext job, Supervisor supervisor, String engine) {
     TerminalChannels channels =
-        new TerminalChannels(
-            new CommandTerminal(supervisor, processes, engine),
-            new InnerShells(supervisor, processes, engine));
+        new TerminalChannels(supervisor.terminal(engine), supervisor.shells(engine));
     job.serve("resize", channels::resize);
     job.serve("terminal-mode", channels::tellMode);
     job.serve("shell", channels::runShell);
@@ -47,7 +46,11 @@ record TerminalChannels(CommandTerminal terminal, InnerShells shells) implements
     if (arguments.length < 2 || !ShellMessage.isTerminalType(arguments[1])) {
       throw new ChannelException("Name a size and a terminal type, as in shell/80x24/xterm.");
     }
-    shells.serve(size(arguments[0]), arguments[1], channel);
+    if (shells.isEmpty()) {
+      throw new ChannelException(
+          "Only Linux can open a shell inside a run. Start a new one: grapevine shell --on NAME");
+    }
+    shells.get().serve(size(arguments[0]), arguments[1], channel);
   }
 
   private static WindowSize size(String text) throws ChannelException {
@@ -57,6 +60,6 @@ record TerminalChannels(CommandTerminal terminal, InnerShells shells) implements
 
   @Override
   public void close() {
-    shells.close();
+    shells.ifPresent(InnerShells::close);
   }
 }

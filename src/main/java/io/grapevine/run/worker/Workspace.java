@@ -37,7 +37,6 @@ import org.slf4j.LoggerFactory;
  */
 final class Workspace {
   private static final Logger LOG = LoggerFactory.getLogger(Workspace.class);
-  private static final Path MOUNTS = Path.of("/proc/self/mounts");
 
   private final RunPayload payload;
   private final WorkFolders folders;
@@ -229,9 +228,8 @@ final class Workspace {
    * Whether a command without a sandbox has left a file system mounted in the workspace. A sync
    * would delete the files of that one.
    */
-  private boolean hasMount() throws IOException {
-    return Files.isReadable(MOUNTS)
-        && new String(Files.readAllBytes(MOUNTS), UTF_8).contains("/" + name + "/files/");
+  private boolean hasMount() {
+    return Runner.HERE.mounts().contains("/" + name + "/files/");
   }
 
   /**

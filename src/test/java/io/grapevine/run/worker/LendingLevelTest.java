@@ -131,6 +131,7 @@ class LendingLevelTest {
   private Lending start() throws IOException {
     SandboxLevels levels =
         new SandboxLevels(
+            Runner.LINUX,
             level -> working.contains(level) ? Optional.empty() : Optional.of("it is closed"),
             () -> Optional.of("install bubblewrap"));
     return new Lending(data.resolve("lending.json"), false, levels, Optional::empty);

@@ -23,6 +23,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.OutputRecord;
 import io.grapevine.run.console.StandardStream;
+import io.grapevine.run.worker.Listeners.Listener;
 import io.grapevine.run.worker.WorkFolders.Freed;
 import io.grapevine.testing.FakeChannels;
 import io.grapevine.testing.NoFiles;
@@ -460,7 +461,9 @@ class RunHandlerTest {
     suspend(job, first);
     process.destroy();
     Path attempt = WorkFolders.list(data.resolve("runs/attempts")).getFirst().toPath();
-    await().atMost(Duration.ofMinutes(1)).until(() -> new Supervisor(attempt).status().isPresent());
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> new LinuxSupervisor(attempt, 0, 0).status().isPresent());
 
     handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG, LONG));
     job.isResumed = true;
@@ -728,6 +731,96 @@ class RunHandlerTest {
     assertThat(kept.toString(UTF_8)).isEqualTo("ab\ngrapevine: 5 bytes are left out here\nhij");
   }
 
+  /** The runner of macOS. It has to pass the tests above that need neither Linux nor a sandbox. */
+  @Nested
+  class WithPosixAlone {
+    @BeforeEach
+    void lendWithoutSandbox() throws IOException {
+      SandboxProbe probe = new SandboxProbe(Runner.POSIX, machine);
+      SandboxLevels levels = new SandboxLevels(Runner.POSIX, probe::fault, probe::remedy);
+      lending = new Lending(data.resolve("posix.json"), false, levels, Optional::empty);
+      assertThat(lending.set(new Lending.Terms(List.of(LAPTOP), List.of())))
+          .get()
+          .asString()
+          .contains("No sandbox works here", "--no-sandbox");
+      assumeTrue(Programs.find("ps").isPresent(), "this machine has no ps");
+      assumeTrue(probe.fault(SandboxLevel.NONE).filter(it -> it.contains("glibc")).isEmpty());
+      assertThat(lending.set(new Lending.Terms(List.of(LAPTOP), List.of(), true))).isEmpty();
+      handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG, LONG));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+        strings = {
+          "commandGetsItsFilesAndReturnsOutputAndChanges",
+          "signalAddsNothingToTheOutput",
+          "argumentsAndVariablesArriveUnchanged",
+          "filterThatOutlivesTheCommandGetsToFinish",
+          "processThatKeepsTheOutputOpenIsEndedAndNamed",
+          "commandThatIgnoresSigtermIsKilledAndItsFilesComeBack",
+          "commandSurvivesARestartAndKeepsItsInput",
+          "terminalSurvivesARestart",
+          "terminalWithoutInputGivesItsReaderTheEnd",
+          "commandThatNoJobResumesIsEnded",
+          "commandThatWasKilledWithItsPeerGoesToAnotherMachine",
+          "shutdownSavesACheckpointThatTheNextAttemptFinds",
+          "failedCommandRunsAgainWithTheSameInput",
+          "commandAboveItsMemoryIsEnded",
+          "takingTheMachineBackEndsItsCommands"
+        })
+    void runnerPassesTheTestOfLinux(String test) throws Exception {
+      RunHandlerTest.class.getDeclaredMethod(test).invoke(RunHandlerTest.this);
+    }
+
+    @Test
+    void interruptReachesAnItemAndTheNextOneRuns() throws Exception {
+      Context first = new Context(sh("trap 'echo saved; exit 7' INT; sleep " + nap + "; :"));
+      Context second = new Context(sh("echo next"));
+      first.share = new JobId(UUID.randomUUID());
+      second.share = first.share;
+      Future<JsonNode> running = start(first);
+      awaitSleeper();
+
+      first.signal = StopSignal.INTERRUPT;
+
+      assertThat(running.get().path("exitCode").asInt()).isEqualTo(7);
+      assertThat(outputs(running.get())).isEqualTo(Map.of("stdout", "saved\n"));
+      assertThat(outputs(start(second).get())).isEqualTo(Map.of("stdout", "next\n"));
+    }
+
+    @Test
+    void cancelEndsAChildThatHasItsOwnSession() throws Exception {
+      Future<?> run = start(new Context(sh("setsid sleep " + nap + " & wait")));
+      awaitSleeper();
+
+      run.cancel(true);
+
+      await().atMost(Duration.ofMinutes(1)).until(() -> sleepers().isEmpty());
+    }
+
+    @Test
+    void terminalTellsItsModeAndFollowsTheSize() throws Exception {
+      ObjectNode payload = sh("stty -echo -icanon; stty size; read _; stty size");
+      payload.put("stdin", true).putObject("terminal").put("size", "100x30");
+      Context job = new Context(payload);
+      Future<JsonNode> running = start(job);
+      lines(job, 1);
+
+      assertThat(ask(job, "terminal-mode")).isEqualTo("INTERACTIVE");
+      assertThat(ask(job, "resize/90x20")).isEmpty();
+      assertThatThrownBy(() -> ask(job, "shell/80x24/dumb")).hasMessageContaining("Only Linux");
+      type(job, "\n", false);
+
+      assertThat(outputs(running.get())).isEqualTo(Map.of("stdout", "30 100\r\n20 90\r\n"));
+    }
+
+    private static String ask(Context job, String name) throws IOException {
+      try (Channel channel = open(job, name)) {
+        return new String(channel.input().readAllBytes(), UTF_8);
+      }
+    }
+  }
+
   /** The items of a sweep, which share a sandbox while they leave nothing in it. */
   @Nested
   @ParameterizedClass
@@ -754,7 +847,8 @@ class RunHandlerTest {
     void lendAtTheLevel() throws IOException {
       assumeTrue(SandboxedCommand.fault(level).isEmpty(), "this level does not work here");
       SandboxLevels only =
-          new SandboxLevels(it -> Optional.of("is off").filter(_ -> it != level), Optional::empty);
+          new SandboxLevels(
+              Runner.LINUX, it -> Optional.of("is off").filter(_ -> it != level), Optional::empty);
       lending = new Lending(data.resolve("level.json"), false, only, Optional::empty);
       lending.set(new Lending.Terms(List.of(LAPTOP), List.of(), level == SandboxLevel.NONE));
       handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG, LONG));

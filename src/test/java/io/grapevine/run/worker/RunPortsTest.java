@@ -99,7 +99,7 @@ class RunPortsTest {
   @Test
   void connectionIsDroppedIfAnotherSocketHasTakenThePortSinceTheCheck() throws IOException {
     try (ServerSocket newcomer = new ServerSocket(0, 1, LOOPBACK)) {
-      Optional<Socket> socket = RunPorts.connect(LOOPBACK, newcomer.getLocalPort(), Set.of(1L));
+      Optional<Socket> socket = LinuxPorts.connect(LOOPBACK, newcomer.getLocalPort(), Set.of(1L));
 
       assertThat(socket).isEmpty();
     }
@@ -119,8 +119,20 @@ class RunPortsTest {
     assertThat(new Listeners(List.of(any4)).receiversOf(InetAddress.ofLiteral("::1"))).isEmpty();
   }
 
+  @Test
+  void portWithoutAKnownOwnerIsReachedUnlessItWasInUseBeforeTheRun() throws IOException {
+    int port = listen("127.0.0.1");
+    RunPorts ports = new LoopbackPorts("job", List.of(port));
+
+    try (Socket socket = ports.connect(port)) {
+      assertThat(new String(socket.getInputStream().readAllBytes(), UTF_8)).isEqualTo("hello");
+    }
+    assertThat(ports.taken()).containsExactly(port);
+    assertThatThrownBy(() -> ports.connect(port)).hasMessageContaining("outside the run");
+  }
+
   private RunPorts ports(int port) {
-    return new RunPorts("job", List.of(port), "", () -> run);
+    return new LinuxPorts("job", List.of(port), "", () -> run);
   }
 
   private int listen(String address) throws IOException {

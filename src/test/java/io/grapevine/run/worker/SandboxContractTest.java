@@ -198,7 +198,7 @@ class SandboxContractTest {
     try (SandboxedCommand command = start(script)) {
       command.awaitOutput("up");
 
-      assertThat(command.supervisor.signal(signal, command.processes)).isTrue();
+      assertThat(command.supervisor.signal(signal)).isTrue();
 
       assertThat(command.output()).isEqualTo("up\nsaved\n");
     }
@@ -207,7 +207,7 @@ class SandboxContractTest {
   @Test
   void killRightAfterTheStartLeavesTheSupervisorToReportIt() throws IOException {
     try (SandboxedCommand command = start("exec sleep 999")) {
-      assertThat(command.supervisor.signal(Signal.KILL, command.processes)).isTrue();
+      assertThat(command.supervisor.signal(Signal.KILL)).isTrue();
 
       assertThat(command.exitStatus()).isEqualTo(137);
     }

@@ -25,7 +25,7 @@ class SandboxProbeTest {
       throws IOException {
     write(file, value);
 
-    assertThat(new SandboxProbe(root).remedy()).get().asString().contains(remedy);
+    assertThat(new SandboxProbe(Runner.LINUX, root).remedy()).get().asString().contains(remedy);
   }
 
   @ParameterizedTest
@@ -33,7 +33,7 @@ class SandboxProbeTest {
   void wslHasNoSandboxWhileItStartsWindowsPrograms(String sign) throws IOException {
     write(sign, "enabled");
     write("etc/wsl.conf", "[interop]\nappendWindowsPath=false\n[automount]\nenabled=false");
-    SandboxProbe probe = new SandboxProbe(root);
+    SandboxProbe probe = new SandboxProbe(Runner.LINUX, root);
 
     assertThat(probe.fault(SandboxLevel.ISOLATED)).get().asString().contains("Windows programs");
     assertThat(probe.fault(SandboxLevel.RESTRICTED)).get().asString().contains("Windows programs");
@@ -45,7 +45,7 @@ class SandboxProbeTest {
     write("run/WSL/1_interop", "");
     write("etc/wsl.conf", "[boot]\nsystemd=true\n[interop]\nenabled = false");
 
-    assertThat(new SandboxProbe(root).remedy().orElse("")).doesNotContain("wsl.conf");
+    assertThat(new SandboxProbe(Runner.LINUX, root).remedy().orElse("")).doesNotContain("wsl.conf");
   }
 
   private void write(String name, String text) throws IOException {

@@ -22,7 +22,7 @@ final class SandboxedCommand implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final Map<SandboxLevel, Optional<String>> FAULTS = new ConcurrentHashMap<>();
 
-  final Supervisor supervisor;
+  final LinuxSupervisor supervisor;
   final Processes processes;
 
   /** The directories below {@code run} are created, or used as an earlier command has left them. */
@@ -50,16 +50,14 @@ final class SandboxedCommand implements AutoCloseable {
     Optional<String> fault = fault(level);
     assumeTrue(
         fault.isEmpty(), () -> "the level " + level + " does not work: " + fault.orElseThrow());
-    Processes marked = Processes.create();
-    Sandbox.Layout layout = layout(marked.name(), run, path, readable);
+    long mark = Supervisor.newMark();
+    Sandbox.Layout layout = layout(Supervisor.nameOf(mark), run, path, readable);
     Sandbox.Entrance entrance = level.sandbox().prepare(layout);
-    supervisor = new Supervisor(layout.attempt());
-    int shell =
-        supervisor.start(
-            Launches.inSandbox(RunPayload.of(payload), OptionalInt.empty(), List.of(), entrance),
-            marked,
-            true);
-    processes = new Processes(marked.mark(), shell);
+    supervisor = new LinuxSupervisor(layout.attempt(), mark, 0);
+
+    supervisor.start(
+        Launches.inSandbox(RunPayload.of(payload), OptionalInt.empty(), List.of(), entrance), true);
+    processes = supervisor.processes();
     supervisor.release();
   }
 
@@ -102,8 +100,7 @@ final class SandboxedCommand implements AutoCloseable {
 
   @Override
   public void close() {
-    processes.end(Duration.ZERO);
-    processes.release();
-    Linux.call("waitpid", processes.supervisor(), 0, /* WNOHANG */ 1);
+    supervisor.end(Duration.ZERO);
+    supervisor.dispose();
   }
 }

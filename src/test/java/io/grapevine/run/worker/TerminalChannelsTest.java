@@ -110,7 +110,7 @@ class TerminalChannelsTest {
             + (" cat " + secret + " 2>/dev/null; echo $?; }");
     String script = facts + " >outer; echo $$ >id; echo ready; exec sleep 999";
     try (SandboxedCommand command = start(script, JsonMapper.shared().createObjectNode());
-        InnerShells shells = new InnerShells(command.supervisor, command.processes, "");
+        InnerShells shells = new InnerShells(command.supervisor, "");
         Channel shell = open(shells)) {
       command.awaitOutput("ready");
 
@@ -128,7 +128,7 @@ class TerminalChannelsTest {
   @Test
   void shellsAreHungUpWhenTheCommandEnds() throws IOException {
     try (SandboxedCommand command = start("exec sleep 999", withTerminal(true))) {
-      InnerShells shells = new InnerShells(command.supervisor, command.processes, "");
+      InnerShells shells = new InnerShells(command.supervisor, "");
       try (Channel shell = open(shells)) {
         new ShellMessage(Kind.DATA, "echo $((6 * 7))th\r".getBytes(UTF_8)).writeTo(shell.output());
         readUntil(shell, "42th");
@@ -161,7 +161,7 @@ class TerminalChannelsTest {
   }
 
   private static CommandTerminal terminalOf(SandboxedCommand command) {
-    return new CommandTerminal(command.supervisor, command.processes, "");
+    return command.supervisor.terminal("");
   }
 
   private static ObjectNode withTerminal(boolean hasErrors) {
