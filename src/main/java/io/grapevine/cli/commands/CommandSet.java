@@ -40,8 +40,9 @@ public interface CommandSet {
    *
    * @param data the directory with the identity of the peer
    * @param mayRunHere whether the user lets the other machines run commands here
+   * @param withoutSandbox whether the user has agreed to that although this system has no sandbox
    */
-  default void afterJoiningOwnMachines(Path data, boolean mayRunHere) throws IOException {}
+  default void afterJoiningOwnMachines(Path data, boolean mayRunHere, boolean withoutSandbox) throws IOException {}
 
   /** Called before a peer starts from the jar. It reports its own failures to the terminal. */
   default void beforePeerStarts(List<String> settings, Terminal terminal) {}

@@ -16,6 +16,7 @@ import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
+import io.grapevine.os.OperatingSystem;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -27,6 +28,8 @@ import java.util.Optional;
 
 /** The command {@code join}. It stands apart, since it loads the network stack. */
 final class Joining {
+  private static final boolean HAS_SANDBOX = OperatingSystem.LINUX.isCurrent();
+
   private Joining() {}
 
   /**
@@ -53,12 +56,15 @@ final class Joining {
       Invitation invitation = Invitation.parse(line == null ? "" : line);
       boolean mayRunHere =
           invitation.isForOwnMachine() && (arguments.has(ServiceOption.YES) || ask(terminal));
+      // Only the question says that there is no sandbox, so -y does not agree to that.
+      boolean withoutSandbox = mayRunHere && !HAS_SANDBOX && !arguments.has(ServiceOption.YES);
       Path keyFile = Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key"));
       PrivateFiles.createDirectoryOf(keyFile);
       redeem(invitation, keyFile);
       if (invitation.isForOwnMachine()) {
         for (CommandSet set : CommandTable.sets()) {
-          set.afterJoiningOwnMachines(keyFile.toAbsolutePath().resolveSibling(""), mayRunHere);
+          set.afterJoiningOwnMachines(
+              keyFile.toAbsolutePath().resolveSibling(""), mayRunHere, withoutSandbox);
         }
       }
       Optional<String> name = settings.find("grapevine.name");
@@ -87,8 +93,13 @@ final class Joining {
     terminal.say(
         "This line comes from invite --mine: your runs will go to the machines of its maker without"
             + " a question. If these are not yours, press Ctrl+C.");
+    String question =
+        HAS_SANDBOX
+            ? "May your machines run commands here?"
+            : "This system has no sandbox: as with SSH, commands can do all that you can, and read"
+                + " this peer's keys. May your machines run commands here?";
     return terminal
-        .ask("May your machines run commands here?", true)
+        .ask(question, HAS_SANDBOX)
         .orElseThrow(
             () ->
                 new CommandException(

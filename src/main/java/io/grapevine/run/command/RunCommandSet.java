@@ -65,8 +65,8 @@ public final class RunCommandSet implements CommandSet {
   }
 
   @Override
-  public void afterJoiningOwnMachines(Path data, boolean mayRunHere) throws IOException {
-    ConsentFile.recordJoin(data, mayRunHere);
+  public void afterJoiningOwnMachines(Path data, boolean mayRunHere, boolean withoutSandbox) throws IOException {
+    ConsentFile.recordJoin(data, mayRunHere, withoutSandbox);
   }
 
   /** After a restart of the machine, the files of open runs come back without a command. */

@@ -183,6 +183,7 @@ public final class Consent {
   private synchronized void lendToOwnMachines(boolean isAgreed) {
     if (state.lendsToOwn != isAgreed) {
       state.lendsToOwn = isAgreed;
+      state.withoutSandbox = false;
       try {
         state.save();
       } catch (IOException unwritable) {
@@ -236,7 +237,7 @@ public final class Consent {
     joined.forEach(this::add);
     if (state.lendsToOwn && !joined.isEmpty()) {
       lending
-          .extendInSandbox(joined)
+          .extend(joined, state.withoutSandbox)
           .ifPresentOrElse(
               why -> LOG.warn("Your machine {} may not run commands here. {}", labels(joined), why),
               this::logLending);

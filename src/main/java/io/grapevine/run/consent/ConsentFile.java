@@ -33,6 +33,9 @@ public final class ConsentFile {
   /** Whether this machine is lent to own machines as they join. */
   boolean lendsToOwn;
 
+  /** Whether the user has agreed to that on a system without a sandbox, and was told so. */
+  boolean withoutSandbox;
+
   /**
    * Whether this machine has joined anew, so that {@link #own} is that of an earlier invitation.
    */
@@ -46,6 +49,7 @@ public final class ConsentFile {
       List<String> own,
       Map<String, Integer> removals,
       boolean lendsToOwn,
+      boolean withoutSandbox,
       boolean hasJoined) {}
 
   /**
@@ -65,6 +69,7 @@ public final class ConsentFile {
       stored.own().forEach(id -> own.add(peer(id)));
       stored.removals().forEach((id, count) -> removals.put(peer(id), count));
       lendsToOwn = stored.lendsToOwn();
+      withoutSandbox = stored.withoutSandbox();
       hasJoined = stored.hasJoined();
     } catch (IOException | RuntimeException damaged) {
       throw new IOException(
@@ -77,9 +82,11 @@ public final class ConsentFile {
    *
    * @param data the directory of a peer that does not run
    */
-  public static void recordJoin(Path data, boolean lendsToOwn) throws IOException {
+  public static void recordJoin(Path data, boolean lendsToOwn, boolean withoutSandbox)
+      throws IOException {
     ConsentFile state = new ConsentFile(data);
     state.lendsToOwn = lendsToOwn;
+    state.withoutSandbox = withoutSandbox;
     state.hasJoined = true;
     state.save();
   }
@@ -88,7 +95,8 @@ public final class ConsentFile {
     Map<String, Integer> counts = new HashMap<>();
     removals.forEach((peer, count) -> counts.put(peer.toString(), count));
     Stored stored =
-        new Stored(ids(trusted), ids(declined), ids(own), counts, lendsToOwn, hasJoined);
+        new Stored(
+            ids(trusted), ids(declined), ids(own), counts, lendsToOwn, withoutSandbox, hasJoined);
     SecretFile.replace(file, JsonMapper.shared().writeValueAsBytes(stored));
   }
 

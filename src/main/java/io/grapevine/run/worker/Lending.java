@@ -205,19 +205,22 @@ public final class Lending {
   }
 
   /**
-   * Lends to further peers without the owner at hand, and therefore only inside a sandbox.
+   * Lends to further peers without the owner at hand.
    *
+   * @param withoutSandbox whether the owner has agreed beforehand that these peers need no sandbox.
+   *     Other borrowers never lose theirs by it
    * @return why that is not possible, and what to do; empty if they may run commands now
    */
-  public synchronized Optional<String> extendInSandbox(Collection<PeerId> peers)
+  public synchronized Optional<String> extend(Collection<PeerId> peers, boolean withoutSandbox)
       throws IOException {
-    if (terms.noSandbox()) {
+    if (terms.noSandbox() && !withoutSandbox) {
       return Optional.of(
           "This machine is lent without a sandbox. To let them in as well: grapevine lend"
               + " --no-sandbox --to NAME");
     }
-    return set(
-        new Terms(Stream.concat(terms.to().stream(), peers.stream()).toList(), terms.read()));
+    List<PeerId> to = Stream.concat(terms.to().stream(), peers.stream()).toList();
+    boolean noSandbox = withoutSandbox && (terms.noSandbox() || terms.to().isEmpty());
+    return set(new Terms(to, terms.read(), noSandbox));
   }
 
   /**

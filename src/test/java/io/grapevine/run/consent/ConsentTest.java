@@ -185,6 +185,25 @@ class ConsentTest {
   }
 
   @Test
+  void answerAtJoinLendsWithoutASandboxUntilTheMachineIsTakenBack() throws Exception {
+    members.forgetListeners();
+    members.addOwn(BOX);
+    ConsentFile.recordJoin(data, true, true);
+    start();
+    members.addOwn(Peers.numbered(10));
+
+    assertThat(lending.terms().to()).containsOnly(BOX, Peers.numbered(10));
+    assertThat(lending.terms().noSandbox()).isTrue();
+
+    consent.lend(Lending.Terms.NONE);
+    members.inviteOwn();
+    members.addOwn(Peers.numbered(11));
+
+    assertThat(lending.terms().to()).containsOnly(Peers.numbered(11));
+    assertThat(lending.terms().noSandbox()).isFalse();
+  }
+
+  @Test
   void damagedFileStopsTheStart() throws IOException {
     Files.writeString(data.resolve("consent.json"), "{}");
 
@@ -195,7 +214,7 @@ class ConsentTest {
   private void join(boolean mayRunHere) throws IOException {
     members.forgetListeners();
     members.addOwn(BOX);
-    ConsentFile.recordJoin(data, mayRunHere);
+    ConsentFile.recordJoin(data, mayRunHere, false);
     start();
   }
 

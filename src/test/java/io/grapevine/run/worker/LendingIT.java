@@ -260,7 +260,7 @@ class LendingIT {
   void ownMachineRunsCommandsWithoutFurtherConsentUntilItIsRemoved() throws Exception {
     Invitation invitation = laptop.getBean(NetworkMembers.class).inviteOwn();
     Newcomer.join(invitation, KeyFile.loadOrCreate(key("nas")), MembershipFile.beside(key("nas")));
-    ConsentFile.recordJoin(data.resolve("nas"), false);
+    ConsentFile.recordJoin(data.resolve("nas"), false, false);
     try (ConfigurableApplicationContext nas = start("nas")) {
       call(nas, "POST", "/api/v1/jobs", Map.of("type", "run", "payload", sh("sleep 765.432")));
       await().atMost(PATIENCE).until(() -> isRunning("765.432"));

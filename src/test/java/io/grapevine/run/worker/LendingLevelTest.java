@@ -69,7 +69,7 @@ class LendingLevelTest {
     Lending lending = start();
     lending.set(new Lending.Terms(List.of(LAPTOP), List.of(), true));
 
-    assertThat(lending.extendInSandbox(List.of(COLLEAGUE))).isPresent();
+    assertThat(lending.extend(List.of(COLLEAGUE), false)).isPresent();
     assertThat(lending.isLentTo(COLLEAGUE)).isFalse();
 
     lending.set(BOTH);
