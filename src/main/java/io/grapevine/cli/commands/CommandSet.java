@@ -2,6 +2,7 @@ package io.grapevine.cli.commands;
 
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.coordination.Finding;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -42,7 +43,16 @@ public interface CommandSet {
    * @param mayRunHere whether the user lets the other machines run commands here
    * @param withoutSandbox whether the user has agreed to that although this system has no sandbox
    */
-  default void afterJoiningOwnMachines(Path data, boolean mayRunHere, boolean withoutSandbox) throws IOException {}
+  default void afterJoiningOwnMachines(Path data, boolean mayRunHere, boolean withoutSandbox)
+      throws IOException {}
+
+  /**
+   * Tries what the feature needs of this machine, for {@code doctor --self-test}. It uses no peer,
+   * and changes no file of the user.
+   */
+  default List<Finding> selfTest() {
+    return List.of();
+  }
 
   /** Called before a peer starts from the jar. It reports its own failures to the terminal. */
   default void beforePeerStarts(List<String> settings, Terminal terminal) {}

@@ -55,6 +55,7 @@ public enum ServiceCommand implements Command {
     return switch (this) {
       case INVITE -> List.of(ServiceOption.MINE);
       case JOIN -> List.of(ServiceOption.YES);
+      case DOCTOR -> List.of(ServiceOption.SELF_TEST);
       default -> List.of();
     };
   }
@@ -83,7 +84,13 @@ public enum ServiceCommand implements Command {
       case APPOINT -> members.appoint(String.join(" ", given));
       case REMOVE -> members.remove(String.join(" ", given));
       case OPEN -> Opening.open(peer, terminal);
-      case DOCTOR -> members.doctor();
+      case DOCTOR -> {
+        if (arguments.has(ServiceOption.SELF_TEST)) {
+          SelfTestReport.run(version(), terminal);
+        } else {
+          members.doctor();
+        }
+      }
       case FOLDER -> {
         Path folder = new PeerFolders(terminal).find();
         terminal.out().println(folder);

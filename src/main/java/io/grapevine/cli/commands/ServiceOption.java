@@ -11,6 +11,8 @@ enum ServiceOption implements Option {
       "--mine",
       "For a machine of your own: your machines lend to each other, and trust each other"),
   YES("-y --yes", "Agrees without asking that your other machines may run commands here"),
+  SELF_TEST(
+      "--self-test", "Tries what running commands needs on this machine, and prints a report"),
   JSON("--json", "Prints JSON objects for programs, one on each line of the standard output");
 
   private final String spellings;

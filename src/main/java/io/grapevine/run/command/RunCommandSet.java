@@ -6,7 +6,9 @@ import io.grapevine.cli.client.Settings;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.cli.commands.CommandSet;
+import io.grapevine.coordination.Finding;
 import io.grapevine.run.consent.ConsentFile;
+import io.grapevine.run.worker.SelfTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -65,8 +67,14 @@ public final class RunCommandSet implements CommandSet {
   }
 
   @Override
-  public void afterJoiningOwnMachines(Path data, boolean mayRunHere, boolean withoutSandbox) throws IOException {
+  public void afterJoiningOwnMachines(Path data, boolean mayRunHere, boolean withoutSandbox)
+      throws IOException {
     ConsentFile.recordJoin(data, mayRunHere, withoutSandbox);
+  }
+
+  @Override
+  public List<Finding> selfTest() {
+    return SelfTest.ofThisMachine();
   }
 
   /** After a restart of the machine, the files of open runs come back without a command. */
