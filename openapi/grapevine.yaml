@@ -1484,6 +1484,51 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/pause:
+    put:
+      operationId: pauseMachine
+      tags: [members]
+      summary: Take no work for a while
+      description: >-
+        The machine takes no jobs of any type, and still submits its own. Running jobs get the drain limit to finish,
+        commands get SIGTERM and 30 seconds, and then other workers take them. The pause replaces an earlier one, and
+        survives a restart. The list of members shows it.
+      security: [{key: [admin]}]
+      parameters:
+        - name: seconds
+          in: query
+          required: true
+          description: Length of the pause, at most a week.
+          schema: {type: integer, minimum: 1, maximum: 604800}
+          example: 1
+      responses:
+        "200":
+          description: The machine is paused.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Pause"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+    delete:
+      operationId: endPause
+      tags: [members]
+      summary: End the pause
+      description: Does nothing if the machine is not paused.
+      security: [{key: [admin]}]
+      responses:
+        "204":
+          description: No Content
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/network/members:
     get:
       operationId: listMembers
@@ -3468,7 +3513,24 @@ components:
           type: [string, "null"]
           format: date-time
           description: Time of its last announcement, also before a restart; null for this peer, and if none came.
-      required: [administrator, connected, invitedBy, lastSeen, mine, name, peerId, self]
+        pausedUntil:
+          type: [string, "null"]
+          format: date-time
+          description: When the pause ends that it has announced; null if it is not paused, or is off.
+      required: [administrator, connected, invitedBy, lastSeen, mine, name, pausedUntil, peerId, self]
+
+    Pause:
+      type: object
+      description: A time in which this machine takes no work.
+      properties:
+        until:
+          type: string
+          format: date-time
+          description: When it ends.
+        running:
+          type: integer
+          description: The jobs that ran here when it began.
+      required: [running, until]
 
     MemberPage:
       type: object

@@ -28,6 +28,7 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.storage.jobs.SqlUsageStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.work.WorkHandler;
+import io.grapevine.work.runner.SleepInhibitor;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -210,6 +211,11 @@ public class PeerAutoConfiguration {
                   return obstacles;
                 }));
     return new PeerDoctor(Stream.concat(builtIn.stream(), further.stream()).toList());
+  }
+
+  @Bean
+  SleepInhibitor grapevineSleepInhibitor(Peer peer) {
+    return SleepInhibitor.start(peer.coordination()::isWorking);
   }
 
   @Bean

@@ -6,6 +6,7 @@ import io.grapevine.coordination.CallbackAdmission;
 import io.grapevine.coordination.LoadProbe;
 import io.grapevine.coordination.MachineLoad;
 import io.grapevine.coordination.MonotonicClock;
+import io.grapevine.coordination.Pause;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Spool;
 import io.grapevine.coordination.peer.JobFiles;
@@ -51,6 +52,7 @@ import io.grapevine.work.runner.RunnerConfig;
 import io.grapevine.worker.WorkerConfig;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -86,6 +88,7 @@ final class PeerFactory {
   private final WorkerProperties worker;
   private final HandlerCatalog catalog;
   private final Spool spool;
+  private final Path pauseFile;
 
   private final LoadProbe probe = new MachineLoad();
 
@@ -111,7 +114,8 @@ final class PeerFactory {
       CallbackProperties callbacks,
       WorkerProperties worker,
       HandlerCatalog catalog,
-      Spool spool) {
+      Spool spool,
+      IdentityProperties files) {
     this.peer = peer;
     this.network = network;
     this.access = access.toAccessList();
@@ -122,6 +126,7 @@ final class PeerFactory {
     this.worker = worker;
     this.catalog = catalog;
     this.spool = spool;
+    this.pauseFile = files.keyFile().resolveSibling("paused-until");
   }
 
   /**
@@ -183,7 +188,7 @@ final class PeerFactory {
     FileExchange files = new BlockExchange(host, blocks, observers.network());
     var limits = new NetworkConfig(spool, files, catalog::hasSecrets, jobs.allowedWorkers());
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
-    HandlerRunner runner = runner(identity.peerId(), work, observers);
+    HandlerRunner runner = runner(identity.peerId(), work, location, observers);
     CallbackSender sender = clients.useHttp() ? callbackSender(journal, host, roles) : null;
     PeerCoordination coordination =
         PeerCoordination.start(
@@ -357,14 +362,16 @@ final class PeerFactory {
         .withTopicFilter(Topics::isKnown);
   }
 
-  private HandlerRunner runner(PeerId self, WorkerConfig work, PeerObservers observers) {
+  private HandlerRunner runner(
+      PeerId self, WorkerConfig work, Location location, PeerObservers observers) {
+    Pause pause = new Pause(location.isFirst() ? pauseFile : null, InstantSource.system());
     return new HandlerRunner(
         catalog,
         work.concurrency(),
         RunnerConfig.of(spool, spool.folder().resolve("shares-" + self)),
         work.concurrency().isEmpty()
-            ? Availability.ALWAYS
-            : worker.availability(() -> probe.sample().cpuOfOthers()),
+            ? Availability.always()
+            : worker.availability(pause, () -> probe.sample().cpuOfOthers()),
         observers.tracing());
   }
 

@@ -1,5 +1,6 @@
 package io.grapevine.config;
 
+import io.grapevine.coordination.Pause;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
 import io.grapevine.work.runner.Availability;
@@ -65,8 +66,9 @@ public record WorkerProperties(
    *
    * @param loadByOthers share of the processors that other processes use now, 0 to 1
    */
-  Availability availability(DoubleSupplier loadByOthers) {
+  Availability availability(Pause pause, DoubleSupplier loadByOthers) {
     return new Availability(
+        pause,
         hours == null || hours.isEmpty() ? null : Availability.Hours.of(hours),
         onlyWhenIdle,
         Clock.system(ZoneId.systemDefault()),

@@ -7,6 +7,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.OutcomeLedger;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -78,6 +79,14 @@ public interface CoordinationService {
    * @throws InterruptedException if the caller is interrupted
    */
   Optional<Job> await(JobId id, Duration limit) throws InterruptedException;
+
+  /**
+   * Begins, changes or ends the {@link Pause} of this machine, and waits until that is durable.
+   *
+   * @param length from now, at most {@link Pause#LENGTH_MAX}; zero ends the pause
+   * @return the number of jobs that ran here at that moment
+   */
+  int pause(Duration length) throws IOException;
 
   /** The minutes of the last hour in which this process ran, the oldest first. */
   List<Activity> activity();

@@ -14,11 +14,12 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Port: runs the work of a peer. Only {@code close} waits. */
+/** Port: runs the work of a peer. Only {@code pause} and {@code close} wait. */
 public interface JobRunner extends AutoCloseable {
   /**
    * Whether the handler is ready for a job with these requirements. Never waits.
@@ -36,6 +37,20 @@ public interface JobRunner extends AutoCloseable {
   default Optional<String> offDuty() {
     return Optional.empty();
   }
+
+  /** The rest of the owner's {@link Pause}; zero if there is none. Never waits. */
+  default Duration pausedFor() {
+    return Duration.ZERO;
+  }
+
+  /**
+   * Begins, changes or ends the owner's {@link Pause}, and waits until that is on the disk. During
+   * a pause the runner is {@linkplain #offDuty off duty}, and gives its runs back.
+   *
+   * @param length zero ends the pause
+   * @param grace the time in which a run that is not long-running may still finish
+   */
+  default void pause(Duration length, Duration grace) throws IOException {}
 
   /** The variants that jobs can require at the moment. Never waits. */
   default List<Variant> variants() {

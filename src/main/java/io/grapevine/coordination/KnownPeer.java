@@ -1,7 +1,9 @@
 package io.grapevine.coordination;
 
 import io.grapevine.job.Announcement;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 
 /**
  * A peer in the directory.
@@ -9,4 +11,9 @@ import java.time.Instant;
  * @param lastSeen when its latest announcement came
  * @param self whether it is this peer
  */
-public record KnownPeer(Announcement announcement, Instant lastSeen, boolean self) {}
+public record KnownPeer(Announcement announcement, Instant lastSeen, boolean self) {
+  /** When the pause that it has announced ends, by this peer's clock; empty if it has none. */
+  public Optional<Instant> pausedUntil() {
+    return Optional.of(announcement.pausedFor()).filter(Duration::isPositive).map(lastSeen::plus);
+  }
+}

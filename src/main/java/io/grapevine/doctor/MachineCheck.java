@@ -59,8 +59,8 @@ public final class MachineCheck implements Finding.Check {
                         Finding.Severity.OK,
                         "off duty",
                         "This worker accepts no jobs now: %s.".formatted(why),
-                        "To change that, set grapevine.worker.hours or"
-                            + " grapevine.worker.only-when-idle.")));
+                        "To change that, use grapevine pause --off, or set grapevine.worker.hours"
+                            + " or grapevine.worker.only-when-idle.")));
     obstacles
         .get()
         .forEach(

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *     Variant#COUNT_MAX}
  * @param attributes of the machine, such as its processors and its memory
  * @param interval the mean time between its announcements, see {@link #intervalAmong}
+ * @param pausedFor the rest of the time for which its owner has paused it; zero if it is not paused
  */
 public record Announcement(
     PeerId peer,
@@ -29,7 +30,8 @@ public record Announcement(
     String version,
     List<Variant> variants,
     Attributes attributes,
-    Duration interval) {
+    Duration interval,
+    Duration pausedFor) {
   /** Longest name. */
   public static final int NAME_LENGTH_MAX = 63;
 
@@ -52,7 +54,7 @@ public record Announcement(
     interval = inRange(interval.toMillis());
   }
 
-  /** An announcement in a small network. */
+  /** An announcement of a peer that is not paused, in a small network. */
   public Announcement(
       PeerId peer,
       String name,
@@ -61,7 +63,7 @@ public record Announcement(
       String version,
       List<Variant> variants,
       Attributes attributes) {
-    this(peer, name, workTypes, load, version, variants, attributes, INTERVAL_MIN);
+    this(peer, name, workTypes, load, version, variants, attributes, INTERVAL_MIN, Duration.ZERO);
   }
 
   /**

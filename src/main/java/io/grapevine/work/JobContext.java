@@ -165,4 +165,13 @@ public interface JobContext {
       throw WorkException.badInput("the payload does not fit: " + unfit.getOriginalMessage());
     }
   }
+
+  /**
+   * Whether the owner has paused this machine, so that the job has to move to another one. A
+   * {@linkplain WorkHandler#isLongRunning long-running} handler then has 90 seconds to save what it
+   * can and to throw {@link WorkException#retryable}. After that it is interrupted.
+   */
+  default boolean isEvicted() {
+    return false;
+  }
 }

@@ -655,6 +655,11 @@ final class Bidder {
   /** Frees all slots that are held, because the worker accepts no more awards. */
   void drain() {
     context.isDraining = true;
+    withdraw();
+  }
+
+  /** Frees all slots that are held. A requester gets further ones only by a new offer. */
+  void withdraw() {
     for (Demand demand : demands.values()) {
       demand.isRefused = true;
       release(demand);

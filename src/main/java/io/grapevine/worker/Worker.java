@@ -122,6 +122,11 @@ public final class Worker {
     return live.isEmpty() && results.isEmpty();
   }
 
+  /** Whether an attempt is live, or a requester is still fetching a result. */
+  public boolean isWorking() {
+    return !live.isEmpty() || results.isAnyAwaited();
+  }
+
   /**
    * Whether the worker accepts no new work and has none to wait for: only long-running attempts are
    * live, and no requester is about to acknowledge a result.
@@ -176,6 +181,7 @@ public final class Worker {
       case WorkerEvent.ResultNotStored it -> results.notStored(it.assignment());
       case WorkerEvent.ResultLoaded it -> results.loaded(it.assignment(), it.result());
       case WorkerEvent.ResultUnreadable it -> results.unreadable(it.assignment());
+      case WorkerEvent.BidsWithdrawn() -> bidder.withdraw();
       case WorkerEvent.DrainRequested() -> bidder.drain();
       case WorkerEvent.StopRequested() -> {
         bidder.drain();

@@ -116,6 +116,12 @@ public sealed interface WorkerEvent {
   /** A result is no longer on disk, or cannot be read. */
   record ResultUnreadable(Assignment assignment) implements WorkerEvent {}
 
+  /**
+   * The machine has become unavailable. The worker frees the slots that it holds for requesters,
+   * and declines their awards until it has bid again.
+   */
+  record BidsWithdrawn() implements WorkerEvent {}
+
   /** The worker accepts no new work from now on. */
   record DrainRequested() implements WorkerEvent {}
 

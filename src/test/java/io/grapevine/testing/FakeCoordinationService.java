@@ -420,4 +420,9 @@ public final class FakeCoordinationService
       return PeerId.ofPublicKey(key);
     }
   }
+
+  @Override
+  public int pause(Duration length) {
+    return 0;
+  }
 }

@@ -19,6 +19,6 @@ public final class Runners {
 
   public static HandlerRunner of(
       HandlerCatalog catalog, Map<WorkType, Integer> concurrency, RunnerConfig config) {
-    return new HandlerRunner(catalog, concurrency, config, Availability.ALWAYS, JobTracing.NONE);
+    return new HandlerRunner(catalog, concurrency, config, Availability.always(), JobTracing.NONE);
   }
 }

@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import tools.jackson.databind.JsonNode;
 
@@ -64,6 +65,7 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
             "self",
             "connected",
             "lastSeen",
+            "pausedUntil",
             "administrator",
             "mine",
             "invitedBy")) {
@@ -86,11 +88,12 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
   }
 
   static String state(JsonNode member) {
+    Optional<String> pause = PauseCommand.endOf(member).map(PauseCommand::state);
     if (member.path("self").asBoolean()) {
-      return "this machine";
+      return "this machine" + pause.map(", "::concat).orElse("");
     }
     if (member.path("connected").asBoolean()) {
-      return "connected";
+      return pause.orElse("connected");
     }
     JsonNode seen = member.path("lastSeen");
     return seen.isString()

@@ -17,6 +17,7 @@ public enum ServiceCommand implements Command {
   INVITE("", "Prints the line that lets one new machine join"),
   JOIN("", "Reads that line from standard input, joins its network and starts a peer"),
   MEMBERS("", "Lists the machines of the network"),
+  PAUSE("[TIME]", "Takes no work for a time such as 2h; what runs here moves to other machines"),
   APPOINT("MACHINE", "Makes a machine an administrator, which can invite and remove"),
   REMOVE("MACHINE", "Removes a machine from the network"),
   LEAVE("", "Hands the jobs of this machine over, and removes it from the network"),
@@ -56,6 +57,7 @@ public enum ServiceCommand implements Command {
       case INVITE -> List.of(ServiceOption.MINE);
       case JOIN -> List.of(ServiceOption.YES);
       case DOCTOR -> List.of(ServiceOption.SELF_TEST);
+      case PAUSE -> List.of(ServiceOption.END_PAUSE);
       default -> List.of();
     };
   }
@@ -81,6 +83,7 @@ public enum ServiceCommand implements Command {
         }
         members.leave();
       }
+      case PAUSE -> new PauseCommand(terminal, peer).run(arguments);
       case APPOINT -> members.appoint(String.join(" ", given));
       case REMOVE -> members.remove(String.join(" ", given));
       case OPEN -> Opening.open(peer, terminal);

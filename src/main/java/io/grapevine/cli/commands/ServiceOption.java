@@ -13,6 +13,7 @@ enum ServiceOption implements Option {
   YES("-y --yes", "Agrees without asking that your other machines may run commands here"),
   SELF_TEST(
       "--self-test", "Tries what running commands needs on this machine, and prints a report"),
+  END_PAUSE("--off", "Ends the pause now"),
   JSON("--json", "Prints JSON objects for programs, one on each line of the standard output");
 
   private final String spellings;

@@ -40,6 +40,8 @@ import io.grapevine.ledger.WorkTotals;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerLoad;
+import io.grapevine.worker.WorkerEvent;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -365,6 +367,22 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return components.runner().offDuty();
   }
 
+  @Override
+  public int pause(Duration length) throws IOException {
+    int running = worker.load().running();
+    components.runner().pause(length, components.bounds().drainLimit());
+    if (length.isPositive()) {
+      loop.post(EventPriority.COMMANDS, () -> worker.handle(new WorkerEvent.BidsWithdrawn()));
+    }
+    announce(announcement());
+    return running;
+  }
+
+  /** Whether this machine runs jobs, or delivers their results. Never waits. */
+  public boolean isWorking() {
+    return worker.isWorking();
+  }
+
   private Readiness readiness(WorkType type) {
     return components.runner().readiness(type, Requirements.NONE, null);
   }
@@ -440,7 +458,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         components.version(),
         isStopping ? List.of() : components.runner().variants(),
         components.worker().attributes(),
-        directory.interval(available, clock.instant()));
+        directory.interval(available, clock.instant()),
+        components.runner().pausedFor());
   }
 
   private void announce(Announcement announcement) {

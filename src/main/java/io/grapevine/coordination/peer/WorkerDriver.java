@@ -86,6 +86,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private Worker worker;
   private boolean draining;
   private volatile Load latestLoad;
+  private volatile boolean isWorking;
 
   WorkerDriver(PeerComponents components, Listeners listeners, EventLoop loop) {
     this.network = components.network();
@@ -197,6 +198,13 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     }
     LoadProbe.Sample sample = probe.sample();
     latestLoad = worker.load(sample.cpu(), sample.memory());
+    // A slot is held for some seconds after each job, which bridges the gaps between short jobs.
+    isWorking = latestLoad.reserved() > 0 || worker.isWorking();
+  }
+
+  /** Whether the worker had work at the latest event. Safe for use by many threads. */
+  boolean isWorking() {
+    return isWorking;
   }
 
   /** Whether there is no run, and no result that a requester may still fetch. */

@@ -51,6 +51,7 @@ public final class AnnouncementCodec {
         io.grapevine.network.wire.Announcement.newBuilder()
             .setName(announcement.name())
             .setIntervalMs(WireFields.millis(announcement.interval()))
+            .setPausedMs(WireFields.millis(announcement.pausedFor(), 0))
             .setVersion(WellFormedText.shortened(announcement.version(), VERSION_LENGTH_MAX));
     announcement.workTypes().stream()
         .limit(WORK_TYPES_MAX)
@@ -112,7 +113,8 @@ public final class AnnouncementCodec {
             version,
             variants(message),
             attributes(message),
-            Duration.ofMillis(Integer.toUnsignedLong(message.getIntervalMs()))),
+            Duration.ofMillis(Integer.toUnsignedLong(message.getIntervalMs())),
+            WireFields.duration(message.getPausedMs(), 0)),
         peerRecord(message.getPeerRecord(), author));
   }
 

@@ -2,6 +2,7 @@ package io.grapevine.rest.network;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.HandOverException;
+import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.MembershipException;
@@ -12,7 +13,9 @@ import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +56,10 @@ final class MemberController {
     Set<PeerId> connected = connected();
     List<PeerId> administrators = members.administrators();
     Set<PeerId> own = members.ownMachines();
+    Map<PeerId, Instant> pauses = new HashMap<>();
+    for (KnownPeer known : service.workers()) {
+      known.pausedUntil().ifPresent(end -> pauses.put(known.announcement().peer(), end));
+    }
     return new Members(
         members.members().stream()
             .map(
@@ -65,7 +72,8 @@ final class MemberController {
                         own.contains(peer),
                         members.inviterOf(peer).map(PeerId::toString).orElse(null),
                         connected.contains(peer),
-                        service.names().lastSeen(peer).orElse(null)))
+                        service.names().lastSeen(peer).orElse(null),
+                        pauses.get(peer)))
             .sorted(
                 Comparator.comparing(MemberView::self)
                     .thenComparing(MemberView::connected)
@@ -138,5 +146,6 @@ final class MemberController {
       boolean mine,
       @Nullable String invitedBy,
       boolean connected,
-      @Nullable Instant lastSeen) {}
+      @Nullable Instant lastSeen,
+      @Nullable Instant pausedUntil) {}
 }

@@ -49,6 +49,11 @@ final class Execution {
   private static final String OUTPUT_LOST =
       "did not take all output: it was full, or over its quota";
   private static final String TAKEN_BACK = "The owner has taken this machine back.";
+  private static final String PAUSED = "The owner has paused this machine.";
+
+  /** The time between SIGTERM and SIGKILL in a pause, as when the machine shuts down. */
+  private static final Duration PAUSE_GRACE = Duration.ofSeconds(30);
+
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
   /** The worker expects no command to fill a disk faster than this. */
@@ -129,8 +134,8 @@ final class Execution {
         // A sandbox of the previous item still has the directories that are gone now.
         slot.endProcesses(machine.times().grace());
       }
-      if (!machine.lending().allows(job)) {
-        throw WorkException.retryable(TAKEN_BACK);
+      if (job.isEvicted() || !machine.lending().allows(job)) {
+        throw WorkException.retryable(job.isEvicted() ? PAUSED : TAKEN_BACK);
       }
       if (job.signal().isPresent()) {
         throw WorkException.retryable("The run was stopped before its command began.");
@@ -371,12 +376,14 @@ final class Execution {
   /** Ends the command, and leaves the job to another machine, if it may not stay here. */
   private void requireWelcome(JobContext job, Runnable checkpoint)
       throws WorkException, InterruptedException {
-    Duration grace = eviction;
+    boolean isPaused = job.isEvicted();
+    Duration grace = isPaused ? PAUSE_GRACE : eviction;
     if (grace != null || !machine.lending().allows(job)) {
       slot.endProcesses(Objects.requireNonNullElse(grace, machine.times().grace()));
       stopSaving();
       checkpoint.run();
-      throw WorkException.retryable(grace == null ? TAKEN_BACK : "This machine is shutting down.");
+      String why = grace == null ? TAKEN_BACK : "This machine is shutting down.";
+      throw WorkException.retryable(isPaused ? PAUSED : why);
     }
   }
 

@@ -1,16 +1,20 @@
 package io.grapevine.work.runner;
 
+import io.grapevine.coordination.Pause;
 import java.time.Clock;
 import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalTime;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The times at which this machine accepts jobs. At other times it does not bid; running jobs
- * continue. Safe for use by many threads.
+ * The times at which this machine accepts jobs. At other times it does not bid. Running jobs
+ * continue, except in a {@link Pause}. Safe for use by many threads.
  */
 public final class Availability {
   /** The machine counts as used if other programs cause more load. */
@@ -19,15 +23,17 @@ public final class Availability {
   /** The machine counts as idle after this time without other load. */
   private static final Duration QUIET = Duration.ofMinutes(1);
 
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("HH:mm z", Locale.ENGLISH);
+  private static final DateTimeFormatter DAY_AND_TIME =
+      DateTimeFormatter.ofPattern("EEEE HH:mm z", Locale.ENGLISH);
+
+  private final Pause pause;
   private final @Nullable Hours hours;
   private final boolean onlyWhenIdle;
   private final Clock clock;
   private final DoubleSupplier others;
   private long busyAt;
-
-  /** The machine may be used at any time. */
-  public static final Availability ALWAYS =
-      new Availability(null, false, Clock.systemUTC(), () -> 0);
 
   /** A time of the day, every day; it may contain midnight. */
   public record Hours(LocalTime from, LocalTime until) {
@@ -63,7 +69,12 @@ public final class Availability {
    * @param loadByOthers share of the processors that other processes use now, 0 to 1
    */
   public Availability(
-      @Nullable Hours hours, boolean onlyWhenIdle, Clock clock, DoubleSupplier loadByOthers) {
+      Pause pause,
+      @Nullable Hours hours,
+      boolean onlyWhenIdle,
+      Clock clock,
+      DoubleSupplier loadByOthers) {
+    this.pause = pause;
     this.hours = hours;
     this.onlyWhenIdle = onlyWhenIdle;
     this.clock = clock;
@@ -71,8 +82,24 @@ public final class Availability {
     this.busyAt = clock.millis() - QUIET.toMillis();
   }
 
+  /** A machine that may be used at any time, unless it is paused. */
+  public static Availability always() {
+    Clock clock = Clock.systemUTC();
+    return new Availability(new Pause(null, clock), null, false, clock, () -> 0);
+  }
+
+  Pause pause() {
+    return pause;
+  }
+
   /** Why the machine may not be used now; empty if it may. */
   Optional<String> obstacle() {
+    Optional<Instant> end = pause.end();
+    if (end.isPresent()) {
+      DateTimeFormatter format = pause.left().toDays() == 0 ? TIME : DAY_AND_TIME;
+      return Optional.of(
+          "paused by its owner until " + format.format(end.get().atZone(clock.getZone())));
+    }
     if (hours != null && !hours.contain(LocalTime.now(clock))) {
       return Optional.of("this machine accepts jobs from %s only".formatted(hours));
     }

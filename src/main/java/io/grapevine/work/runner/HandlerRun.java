@@ -55,6 +55,7 @@ final class HandlerRun {
   private @Nullable StopSignal signal;
   private Runnable signalListener = () -> {};
   private boolean isAskedToYield;
+  private boolean isEvicted;
   private boolean over;
   private @Nullable Progress withheld;
   private boolean releaseDue;
@@ -183,6 +184,15 @@ final class HandlerRun {
 
   synchronized boolean isAskedToYield() {
     return isAskedToYield;
+  }
+
+  synchronized void setEvicted(boolean isNowEvicted) {
+    isEvicted = isNowEvicted;
+    signalListener.run();
+  }
+
+  synchronized boolean isEvicted() {
+    return isEvicted;
   }
 
   synchronized void onSignal(Runnable listener) {

@@ -59,6 +59,12 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
   private static final Failure SHUTTING_DOWN =
       Failure.transientFailure(FailureCode.WORK_FAILED, "the worker is shutting down");
 
+  private static final Failure PAUSED =
+      Failure.transientFailure(FailureCode.WORKER_STOPPING, "The owner has paused this machine.");
+
+  /** The time in which a long-running handler can end its work and save a checkpoint. */
+  private static final Duration EVICTION_LIMIT = Duration.ofSeconds(90);
+
   /** A run that is not resumed this long after the start never will be. */
   private static final Duration RESUME_TIME = Duration.ofMinutes(10);
 
@@ -128,6 +134,34 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
   }
 
   @Override
+  public Duration pausedFor() {
+    return availability.pause().left();
+  }
+
+  @Override
+  public synchronized void pause(Duration length, Duration grace) throws IOException {
+    availability.pause().set(length);
+    for (HandlerRun run : runs.values()) {
+      if (length.isZero()) {
+        run.setEvicted(false);
+      } else {
+        evict(run, grace);
+      }
+    }
+  }
+
+  private void evict(HandlerRun run, Duration grace) {
+    run.setEvicted(true);
+    run.schedule(
+        () -> {
+          if (pausedFor().isPositive()) {
+            stop(run, new RunResult.Failed(PAUSED));
+          }
+        },
+        catalog.longRunning().contains(run.type()) ? EVICTION_LIMIT : grace);
+  }
+
+  @Override
   public List<Variant> variants() {
     return offDuty().isPresent()
         ? List.of()
@@ -183,6 +217,10 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
       lastCall = limit.plus(StopSignal.DELIVERY_MAX);
     }
     run.schedule(() -> stop(run, new RunResult.Failed(outOfTime(limit))), lastCall);
+    if (pausedFor().isPositive()) {
+      // It was awarded just before the pause, or is resumed after a restart.
+      evict(run, config.stopGrace());
+    }
     threads.execute(() -> carryOut(run));
   }
 

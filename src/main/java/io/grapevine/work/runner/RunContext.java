@@ -107,6 +107,11 @@ final class RunContext implements JobContext, AutoCloseable {
   }
 
   @Override
+  public boolean isEvicted() {
+    return run.isEvicted();
+  }
+
+  @Override
   public boolean isAskedToYield() {
     return run.isAskedToYield();
   }

@@ -171,6 +171,7 @@ final class ShareRunner {
             && !isWorkerAtFault
             && !run.isResumed()
             && !run.isCancelled()
+            && !run.isEvicted()
             && run.signal().isEmpty()
             && lines.size() <= roomMax / PARTS
             && run.elapsed().compareTo(ShareFormat.SLICE) <= 0;

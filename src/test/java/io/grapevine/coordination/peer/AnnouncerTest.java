@@ -87,7 +87,8 @@ class AnnouncerTest {
                     "1",
                     List.of(),
                     Attributes.NONE,
-                    intervalAt.apply(second[0])),
+                    intervalAt.apply(second[0]),
+                    Duration.ZERO),
             _ -> seconds.add(second[0]),
             CoordinationSamples.T0);
     for (; seconds.size() < 2; second[0]++) {

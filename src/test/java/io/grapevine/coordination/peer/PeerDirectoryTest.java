@@ -123,7 +123,8 @@ class PeerDirectoryTest {
         "1",
         List.of(),
         Attributes.NONE,
-        interval);
+        interval,
+        Duration.ZERO);
   }
 
   private static PeerDirectory directory(int sizeMax, Duration timeToLive) {

@@ -250,7 +250,8 @@ public final class RandomValues {
         text(64),
         List.of(),
         attributes(),
-        Duration.ofSeconds(random.nextInt(10, 1_800)));
+        Duration.ofSeconds(random.nextInt(10, 1_800)),
+        Duration.ofHours(types.isEmpty() ? 2 : 0));
   }
 
   WorkMessage.Award award() {

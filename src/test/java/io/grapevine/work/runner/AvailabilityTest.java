@@ -2,13 +2,18 @@ package io.grapevine.work.runner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.Pause;
 import io.grapevine.work.runner.Availability.Hours;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -30,13 +35,15 @@ class AvailabilityTest {
   })
   void machineIsAvailableInItsHours(String hours, String time, boolean isAvailable) {
     clock.now = Instant.parse("2030-01-01T" + time + ":00Z");
-    Availability availability = new Availability(Hours.of(hours), false, clock, () -> 0);
+    Availability availability =
+        new Availability(new Pause(null, clock), Hours.of(hours), false, clock, () -> 0);
     assertThat(availability.obstacle().isEmpty()).isEqualTo(isAvailable);
   }
 
   @Test
   void machineIsAvailableAMinuteAfterItsLastUse() {
-    Availability availability = new Availability(null, true, clock, () -> loadByOthers);
+    Availability availability =
+        new Availability(new Pause(null, clock), null, true, clock, () -> loadByOthers);
     assertThat(availability.obstacle()).isEmpty();
     loadByOthers = 0.5;
     clock.pass(Duration.ofSeconds(1));
@@ -47,6 +54,29 @@ class AvailabilityTest {
     assertThat(availability.obstacle()).isPresent();
     clock.pass(Duration.ofSeconds(1));
     assertThat(availability.obstacle()).isEmpty();
+  }
+
+  @Test
+  void pauseSurvivesARestartAndEndsByItself(@TempDir Path folder) throws IOException {
+    new Pause(folder.resolve("pause"), clock).set(Duration.ofHours(2));
+    clock.pass(Duration.ofMinutes(119));
+    Pause restarted = new Pause(folder.resolve("pause"), clock);
+    Availability availability = new Availability(restarted, null, false, clock, () -> 0);
+
+    assertThat(availability.obstacle()).hasValue("paused by its owner until 02:00 Z");
+    assertThat(restarted.left()).isEqualTo(Duration.ofMinutes(1));
+    clock.pass(Duration.ofMinutes(1));
+    assertThat(availability.obstacle()).isEmpty();
+  }
+
+  @Test
+  void pauseThatWasEndedOrIsDamagedDoesNotReturn(@TempDir Path folder) throws IOException {
+    Pause pause = new Pause(folder.resolve("pause"), clock);
+    pause.set(Duration.ofHours(2));
+    pause.set(Duration.ZERO);
+
+    assertThat(new Pause(folder.resolve("pause"), clock).end()).isEmpty();
+    assertThat(new Pause(Files.writeString(folder.resolve("bad"), "soon"), clock).end()).isEmpty();
   }
 
   private static final class TestClock extends Clock {

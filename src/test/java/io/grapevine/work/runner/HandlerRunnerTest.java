@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.coordination.JobTracing;
+import io.grapevine.coordination.Pause;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
@@ -561,7 +562,8 @@ class HandlerRunnerTest {
             new HandlerCatalog(List.of(TestHandler.of(_ -> WorkResult.json(1)))),
             Map.of(TestHandler.TYPE, 2),
             RunnerConfig.of(Settings.spool(), Settings.shareLogs()),
-            new Availability(later, false, Clock.systemUTC(), () -> 0),
+            new Availability(
+                new Pause(null, Clock.systemUTC()), later, false, Clock.systemUTC(), () -> 0),
             JobTracing.NONE);
     made.set(runner);
 
@@ -569,5 +571,19 @@ class HandlerRunnerTest {
 
     assertThat(readiness.obstacle()).isEqualTo(runner.offDuty().orElseThrow());
     assertThat(readiness.isFault()).isFalse();
+  }
+
+  @Test
+  void pauseGivesRunningWorkBackAndRefusesNewWorkUntilItEnds() throws Exception {
+    HandlerRunner runner = runner(_ -> blockHeedingInterrupts());
+    start(runner, FIRST, Duration.ofHours(1));
+
+    runner.pause(Duration.ofHours(1), Duration.ZERO);
+
+    assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.WORKER_STOPPING);
+    assertThat(runner.readiness(TestHandler.TYPE, Requirements.NONE, null).obstacle())
+        .startsWith("paused by its owner until ");
+    runner.pause(Duration.ZERO, Duration.ZERO);
+    assertThat(runner.offDuty()).isEmpty();
   }
 }

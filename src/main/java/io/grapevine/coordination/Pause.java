@@ -1,0 +1,81 @@
+package io.grapevine.coordination;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.files.Disk;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The time for which the owner has taken this machine back, with {@code grapevine pause}. Its end
+ * is stored as a wall-clock time, so a pause outlasts a restart and also runs out while the machine
+ * sleeps. Safe for use by many threads.
+ */
+public final class Pause {
+  /** The longest pause. */
+  public static final Duration LENGTH_MAX = Duration.ofDays(7);
+
+  private static final Logger LOG = LoggerFactory.getLogger(Pause.class);
+
+  private final @Nullable Path file;
+  private final InstantSource clock;
+  private volatile Instant end = Instant.EPOCH;
+
+  /**
+   * Continues the pause of an earlier process, if there is one.
+   *
+   * @param file has the end of the pause; null to keep it in memory only
+   */
+  public Pause(@Nullable Path file, InstantSource clock) {
+    this.file = file;
+    this.clock = clock;
+    try {
+      if (file != null) {
+        Instant stored = Instant.parse(Files.readString(file).strip());
+        Instant latest = clock.instant().plus(LENGTH_MAX);
+        end = stored.isAfter(latest) ? latest : stored;
+      }
+    } catch (NoSuchFileException notPaused) {
+      // This is the usual case.
+    } catch (IOException | DateTimeException damaged) {
+      LOG.warn("{} cannot be read, so this machine is not paused. Delete the file.", file);
+    }
+  }
+
+  /** When the pause ends; empty if the machine is not paused. */
+  public Optional<Instant> end() {
+    return Optional.of(end).filter(clock.instant()::isBefore);
+  }
+
+  /** The rest of the pause; zero if the machine is not paused. */
+  public Duration left() {
+    Duration left = Duration.between(clock.instant(), end);
+    return left.isPositive() ? left : Duration.ZERO;
+  }
+
+  /**
+   * Replaces the present pause durably.
+   *
+   * @param length from now, at most {@link #LENGTH_MAX}; zero ends the pause
+   * @throws IOException if the file cannot be written; nothing has changed then
+   */
+  public synchronized void set(Duration length) throws IOException {
+    Instant next = length.isZero() ? Instant.EPOCH : clock.instant().plus(length);
+    if (file != null && length.isZero()) {
+      Files.deleteIfExists(file);
+    } else if (file != null) {
+      Disk.replace(file, next.toString().getBytes(UTF_8));
+    }
+    end = next;
+  }
+}

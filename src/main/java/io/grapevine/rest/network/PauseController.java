@@ -1,0 +1,43 @@
+package io.grapevine.rest.network;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.Pause;
+import io.grapevine.rest.Parameters;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
+import org.springframework.web.bind.annotation.DeleteMapping;
+import org.springframework.web.bind.annotation.PutMapping;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.ResponseStatus;
+import org.springframework.web.bind.annotation.RestController;
+
+/** Lets the owner take this machine back for a while. */
+@RestController
+@RequestMapping(path = "/api/v1/pause", produces = MediaType.APPLICATION_JSON_VALUE)
+final class PauseController {
+  private final CoordinationService service;
+
+  PauseController(CoordinationService service) {
+    this.service = service;
+  }
+
+  @PutMapping
+  PauseView pause(@RequestParam @Nullable String seconds) throws IOException {
+    long most = Pause.LENGTH_MAX.toSeconds();
+    Duration length = Duration.ofSeconds(Parameters.number("seconds", seconds, 0, most));
+    return new PauseView(Instant.now().plus(length), service.pause(length));
+  }
+
+  @DeleteMapping
+  @ResponseStatus(HttpStatus.NO_CONTENT)
+  void end() throws IOException {
+    int _ = service.pause(Duration.ZERO);
+  }
+
+  record PauseView(Instant until, int running) {}
+}

@@ -1,0 +1,132 @@
+package io.grapevine.work.runner;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.os.Kernel32;
+import io.grapevine.os.OperatingSystem;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * One way to keep the machine from sleeping when it is idle. The system releases such a lock when
+ * this process ends, however it ends. One thread must both acquire and release it.
+ */
+interface WakeLock {
+  /**
+   * Acquires the lock, within some seconds.
+   *
+   * @return releases it
+   * @throws IOException with the reason, if the system lacks this way or refuses it
+   */
+  Runnable acquire() throws IOException;
+
+  /** What the lock is called in a finding of the doctor. */
+  String name();
+
+  /** The ways of this system, the best first. */
+  static List<WakeLock> ofThisSystem() {
+    return switch (OperatingSystem.CURRENT) {
+      case WINDOWS -> List.of(new ExecutionState());
+      case MACOS -> List.of(new Wrapper(List.of("/usr/bin/caffeinate", "-i")));
+      // Desktops ignore an "idle" lock, but polkit refuses a "sleep" lock outside of a session.
+      case LINUX, OTHER -> List.of(systemd("sleep:idle"), systemd("idle"));
+    };
+  }
+
+  private static WakeLock systemd(String what) {
+    return new Wrapper(
+        List.of("systemd-inhibit", "--what=" + what, "--who=Grapevine", "--why=It runs jobs"));
+  }
+
+  /**
+   * A program that holds the lock while a command runs. That command is {@code cat} on a pipe from
+   * this process: its echo proves that the lock was granted, and it ends when the pipe closes.
+   */
+  record Wrapper(List<String> words) implements WakeLock {
+    private static final int ANSWER_SECONDS = 10;
+    private static final int REASON_BYTES_MAX = 200;
+    private static final int PROBE = 0;
+
+    @Override
+    public String name() {
+      return String.join(" ", words.subList(0, 2));
+    }
+
+    @Override
+    public Runnable acquire() throws IOException {
+      List<String> command = new ArrayList<>(words);
+      command.add("cat");
+      Process process;
+      try {
+        process = new ProcessBuilder(command).redirectErrorStream(true).start();
+      } catch (IOException missing) {
+        throw new IOException("it is not installed", missing);
+      }
+      CompletableFuture<Boolean> isGranted = new CompletableFuture<>();
+      var _ =
+          isGranted
+              .completeOnTimeout(false, ANSWER_SECONDS, TimeUnit.SECONDS)
+              .thenAccept(granted -> endUnless(granted, process));
+      try {
+        awaitEcho(process);
+        isGranted.complete(true);
+        return process::destroy;
+      } finally {
+        isGranted.complete(false);
+      }
+    }
+
+    private static void endUnless(boolean isGranted, Process process) {
+      if (!isGranted) {
+        process.destroyForcibly();
+      }
+    }
+
+    private static void awaitEcho(Process process) throws IOException {
+      try {
+        process.getOutputStream().write(PROBE);
+        process.getOutputStream().flush();
+      } catch (IOException ended) {
+        // Its output says why.
+      }
+      InputStream output = process.getInputStream();
+      byte[] said = new byte[REASON_BYTES_MAX];
+      int length = 0;
+      for (int next = output.read(); next != PROBE; next = output.read()) {
+        if (next < 0) {
+          String reason = new String(said, 0, length, UTF_8).strip();
+          throw new IOException(reason.lines().findFirst().orElse("it does not answer"));
+        } else if (length < said.length) {
+          said[length++] = (byte) next;
+        }
+      }
+    }
+  }
+
+  /** The request of a thread to Windows. */
+  record ExecutionState() implements WakeLock {
+    private static final int ES_CONTINUOUS = 0x80000000;
+    private static final int ES_SYSTEM_REQUIRED = 1;
+
+    @Override
+    public String name() {
+      return "SetThreadExecutionState";
+    }
+
+    @Override
+    public Runnable acquire() throws IOException {
+      if (!set(ES_CONTINUOUS | ES_SYSTEM_REQUIRED)) {
+        throw new IOException("Windows refuses it");
+      }
+      return () -> set(ES_CONTINUOUS);
+    }
+
+    private boolean set(int flags) {
+      return Kernel32.call(name(), flags).isTrue();
+    }
+  }
+}
