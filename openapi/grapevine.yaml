@@ -3048,7 +3048,22 @@ components:
         lacksProgram:
           type: boolean
           description: Whether the remedy is to install the program.
-      required: [text, remedy, lacksProgram]
+        machines:
+          type: object
+          description: The obstacle of each machine, by its peer id.
+          additionalProperties:
+            type: object
+            properties:
+              name: {type: string}
+              state:
+                type: string
+                description: For people, to follow the name, such as "is off".
+              kind:
+                type: string
+                description: The first three go away by themselves. PASSING is for a machine that is off or paused.
+                enum: [BUSY, SILENT, PASSING, NOT_TRUSTED, NOT_LENT, NO_PROGRAM, ONLY_CONTAINERS, OTHER_SYSTEM, TOO_SMALL]
+            required: [name, state, kind]
+      required: [text, remedy, lacksProgram, machines]
 
     Invitation:
       type: object

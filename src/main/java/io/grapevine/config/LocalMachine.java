@@ -5,6 +5,7 @@ import io.grapevine.coordination.LocalHostName;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.Attributes;
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.os.Platform;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
@@ -13,7 +14,6 @@ import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -62,8 +62,8 @@ public final class LocalMachine {
     TreeMap<String, String> values = new TreeMap<>();
 
     values.put("memory-mb", Long.toString(memoryBytes >> 20));
-    values.put("os", System.getProperty("os.name", "unknown").toLowerCase(Locale.ROOT));
-    values.put("arch", System.getProperty("os.arch", "unknown").toLowerCase(Locale.ROOT));
+    values.put("os", Platform.CURRENT.os());
+    values.put("arch", Platform.CURRENT.arch());
     values.putAll(NvidiaGpus.attributes());
     values.putAll(configured);
     if (values.put("cpus", Integer.toString(processors)) != null) {

@@ -3,6 +3,7 @@ package io.grapevine.config;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.grapevine.job.Attributes;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -15,6 +16,9 @@ final class NvidiaGpus {
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
 
   private static final int REPORT_BYTES_MAX = 16 << 10;
+
+  /** WSL has the program in a folder that the {@code PATH} of a service lacks. */
+  private static final String IN_WSL = "/usr/lib/wsl/lib/nvidia-smi";
 
   private NvidiaGpus() {}
 
@@ -42,9 +46,10 @@ final class NvidiaGpus {
   }
 
   private static String report() {
+    String program = new File(IN_WSL).canExecute() ? IN_WSL : "nvidia-smi";
     try {
       Process process =
-          new ProcessBuilder("nvidia-smi", "--query-gpu=name", "--format=csv,noheader")
+          new ProcessBuilder(program, "--query-gpu=name", "--format=csv,noheader")
               .redirectError(ProcessBuilder.Redirect.DISCARD)
               .start();
       try (InputStream out = process.getInputStream()) {

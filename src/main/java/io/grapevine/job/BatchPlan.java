@@ -1,5 +1,6 @@
 package io.grapevine.job;
 
+import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,14 @@ public interface BatchPlan {
   /** Whether a submitted item needs a share for itself, however short the other items are. */
   default boolean isAlone(String item) {
     return false;
+  }
+
+  /**
+   * The only worker that may have a submitted item; empty for any. Such an item gets a share for
+   * itself, and waits for that worker until the batch is cancelled or expires.
+   */
+  default Optional<PeerId> worker(String item) {
+    return Optional.empty();
   }
 
   /** How far the batch may grow. The methods below matter only if it may. */

@@ -94,6 +94,9 @@ final class ActiveBatch extends ActiveJob {
   /** Workers that have delivered a share. */
   private final Set<PeerId> workers = new LinkedHashSet<>();
 
+  /** For each item that only one worker may have, that worker. */
+  private final Map<Integer, PeerId> pinned = new LinkedHashMap<>();
+
   /** For each item that waits for a retry, the worker at which it failed. */
   private final Map<Integer, PeerId> failedAt = new LinkedHashMap<>();
 
@@ -139,7 +142,12 @@ final class ActiveBatch extends ActiveJob {
     this.frontier = new Frontier(plan, ShareFormat.items(spec.payload()));
     this.tally = new ItemTally(spec, frontier.items().size());
     for (int item = 1; item <= tally.items(); item++) {
-      if (plan.isAlone(frontier.items().get(item - 1).text())) {
+      String text = frontier.items().get(item - 1).text();
+      PeerId worker = plan.worker(text).orElse(null);
+      if (worker != null) {
+        pinned.put(item, worker);
+      }
+      if (worker != null || plan.isAlone(text)) {
         tally.keepAlone(item);
       }
     }
@@ -186,9 +194,20 @@ final class ActiveBatch extends ActiveJob {
     return !effects.isBehind()
         && slotsWanted() > 0
         && worker.isAllowed(spec)
+        && (pinned.isEmpty() || queue.canCut(item -> mayRunAt(item, worker.id())))
         && !(hasTried(worker.id()) && isAnotherPresent(worker, now))
         // More shares would only pile up behind one that it declined a moment ago.
         && !dispatcher.pausesFor(worker.id(), Kind.of(spec), open.keySet());
+  }
+
+  private boolean mayRunAt(int item, PeerId worker) {
+    return pinned.getOrDefault(item, worker).equals(worker);
+  }
+
+  /** A faster worker cannot take over an item that is pinned to a slower one. */
+  @Override
+  public boolean isPredictable() {
+    return pinned.isEmpty();
   }
 
   private boolean isAnotherPresent(KnownWorker worker, Instant now) {
@@ -205,9 +224,11 @@ final class ActiveBatch extends ActiveJob {
         && queue.allMatch(item -> hasFailedAt(item, worker));
   }
 
+  /** In a batch with pinned items, a failure never keeps an item from a worker that may have it. */
   private boolean hasFailedAt(int item, PeerId worker) {
-    return Objects.equals(failedAt.get(item), worker)
-        || Objects.equals(refusedAt.get(frontier.group(item)), worker);
+    return pinned.isEmpty()
+        && (Objects.equals(failedAt.get(item), worker)
+            || Objects.equals(refusedAt.get(frontier.group(item)), worker));
   }
 
   /**
@@ -219,7 +240,8 @@ final class ActiveBatch extends ActiveJob {
    */
   JobSpec cut(JobId shareId, PeerId worker, int slots, int itemsMax) {
     Instant now = effects.now();
-    List<BatchItem> items = queue.cut(slots, itemsMax, item -> hasFailedAt(item, worker));
+    List<BatchItem> items =
+        queue.cut(slots, itemsMax, item -> !mayRunAt(item, worker) || hasFailedAt(item, worker));
     items.forEach(item -> failedAt.remove(item.number()));
     Duration limit = spec.options().attemptTimeout();
     JobSpec share =

@@ -215,6 +215,50 @@ class RunCommandIT {
   }
 
   @Test
+  void onAllPrintsALineForTheMachineWhetherItCanRunTheCommandOrNot() throws Exception {
+    Ended ran = run("run", "--on", "all", "sh", "-c", "echo first; echo I am {machine}");
+    Ended refused = run("run", "--on", "all", "no-such-program");
+
+    assertThat(ran.out()).as(ran.errors()).matches("box +exit 0 .* s +I am box\n");
+    assertThat(ran.exitCode()).isZero();
+    assertThat(refused.out()).matches("box +not run +has no program no-such-program\n");
+    assertThat(refused.exitCode()).isEqualTo(1);
+  }
+
+  @Test
+  void pauseEndsACommandWhichStartsAgainAfterwards() throws Exception {
+    // A workspace is reset for each start, and its home directory is not.
+    String script = "cd; [ -e began ] && exec rm began; : >began; : >\"$OLDPWD/$0\"; sleep 600";
+    Process command = launch("laptop", "run", "sh", "-c", script, "before-the-pause");
+    awaitFile("before-the-pause");
+    try {
+      assertThat(end(launch("box", "pause", "2h")).out()).contains("paused until", "(1 job)");
+      await()
+          .atMost(PATIENCE)
+          .until(
+              () ->
+                  !Objects.requireNonNull(peers.get("box"))
+                      .getBean(Peer.class)
+                      .coordination()
+                      .isWorking());
+      await()
+          .atMost(PATIENCE)
+          .until(
+              () ->
+                  coordination("laptop").workers().stream()
+                      .anyMatch(it -> it.pausedUntil().isPresent()));
+      assertThat(run("members").out()).containsPattern("box +paused until");
+    } finally {
+      assertThat(end(launch("box", "pause", "--off")).exitCode()).isZero();
+    }
+
+    Ended ended = end(command);
+    assertThat(ended.errors()).contains("starts again on box: The owner has paused this machine.");
+    assertThat(ended.exitCode()).isZero();
+    awaitThatOnlyTheBoxAnnouncesRuns();
+  }
+
+  @Test
   void bytesThatAreNotUtf8AndTheUmaskArrive() throws Exception {
     String caller = "umask 027; export V=$(printf 'v\\374'); exec \"$@\" \"$(printf 'a\\374')\" ''";
     String script = "printf '%s|' \"$V\" \"$@\" $(umask) >bytes";

@@ -29,6 +29,7 @@ import io.grapevine.testing.Settings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -58,6 +59,28 @@ class ActiveBatchTest {
       assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1, 100))).containsExactly(item(number));
       assertThat(batch.slotsWanted()).isEqualTo(3 - number);
     }
+  }
+
+  @Test
+  void pinnedItemGoesToItsWorkerOnlyAlsoAfterAFailureThere() {
+    ActiveBatch batch =
+        batch(
+            "1\n2",
+            new BatchPlan() {
+              @Override
+              public Optional<PeerId> worker(String item) {
+                return Optional.of(peer(Integer.parseInt(item)));
+              }
+            });
+    batch.start();
+
+    assertThat(batch.mayStartAt(new KnownWorker(peer(3)), START)).isFalse();
+    JobSpec lost = batch.cut(job(shares++), peer(2), 1, 100);
+    assertThat(itemsOf(lost)).containsExactly(item(2));
+    assertThat(batch.mayStartAt(new KnownWorker(peer(2)), START)).isFalse();
+    read(batch, failed(lost, peer(2)));
+    assertThat(batch.mayStartAt(new KnownWorker(peer(2)), START)).isTrue();
+    assertThat(itemsOf(batch.cut(job(shares++), peer(2), 1, 100)).getFirst().number()).isEqualTo(2);
   }
 
   @Test

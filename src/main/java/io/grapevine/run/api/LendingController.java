@@ -137,7 +137,7 @@ final class LendingController {
         .waitReason(job.id())
         .filter(_ -> job.spec().type().equals(Lending.TYPE))
         .map(reason -> Obstacles.of(job, isNamed, reason, members.members(), service))
-        .orElse(new Obstacles("", "", false));
+        .orElse(Obstacles.NONE);
   }
 
   private static Path existing(String path) {

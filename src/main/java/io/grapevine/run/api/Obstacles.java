@@ -11,11 +11,13 @@ import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.worker.Lack;
 import io.grapevine.run.worker.Lending;
-import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -27,13 +29,20 @@ import java.util.stream.Collectors;
  * @param text such as "gpu-box is busy, attic is off, nas has no GPU"
  * @param remedy what to do, if no machine will ever take the run as things are; else empty
  * @param lacksProgram whether the remedy is to install the program
+ * @param machines the obstacle of each machine, by its peer id
  */
-record Obstacles(String text, String remedy, boolean lacksProgram) {
+record Obstacles(String text, String remedy, boolean lacksProgram, Map<String, Machine> machines) {
+  /** The answer for a job that does not wait. */
+  static final Obstacles NONE = new Obstacles("", "", false, Map.of());
+
   private static final String TRUST = "To trust it with your files, run here: grapevine trust ";
 
   /** The kinds of obstacle that have different remedies. */
   enum Kind {
-    /** It goes away by itself, as when the machine is off or busy. */
+    BUSY,
+    /** The machine is connected, and has not answered. */
+    SILENT,
+    /** Another one that goes away by itself, as when the machine is off or paused. */
     PASSING,
     NOT_TRUSTED,
     NOT_LENT,
@@ -48,7 +57,7 @@ record Obstacles(String text, String remedy, boolean lacksProgram) {
     static Machine of(String name, Refusal refusal) {
       String detail = refusal.detail();
       return switch (refusal.reason()) {
-        case BUSY -> new Machine(name, "is busy", Kind.PASSING);
+        case BUSY -> new Machine(name, "is busy", Kind.BUSY);
         case SHUTTING_DOWN -> new Machine(name, "is about to stop", Kind.PASSING);
         case NOT_ALLOWED -> notLent(name);
         case UNSUITABLE -> unsuitable(name, refusal);
@@ -107,7 +116,7 @@ record Obstacles(String text, String remedy, boolean lacksProgram) {
             .thenComparing(id -> !connected.contains(id))
             .thenComparing(service.names()::label);
 
-    List<Machine> machines = new ArrayList<>();
+    Map<String, Machine> machines = new LinkedHashMap<>();
     String untrusted = "";
     for (PeerId id : members.stream().sorted(nearestFirst).toList()) {
       String name = service.names().label(id);
@@ -125,7 +134,7 @@ record Obstacles(String text, String remedy, boolean lacksProgram) {
       }
       // Few machines lend to themselves, so that is not worth a word.
       if (isNamed ? isAllowed : !id.equals(self) || machine.kind() != Kind.NOT_LENT) {
-        machines.add(machine);
+        machines.put(id.toString(), machine);
       }
     }
     return of(machines, service.names().find(job.requester()).orElse("NAME"), untrusted);
@@ -142,7 +151,9 @@ record Obstacles(String text, String remedy, boolean lacksProgram) {
       return new Machine(name, "is not a worker", Kind.NOT_LENT);
     }
     boolean isBusy = reason.cause() == Cause.BUSY || reason.cause() == Cause.BETTER_WORKER;
-    return new Machine(name, isBusy ? "is busy" : "has not answered yet", Kind.PASSING);
+    return isBusy
+        ? new Machine(name, "is busy", Kind.BUSY)
+        : new Machine(name, "has not answered yet", Kind.SILENT);
   }
 
   /**
@@ -150,7 +161,8 @@ record Obstacles(String text, String remedy, boolean lacksProgram) {
    *
    * @param untrusted the name of a machine that lends and is not trusted, or empty
    */
-  static Obstacles of(List<Machine> machines, String requester, String untrusted) {
+  static Obstacles of(Map<String, Machine> byId, String requester, String untrusted) {
+    Collection<Machine> machines = byId.values();
     String text = String.join(", ", machines.stream().map(it -> it.name + " " + it.state).toList());
     Set<Kind> kinds = machines.stream().map(Machine::kind).collect(Collectors.toSet());
     String lend = "grapevine lend --to " + requester;
@@ -158,22 +170,22 @@ record Obstacles(String text, String remedy, boolean lacksProgram) {
     if (machines.isEmpty()) {
       text = "there is no other machine";
       remedy = "Add one with grapevine invite, or use this one: " + lend;
-    } else if (kinds.contains(Kind.PASSING)) {
+    } else if (!Collections.disjoint(kinds, EnumSet.of(Kind.BUSY, Kind.SILENT, Kind.PASSING))) {
       remedy = "";
     } else if (!untrusted.isEmpty()) {
       remedy = TRUST + untrusted;
     } else if (kinds.contains(Kind.NO_PROGRAM)) {
       remedy =
           "Install it there, or use --image. One outside the system's folders needs lend --read.";
-      return new Obstacles(text, remedy, true);
+      return new Obstacles(text, remedy, true, byId);
     } else if (EnumSet.of(Kind.NOT_LENT, Kind.NOT_TRUSTED).containsAll(kinds)) {
       remedy = "On the machine that is to do the work, run: " + lend;
       remedy += kinds.contains(Kind.NOT_TRUSTED) ? "\n" + TRUST + "NAME" : "";
     } else if (kinds.contains(Kind.ONLY_CONTAINERS)) {
       remedy = "Add --image NAME, or start that peer as another user than root.";
     } else if (kinds.contains(Kind.OTHER_SYSTEM)) {
-      remedy = "If the command works there too, add --os any.";
+      remedy = "Lend a machine of the system that it needs.";
     }
-    return new Obstacles(text, remedy, false);
+    return new Obstacles(text, remedy, false, byId);
   }
 }

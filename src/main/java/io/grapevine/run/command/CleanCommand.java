@@ -74,7 +74,8 @@ record CleanCommand(Terminal terminal, PeerClient peer) {
   /** Those that are named; else the trusted ones that are lent now or have had this project. */
   private Set<String> machines(Arguments arguments, KnownWorkspaces known) throws IOException {
     Set<String> machines = new LinkedHashSet<>();
-    for (String names : arguments.all(RunOption.ON)) {
+    boolean isOnAll = EveryMachine.isAskedBy(arguments);
+    for (String names : isOnAll ? List.<String>of() : arguments.all(RunOption.ON)) {
       for (String name : names.split(",", -1)) {
         machines.add(MemberCommands.peerId(name, peer));
       }

@@ -13,6 +13,7 @@ import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.os.Platform;
 import io.grapevine.run.folder.FolderMerge;
 import io.grapevine.run.folder.FolderMerge.Outcome;
 import io.grapevine.run.folder.RunChanges;
@@ -113,6 +114,9 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     boolean isFresh = run.arguments().has(RunOption.FRESH);
     lines.addAll(isFresh ? List.of() : workspaces.missedBy(result, !run.isDetached));
     lines.addAll(report.warnings());
+    lines.addAll(
+        CompiledFiles.among(outcome.changes(), run.project)
+            .warnings("this machine", Platform.CURRENT, run.project));
     List<String> out = new RunRequest(run.arguments(), run.items, run.project).out(0);
     List<String> unmatched = unmatched(run, out, result);
     if (!unmatched.isEmpty()) {

@@ -38,7 +38,7 @@ public final class RunCommandSet implements CommandSet {
   public List<String> complete(String kind, Terminal terminal) throws IOException {
     return switch (kind) {
       case "RUN", "[RUN]", "RUN ...", "[RUN ...]" -> latestRuns(terminal);
-      case "SYSTEM" -> List.of("any", "linux");
+      case "SYSTEM" -> List.of("any", "linux", "macos", "windows");
       default -> List.of();
     };
   }

@@ -52,8 +52,6 @@ final class RunCommands {
   }
 
   int run(Arguments arguments) throws IOException {
-    char separator = arguments.has(RunOption.NULL) ? 0 : '\n';
-    Items items = Items.parse(arguments.all(RunOption.EACH), terminal.in(), separator);
     Project project = Project.around(terminal.folder(), terminal.home());
     if (arguments.has(RunOption.DRY_RUN)) {
       RunRecord unsaved = new RunRecord(0, Path.of(""));
@@ -62,29 +60,19 @@ final class RunCommands {
       new RunFiles(terminal, peer, unsaved).print();
       return Command.DONE;
     }
+    Map<String, String> machines =
+        EveryMachine.isAskedBy(arguments) ? EveryMachine.find(arguments, terminal, peer) : Map.of();
+    char separator = arguments.has(RunOption.NULL) ? 0 : '\n';
+    Items items =
+        machines.isEmpty()
+            ? Items.parse(arguments.all(RunOption.EACH), terminal.in(), separator)
+            : EveryMachine.items(machines);
     RunRequest request = new RunRequest(arguments, items, project);
     Map<String, String> variables = request.variables(terminal);
-    request.requireValidCommands(variables);
-    RunTerminal.requireValid(arguments);
-    if (!arguments.has(RunOption.YES)) {
-      request.requireReachablePaths(terminal.home());
-    }
-    for (String earlier : arguments.all(RunOption.AFTER)) {
-      find(List.of(earlier));
-    }
+    requireValid(arguments, request, variables);
     Optional<RunRecord> namesake = holderOfName(arguments);
     if (namesake.isPresent()) {
-      RunRecord earlier = namesake.get();
-      int code = earlier.isClosed() ? earlier.exitCode : Command.DONE;
-      terminal.say(
-          earlier
-              + " has that name, and was started before; "
-              + (code == 0
-                  ? "nothing to do"
-                  : "it did not succeed. To try again: grapevine retry " + earlier.number));
-      json.print(earlier);
-      new Collector(terminal, peer).ensure();
-      return code;
+      return reportNamesake(namesake.get());
     }
     RunAttachment.requireFreePorts(terminal, peer, arguments);
     peer.requireRunning();
@@ -94,6 +82,7 @@ final class RunCommands {
     run.words = arguments.words();
     run.peer = peer.location();
     run.items = items;
+    run.machines = List.copyOf(machines.keySet());
     run.pending = IntStream.range(0, items.count()).boxed().toList();
     return start(
         run,
@@ -108,6 +97,31 @@ final class RunCommands {
             new RunStarter(terminal, peer, status).start(run, variables);
           }
         });
+  }
+
+  private void requireValid(Arguments arguments, RunRequest request, Map<String, String> variables)
+      throws IOException {
+    request.requireValidCommands(variables);
+    RunTerminal.requireValid(arguments);
+    if (!arguments.has(RunOption.YES)) {
+      request.requireReachablePaths(terminal.home());
+    }
+    for (String earlier : arguments.all(RunOption.AFTER)) {
+      find(List.of(earlier));
+    }
+  }
+
+  private int reportNamesake(RunRecord earlier) throws IOException {
+    int code = earlier.isClosed() ? earlier.exitCode : Command.DONE;
+    terminal.say(
+        earlier
+            + " has that name, and was started before; "
+            + (code == 0
+                ? "nothing to do"
+                : "it did not succeed. To try again: grapevine retry " + earlier.number));
+    json.print(earlier);
+    new Collector(terminal, peer).ensure();
+    return code;
   }
 
   /** Without a number, the shell is an ordinary run. */
@@ -166,7 +180,7 @@ final class RunCommands {
     }
     String ended = run.id;
     List<Integer> again = run.items.isSweep() ? new SweepTable(run).unfinished() : List.of(0);
-    if (again.isEmpty() || (!run.items.isSweep() && run.exitCode == 0)) {
+    if (again.isEmpty() || run.exitCode == 0) {
       terminal.say(run + " has succeeded; nothing to do");
       json.print(run);
       return Command.DONE;
@@ -223,7 +237,7 @@ final class RunCommands {
         return Command.DONE;
       }
       if (run.items.isSweep() && !run.id.isEmpty()) {
-        status.say(run + ": " + Words.count(run.pending.size(), "item") + "; " + run.sent);
+        status.say(run + ": " + run.countOfItems(run.pending.size()) + "; " + run.sent);
       }
       Terminal shown = terminalForOutput();
       RunFollower follower = new RunFollower(shown, peer, run, RunFollower.Role.OWNER, status);
@@ -276,7 +290,9 @@ final class RunCommands {
       } else {
         peer.requireRunning();
         lookAt(run);
-        if (run.items.isSweep()) {
+        if (!run.machines.isEmpty()) {
+          new EveryMachine(run).printLogs(output.terminal());
+        } else if (run.items.isSweep()) {
           terminal.say(
               "the output of the items is in "
                   + run.folder.resolve(run.name()).resolve(ItemLogs.FOLDER));

@@ -224,7 +224,10 @@ final class RunFiles {
             hasResults
                 ? new SweepResults(terminal, peer, run).withoutResults(snapshot.tree())
                 : snapshot.tree());
-    ItemFiles items = new ItemFiles(project, run.items, run.arguments().operands(), all, listing);
+    // A file that is named like a machine is not that machine's alone.
+    List<String> words = new ArrayList<>(run.arguments().operands());
+    words.addAll(EveryMachine.names(run));
+    ItemFiles items = new ItemFiles(project, run.items, words, all, listing);
     List<Tree> trees = new ArrayList<>(List.of(items.shared()));
     List<Integer> owners = new ArrayList<>();
     for (int item : run.pending) {

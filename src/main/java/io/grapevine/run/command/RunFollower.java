@@ -5,8 +5,10 @@ import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.job.StopSignal;
+import io.grapevine.os.Platform;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -45,6 +47,7 @@ final class RunFollower {
 
   private @Nullable RunOutput output;
   private @Nullable RunTerminal remote;
+  private @Nullable EveryMachine machines;
   private int attempt;
 
   RunFollower(Terminal terminal, PeerClient peer, RunRecord run, Role role, StatusLine status) {
@@ -114,6 +117,9 @@ final class RunFollower {
     }
     if (!run.items.isSweep()) {
       showAttempt(watch.job());
+    } else if (!run.machines.isEmpty()) {
+      machines = machines == null ? new EveryMachine(run) : machines;
+      machines.printNews(terminal.out(), status);
     }
     if (run.isClosed()) {
       return;
@@ -141,8 +147,11 @@ final class RunFollower {
         continue;
       }
       String machine = one.path("workerName").asString(one.path("worker").asString(""));
+      String worker = one.path("worker").asString("");
+      Optional<Lender> lender = role == Role.SILENT ? Optional.empty() : lender(worker);
+      String where = machine + lender.map(RunFollower::ifForeign).orElse("");
       if (attempt == 0 && role == Role.OWNER) {
-        status.say(run + " on " + machine + "; " + run.sent + RunAttachment.describe(run));
+        status.say(run + " on " + where + "; " + run.sent + RunAttachment.describe(run));
       } else if (attempt == 0 && role == Role.READER && watch.isRunning()) {
         String attached = RunAttachment.describe(run);
         status.say(attached.isEmpty() ? "" : run + attached);
@@ -153,11 +162,14 @@ final class RunFollower {
         output.endLine();
         JsonNode before = job.path("attempts").path(attempt - 1);
         String why = before.path("detail").asString("");
-        status.say(run + " starts again on " + machine + (why.isEmpty() ? "" : ": " + why));
+        status.say(run + " starts again on " + where + (why.isEmpty() ? "" : ": " + why));
       }
       if (role == Role.OWNER && !run.arguments().has(RunOption.FRESH)) {
-        String worker = one.path("worker").asString("");
         new KnownWorkspaces(terminal, run.project).missingAt(worker, machine).forEach(status::say);
+      }
+      if (lender.isPresent()) {
+        Platform there = lender.get().platform(run.arguments().has(RunOption.IMAGE));
+        run.compiled.warnings(machine, there, run.project).forEach(status::say);
       }
       attempt = number;
     }
@@ -171,6 +183,15 @@ final class RunFollower {
         output.passInput(() -> remote == null || !remote.hasTyped());
       }
     }
+  }
+
+  private Optional<Lender> lender(String peerId) throws IOException {
+    return Lender.all(peer).stream().filter(it -> it.peerId().equals(peerId)).findAny();
+  }
+
+  /** Such as " (Linux on amd64)", if the machine differs from this one in that. */
+  private static String ifForeign(Lender machine) {
+    return machine.platform().runsOn(Platform.CURRENT) ? "" : " (" + machine.platform() + ")";
   }
 
   /** Ends this command, and not the run. */

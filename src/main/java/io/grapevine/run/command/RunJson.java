@@ -118,6 +118,7 @@ record RunJson(Terminal terminal, PeerClient peer) {
     sweep.put("items", run.items.count());
     sweep.put("done", run.items.count() - new SweepTable(run).unfinished().size());
     sweep.put("table", run.folder.resolve(run.name()).resolve(SweepTable.FILE));
+    sweep.put("machines", run.machines.isEmpty() ? null : new EveryMachine(run).toJson());
     sweep.put("files", result(run).get("files"));
     return sweep;
   }

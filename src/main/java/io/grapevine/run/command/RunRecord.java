@@ -6,6 +6,7 @@ import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.UsageException;
+import io.grapevine.cli.client.Words;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.files.Disk;
 import io.grapevine.files.Tree;
@@ -87,6 +88,15 @@ final class RunRecord {
 
   /** The items that its job or batch has, in their order there. */
   List<Integer> pending = List.of();
+
+  /** With {@code --on all}, the peer id of the machine of each item; otherwise empty. */
+  List<String> machines = List.of();
+
+  /** Why only some machines can take it, for people; see {@link Portability#reason}. */
+  String restriction = "";
+
+  /** The compiled files that it has sent. */
+  CompiledFiles compiled = CompiledFiles.NONE;
 
   /** The variables for the command, only while it waits for another run. */
   Map<String, String> variables = Map.of();
@@ -200,6 +210,11 @@ final class RunRecord {
   /** The name of a sweep's folder, and the suffix of a file that could not have its own name. */
   String name() {
     return "run-" + number;
+  }
+
+  /** Such as "14 items", or "3 machines" with {@code --on all}. */
+  String countOfItems(int count) {
+    return Words.count(count, machines.isEmpty() ? "item" : "machine");
   }
 
   @Override
@@ -423,6 +438,9 @@ final class RunRecord {
       sentTree = null;
     }
     id = json.path("id").asString("");
+    machines = Json.strings(json.path("machines"));
+    restriction = json.path("restriction").asString("");
+    compiled = CompiledFiles.of(json.path("compiled"));
     sent = json.path("sent").asString("");
     withSize = json.path("withSize").asLong(0);
     startedAt = Instant.ofEpochSecond(json.path("startedAt").asLong(0));
@@ -445,6 +463,9 @@ final class RunRecord {
     json.put("peer", peer);
     json.put("items", items.lists());
     json.put("pending", pending);
+    json.put("machines", machines);
+    json.put("restriction", restriction);
+    json.put("compiled", compiled.toJson());
     json.put("variables", variables);
     json.put("id", id);
     json.put("sent", sent);

@@ -51,7 +51,8 @@ final class RunRequest {
     }
     putNumber("cpus", RunOption.CPUS, 1);
     if (items.isSweep()) {
-      needs.put("items", items.count());
+      // With --on all, an item shares its machine with no other one.
+      needs.put("items", EveryMachine.isAskedBy(arguments) ? 1 : items.count());
     }
     putNumber("gpus", RunOption.GPU, 0);
     putNumber("retries", RunOption.RETRIES, 0);
@@ -59,16 +60,10 @@ final class RunRequest {
       needs.put("memoryMb", megabytes(arguments.all(RunOption.MEMORY).getLast()));
     }
     arguments.value(RunOption.IMAGE).ifPresent(image -> needs.put("image", image));
-    String system = arguments.value(RunOption.OS).orElse("").toLowerCase(Locale.ROOT);
-    if (system.isEmpty() && !arguments.has(RunOption.IMAGE) && !arguments.has(RunOption.ON)) {
-      needs.put("os", System.getProperty("os.name").toLowerCase(Locale.ROOT));
-      needs.put("arch", System.getProperty("os.arch"));
-    } else if (!system.isEmpty() && !system.equals("any")) {
-      needs.put("os", system);
-    }
+    var _ = Portability.named(arguments); // A wrong value is refused before any file is sent.
     List<String> texts = new ArrayList<>(arguments.operands());
     texts.addAll(arguments.all(RunOption.ENV));
-    if (!arguments.has(RunOption.YES)) {
+    if (!arguments.has(RunOption.YES) && !EveryMachine.isAskedBy(arguments)) {
       placeholders.requireUsedIn(texts);
     }
     out(0);
@@ -175,7 +170,7 @@ final class RunRequest {
     long total = 0;
     int common = items.isSweep() ? Json.write(needs).length : 0;
     for (int item = 0; item < items.count(); item++) {
-      List<String> command = placeholders.command(arguments.operands(), item);
+      List<String> command = command(item);
       if (command.isEmpty()) {
         throw new UsageException("An empty item leaves no command. Remove it from the list.");
       }
@@ -289,6 +284,16 @@ final class RunRequest {
     return id.contains("+") ? id.replace('+', '-') : id.replace('-', '+');
   }
 
+  /** The program of an item, and its arguments. */
+  List<String> command(int item) throws UsageException {
+    return placeholders.command(arguments.operands(), item);
+  }
+
+  /** Adds members that all items share. */
+  void require(Map<String, Object> members) {
+    needs.putAll(members);
+  }
+
   /** The payload of an item, without its files. */
   Map<String, Object> payload(int item, Map<String, String> variables) throws IOException {
     Map<String, Object> payload = commonMembers();
@@ -304,7 +309,7 @@ final class RunRequest {
   /** The other members of an item's payload. */
   Map<String, Object> ownMembers(int item, Map<String, String> variables) throws IOException {
     Map<String, Object> payload = new LinkedHashMap<>();
-    payload.put("command", placeholders.command(arguments.operands(), item));
+    payload.put("command", command(item));
     payload.put("env", variablesOf(item, variables));
     if (items.isSweep()) {
       Map<String, String> values = items.item(item);

@@ -31,7 +31,10 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
    */
   void start(RunRecord run, Map<String, String> variables) throws IOException {
     Arguments arguments = run.arguments();
-    List<String> workers = machines(arguments.all(RunOption.ON));
+    List<String> workers =
+        run.machines.isEmpty()
+            ? machines(arguments.all(RunOption.ON))
+            : run.pending.stream().map(run.machines::get).toList();
     List<String> homes = machines(arguments.all(RunOption.HOME));
     String self =
         homes.isEmpty() ? "" : peer.call("GET", "/api/v1/network").path("peerId").asString();
@@ -40,8 +43,9 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     }
     RunFiles files = new RunFiles(terminal, peer, run);
     RunSources sources = files.list();
-    files.upload(sources, status);
     RunRequest request = new RunRequest(arguments, run.items, run.project);
+    Portability portability = examine(run, request, sources, workers);
+    files.upload(sources, status);
     Map<String, Object> body =
         run.items.isSweep()
             ? batch(run, request, files, variables)
@@ -55,10 +59,14 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     if (!headStarts.isEmpty()) {
       options.put("headStarts", headStarts);
     }
-    if (!homes.isEmpty()) {
-      // It must not start before the home has it, since the home would start it again.
-      Object other = Map.of("attribute", "requester", "is", "DIFFERS", "value", self);
-      options.put("requirements", Map.of("hard", List.of(other)));
+    // It must not start before the home has it, since the home would start it again.
+    Object other = Map.of("attribute", "requester", "is", "DIFFERS", "value", self);
+    List<Object> hard = homes.isEmpty() ? List.of() : List.of(other);
+    // A sweep wants all machines, and a preference would keep the others idle towards its end.
+    List<?> soft = run.items.isSweep() ? List.of() : portability.preferences();
+    options.put("requirements", Map.of("hard", hard, "soft", soft));
+    if (!run.machines.isEmpty()) {
+      options.put("delivery", "AT_MOST_ONCE");
     }
     synchronized (SUBMITTING) {
       if (run.isCancelRequested()) {
@@ -72,6 +80,22 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     handOver(run);
   }
 
+  /** Restricts the request to the platforms that suit it, and notes what the user has to know. */
+  private Portability examine(
+      RunRecord run, RunRequest request, RunSources sources, List<String> workers)
+      throws IOException {
+    List<String> command = request.command(run.pending.getFirst());
+    Portability portability =
+        new Portability(run.arguments(), command, run.project, sources, () -> Lender.all(peer));
+    request.require(portability.members());
+    run.restriction = portability.reason();
+    run.compiled = portability.compiled();
+    if (run.isDetached || run.items.isSweep()) {
+      portability.warnings(workers).forEach(status::say);
+    }
+    return portability;
+  }
+
   /** Each item is turned into text at once, which takes a tenth of the memory of its maps. */
   private static Map<String, Object> batch(
       RunRecord run, RunRequest request, RunFiles files, Map<String, String> variables)
@@ -82,6 +106,9 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     for (int item : run.pending) {
       Map<String, Object> own = request.ownMembers(item, variables);
       own.putAll(files.ownMembers(item));
+      if (!run.machines.isEmpty()) {
+        own.put("onlyOn", run.machines.get(item));
+      }
       items.add(Json.Text.of(own));
     }
     return Map.of("common", common, "items", items);

@@ -12,6 +12,7 @@ import io.grapevine.job.StopSignal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -342,6 +343,9 @@ final class RunWatch {
       // The job itself says why it waits, in less detail.
     }
     String text = obstacles.path("text").asString(job.path("waitsFor").asString());
+    if (!run.machines.isEmpty()) {
+      text = new EveryMachine(run).describe(obstacles);
+    }
     isWaiting = !text.isEmpty();
     state = isWaiting ? "waits: " + text : "";
     return obstacles;
@@ -349,6 +353,14 @@ final class RunWatch {
 
   private void explainWait() throws IOException {
     JsonNode obstacles = explain();
+    if (!run.machines.isEmpty()) {
+      hopefulAt = isWaiting ? System.nanoTime() : hopefulAt;
+      Duration waited = Duration.ofNanos(System.nanoTime() - hopefulAt);
+      if (new EveryMachine(run).giveUp(job, obstacles, waited)) {
+        cancel(StopSignal.TERMINATE);
+      }
+      return;
+    }
     String remedy = obstacles.path("remedy").asString("");
     // A run that has begun keeps its place, while the owner of a machine changes things.
     if (remedy.isEmpty() || hasBegun(job)) {
@@ -369,9 +381,20 @@ final class RunWatch {
             .map("\nA machine must lend both to this one and to "::concat)
             .orElse("");
     String text = obstacles.path("text").asString() + "\n" + obstacles.path("remedy").asString();
+    boolean lacksProgram = obstacles.path("lacksProgram").asBoolean();
+    boolean isUnsuitable =
+        lacksProgram
+            || obstacles
+                .path("machines")
+                .valueStream()
+                .anyMatch(machine -> machine.path("kind").asString("").equals("OTHER_SYSTEM"));
+    String advice = isUnsuitable ? run.restriction : "";
+    if (lacksProgram && advice.isEmpty()) {
+      advice = Portability.adviceOnName(run.arguments().operands().getFirst(), run.folder);
+    }
     run.close(
-        obstacles.path("lacksProgram").asBoolean() ? RunRecord.NOT_FOUND : RunRecord.FAILED,
-        run + " cannot start: " + text + home);
+        lacksProgram ? RunRecord.NOT_FOUND : RunRecord.FAILED,
+        run + " cannot start: " + text + (advice.isEmpty() ? "" : "\n" + advice) + home);
   }
 
   private void cancel(StopSignal signal) throws IOException {
@@ -390,7 +413,11 @@ final class RunWatch {
     String outcome = job.path("status").asString();
     int code =
         switch (outcome) {
-          case "CANCELLED" -> RunRecord.CANCELLED;
+          // With --on all, a watch cancels the items of the machines that cannot run them.
+          case "CANCELLED" ->
+              run.machines.isEmpty() || run.isCancelRequested()
+                  ? RunRecord.CANCELLED
+                  : RunRecord.FAILED;
           case "EXPIRED" -> RunRecord.TIMED_OUT;
           default -> RunRecord.FAILED;
         };

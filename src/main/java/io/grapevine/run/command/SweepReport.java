@@ -2,8 +2,10 @@ package io.grapevine.run.command;
 
 import io.grapevine.cli.client.Words;
 import io.grapevine.files.FileNames;
+import io.grapevine.os.Platform;
 import io.grapevine.run.command.SweepTable.Row;
 import io.grapevine.run.folder.SweepMerge.Summary;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -18,22 +20,27 @@ record SweepReport(RunRecord run, Collection<Row> rows, Summary files) {
   /**
    * The first line is like "1000 items on 4 machines; 996 done, 4 failed; see run-10/table.csv".
    */
-  String text() {
-    int count = run.items.count();
+  String text() throws IOException {
+    int count = run.items.count() - (int) rows.stream().filter(row -> !row.counts()).count();
     List<Row> done = rows.stream().filter(Row::isDone).toList();
     List<Row> failed = rows.stream().filter(Row::hasFailed).toList();
     int left = count - done.size() - failed.size();
     long machines = rows.stream().map(Row::machine).filter(it -> !it.isEmpty()).distinct().count();
     List<String> lines = new ArrayList<>();
     lines.add(
-        Words.count(count, "item")
-            + (machines == 0 ? "" : " on " + Words.count(machines, "machine"))
+        run.countOfItems(count)
+            + (machines == 0 || !run.machines.isEmpty()
+                ? ""
+                : " on " + Words.count(machines, "machine"))
             + ("; " + done.size() + " done")
             + (failed.isEmpty() ? "" : ", " + failed.size() + " failed")
             + (left == 0 ? "" : ", " + left + " not run")
             + ("; see " + run.name() + "/" + SweepTable.FILE));
     lines.addAll(aboutFiles());
-    if (!failed.isEmpty()) {
+    lines.addAll(
+        CompiledFiles.among(files.outcome().changes(), run.project)
+            .warnings("this machine", Platform.CURRENT, run.project));
+    if (!failed.isEmpty() && run.machines.isEmpty()) {
       Row first = failed.getFirst();
       lines.add("item " + run.items.folders().get(first.item()) + " " + first.failure());
       lines.add(lackedCaches(first, done));

@@ -509,9 +509,11 @@ final class SweepResults implements SweepMerge.Contents {
     return merge.withoutResults(tree);
   }
 
-  /** Whether every item has succeeded. */
+  /** Whether every item that counts has succeeded. */
   boolean isComplete() {
-    return table.unfinished().isEmpty();
+    long done = table.rows().stream().filter(Row::isDone).count();
+    long ignored = table.rows().stream().filter(row -> !row.counts()).count();
+    return done > 0 && done + ignored == run.items.count();
   }
 
   /** The lines for the user, once the batch is over and collected. */

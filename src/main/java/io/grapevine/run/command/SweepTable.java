@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.Terminal;
-import io.grapevine.cli.client.Words;
 import io.grapevine.files.Disk;
 import io.grapevine.run.console.StandardStream;
 import java.io.BufferedReader;
@@ -36,6 +35,10 @@ final class SweepTable {
 
   static final String DONE = "done";
   static final String NOT_RUN = "not run";
+
+  /** With {@code --on all}, the status of a machine that does not count, since it does not lend. */
+  static final String NOT_LENT = "not lent";
+
   static final String OUT_OF_MEMORY = "out of memory";
 
   private static final List<String> COLUMNS =
@@ -87,7 +90,12 @@ final class SweepTable {
     }
 
     boolean hasFailed() {
-      return !isDone() && !cells.getFirst().equals(NOT_RUN);
+      return !isDone() && counts() && !cells.getFirst().equals(NOT_RUN);
+    }
+
+    /** Whether the item matters for the success of the run. */
+    boolean counts() {
+      return !cells.getFirst().equals(NOT_LENT);
     }
 
     boolean hasResult() {
@@ -224,7 +232,7 @@ final class SweepTable {
     // The peer's numbers, since results may not be here yet. A retry has only the pending items.
     int done = run.items.count() - run.pending.size() + batch.path("succeeded").asInt(0);
     int failed = batch.path("failed").asInt(0);
-    return Words.count(run.items.count(), "item")
+    return run.countOfItems(run.items.count())
         + (": " + done + " done")
         + (failed == 0 ? "" : ", " + failed + " failed")
         + (", " + batch.path("running").asInt(0) + " running");

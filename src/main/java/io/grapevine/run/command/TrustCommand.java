@@ -55,14 +55,16 @@ record TrustCommand(Terminal terminal, PeerClient peer, Function<String, Optiona
   void askBefore(Arguments run) throws IOException {
     JsonNode lenders = peer.call("GET", LENDERS);
     List<String> trusted = new ArrayList<>(Json.strings(lenders.path("trusted")));
-    for (RunOption option : List.of(RunOption.ON, RunOption.HOME)) {
+    boolean isOnAll = EveryMachine.isAskedBy(run);
+    for (RunOption option :
+        isOnAll ? List.<RunOption>of() : List.of(RunOption.ON, RunOption.HOME)) {
       for (String names : run.all(option)) {
         for (String name : names.split(",", -1)) {
           requireTrusted(name, trusted);
         }
       }
     }
-    if (!run.has(RunOption.ON)) {
+    if (isOnAll || !run.has(RunOption.ON)) {
       for (String id : Json.strings(lenders.path("undecided"))) {
         if (!trusted.contains(id)) {
           offer(id);

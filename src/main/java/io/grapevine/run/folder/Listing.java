@@ -44,6 +44,11 @@ public final class Listing {
     public long size() {
       return stamp.size();
     }
+
+    /** Whether it is executable, or the disk has no modes that could tell. */
+    public boolean mayBeExecutable() {
+      return !FileStamp.IS_UNIX || (stamp.mode() & 0100) != 0;
+    }
   }
 
   /** Chooses among the entries of one folder, and reports by itself what it rejects. */

@@ -10,6 +10,7 @@ import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.os.Platform;
 import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.OutputOrder;
 import io.grapevine.run.folder.SnapshotClient;
@@ -142,9 +143,7 @@ final class Execution {
       }
       List<Integer> taken = ports.taken();
       slot.start(job, payload, space, console);
-      for (int port : taken) {
-        supervisor.note("another program on this machine listens on port " + port + " already.");
-      }
+      warnAtStart(taken, space.checkpointOrigin());
     } else {
       console.resume(supervisor);
     }
@@ -161,6 +160,17 @@ final class Execution {
           "exit code %d; retry %d of %d"
               .formatted(status, slot.attempt().starts(), payload.retries()));
       slot.start(job, payload, space, console);
+    }
+  }
+
+  private void warnAtStart(List<Integer> takenPorts, Platform checkpointOrigin) throws IOException {
+    for (int port : takenPorts) {
+      supervisor.note("another program on this machine listens on port " + port + " already.");
+    }
+    if (!checkpointOrigin.equals(Platform.CURRENT)) {
+      supervisor.note(
+          "the files of --keep were written on %s, and this is %s. Add --os if they do not suit it."
+              .formatted(checkpointOrigin, Platform.CURRENT));
     }
   }
 

@@ -48,6 +48,7 @@ record RunPayload(
     int gpus,
     Optional<String> os,
     Optional<String> arch,
+    Optional<String> interpreter,
     boolean stdin,
     Optional<Terminal> terminal,
     boolean mergeErrors,
@@ -116,6 +117,7 @@ record RunPayload(
         json.path("gpus").asInt(0),
         text(json, "os"),
         text(json, "arch"),
+        text(json, "interpreter"),
         json.path("stdin").asBoolean(false),
         json.optional("terminal").map(Terminal::of),
         json.path("mergeErrors").asBoolean(false),
@@ -157,15 +159,17 @@ record RunPayload(
                 hard.add(new Requirement(name, Comparison.USES, amount.toString()));
               }
             });
-    os.ifPresent(name -> hard.add(new Requirement("os", Comparison.EQUALS, name)));
+    os.ifPresent(names -> hard.add(new Requirement("os", Comparison.ONE_OF, names)));
     arch.ifPresent(name -> hard.add(new Requirement("arch", Comparison.EQUALS, name)));
     if (yields) {
       hard.add(new Requirement(Kind.YIELDS, Comparison.EQUALS, pool.orElse("true")));
     }
     if (image.isPresent()) {
       hard.add(new Requirement(CONTAINERS, Comparison.EQUALS, "true"));
-    } else if (isProgramName(command.getFirst())) {
-      hard.add(new Requirement(PROGRAM, Comparison.EQUALS, command.getFirst()));
+    } else {
+      Optional.of(interpreter.orElse(command.getFirst()))
+          .filter(RunPayload::isProgramName)
+          .ifPresent(name -> hard.add(new Requirement(PROGRAM, Comparison.EQUALS, name)));
     }
     return new Requirements(hard, List.of());
   }

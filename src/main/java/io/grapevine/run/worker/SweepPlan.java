@@ -1,7 +1,10 @@
 package io.grapevine.run.worker;
 
 import io.grapevine.job.BatchPlan;
+import io.grapevine.libp2p.peer.PeerId;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The plan of a batch of commands. */
 final class SweepPlan implements BatchPlan {
@@ -12,5 +15,12 @@ final class SweepPlan implements BatchPlan {
   @Override
   public boolean isAlone(String item) {
     return item.contains("\"keep\"") && KEEP.matcher(item).find();
+  }
+
+  @Override
+  public Optional<PeerId> worker(String item) {
+    return item.contains("\"onlyOn\"")
+        ? JsonMapper.shared().readTree(item).path("onlyOn").stringValueOpt().flatMap(PeerId::ofText)
+        : Optional.empty();
   }
 }

@@ -11,6 +11,7 @@ import io.grapevine.files.FileNames;
 import io.grapevine.files.IoAction;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
+import io.grapevine.os.Platform;
 import io.grapevine.run.folder.WorkingCopy;
 import io.grapevine.run.folder.WorkingCopy.Inputs;
 import io.grapevine.work.WorkException;
@@ -44,6 +45,7 @@ final class Workspace {
   private final String homeName;
   private final BlockStore store;
   private final Inputs sent;
+  private Platform checkpointOrigin = Platform.CURRENT;
   private boolean isCold;
 
   /**
@@ -162,8 +164,11 @@ final class Workspace {
   void prepare(Optional<BlobId> checkpoint, Optional<SandboxLevel> ready) throws IOException {
     Tree tree = sent.tree();
     if (checkpoint.isPresent()) {
-      Tree saved = Tree.read(sent.blocks(), checkpoint.get()).filter(this::isKept);
-      tree = tree.filter(path -> !isKept(path)).plus(saved);
+      Tree saved = Tree.read(sent.blocks(), checkpoint.get());
+      checkpointOrigin = CheckpointOrigin.of(saved).orElse(Platform.CURRENT);
+      tree =
+          tree.filter(path -> !isKept(path))
+              .plus(CheckpointOrigin.remove(saved).filter(this::isKept));
     }
     Inputs start = new Inputs(tree, sent.shared(), sent.blocks(), sent.out(), sent.origin());
     if (payload.fresh()) {
@@ -257,6 +262,11 @@ final class Workspace {
 
   /** The folders of {@code keep} as they are now. Any thread may call it while the command runs. */
   Tree checkpoint() throws IOException {
-    return folders.copy(name).read(payload.keep(), store);
+    return CheckpointOrigin.add(folders.copy(name).read(payload.keep(), store), Platform.CURRENT);
+  }
+
+  /** The platform that wrote the checkpoint from which the command starts; this one without any. */
+  Platform checkpointOrigin() {
+    return checkpointOrigin;
   }
 }

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.WorkHandler;
 import java.util.List;
 import java.util.Optional;
@@ -36,6 +37,11 @@ final class GuardedPlan implements BatchPlan {
   @Override
   public boolean isAlone(String item) {
     return guarded(() -> plan.isAlone(item), true);
+  }
+
+  @Override
+  public Optional<PeerId> worker(String item) {
+    return guarded(() -> plan.worker(item), Optional.empty());
   }
 
   @Override

@@ -53,7 +53,7 @@ class LendingTest extends RestTest {
     service.waits(job.id(), new WaitReason(Cause.NO_WORKER, List.of(), List.of(), 1));
 
     assertThat(json(get("/api/v1/jobs/" + job.id() + "/obstacles")).toString())
-        .isEqualTo("{\"text\":\"\",\"remedy\":\"\",\"lacksProgram\":false}");
+        .isEqualTo("{\"text\":\"\",\"remedy\":\"\",\"lacksProgram\":false,\"machines\":{}}");
   }
 
   private HttpResponse<String> put(String json) throws Exception {

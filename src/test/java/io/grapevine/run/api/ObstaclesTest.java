@@ -7,7 +7,9 @@ import io.grapevine.job.RefusalReason;
 import io.grapevine.run.api.Obstacles.Kind;
 import io.grapevine.run.api.Obstacles.Machine;
 import io.grapevine.testing.JobSamples;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ObstaclesTest {
@@ -18,7 +20,8 @@ class ObstaclesTest {
     Machine busy = Machine.of("gpu-box", refusal(RefusalReason.BUSY, "", ""));
 
     assertThat(of(busy, OFF, nas("has no GPU", "no-gpu")))
-        .isEqualTo(new Obstacles("gpu-box is busy, attic is off, nas has no GPU", "", false));
+        .extracting(Obstacles::text, Obstacles::remedy)
+        .containsExactly("gpu-box is busy, attic is off, nas has no GPU", "");
   }
 
   @Test
@@ -44,14 +47,15 @@ class ObstaclesTest {
   @Test
   void passingObstacleLetsTheRunWait() {
     assertThat(of(nas("has no room", "")))
-        .isEqualTo(new Obstacles("nas is not available (has no room)", "", false));
+        .extracting(Obstacles::text, Obstacles::remedy)
+        .containsExactly("nas is not available (has no room)", "");
   }
 
   @Test
-  void machineOfAnotherSystemLeadsToTheOption() {
+  void machineOfAnotherSystemGivesNoHope() {
     Machine mac = Machine.of("mac", refusal(RefusalReason.UNSUITABLE, "in any words", "os"));
 
-    assertThat(of(mac).remedy()).contains("--os any");
+    assertThat(of(mac).remedy()).contains("the system that it needs");
   }
 
   private static Machine nas(String detail, String code) {
@@ -63,6 +67,8 @@ class ObstaclesTest {
   }
 
   private static Obstacles of(Machine... machines) {
-    return Obstacles.of(List.of(machines), "laptop", "");
+    Map<String, Machine> byName = new LinkedHashMap<>();
+    List.of(machines).forEach(machine -> byName.put(machine.name(), machine));
+    return Obstacles.of(byName, "laptop", "");
   }
 }

@@ -139,8 +139,7 @@ class RunRequestTest {
     assertThat(
             request("--memory 1.5G --os any --out ./out/{}/ --each a,b x {}").payload(1, Map.of()))
         .containsEntry("memoryMb", 1536L)
-        .containsEntry("out", List.of("out/b"))
-        .doesNotContainKeys("os", "arch");
+        .containsEntry("out", List.of("out/b"));
   }
 
   @ParameterizedTest

@@ -20,6 +20,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.StopSignal;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.os.Platform;
 import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.OutputRecord;
 import io.grapevine.run.console.StandardStream;
@@ -512,6 +513,21 @@ class RunHandlerTest {
         .ignoreExceptions()
         .until(
             () -> files(checkpoints.values().iterator().next()), Map.of("saved/step", "")::equals);
+  }
+
+  @Test
+  void checkpointOfAnotherPlatformIsNamed() throws Exception {
+    ObjectNode payload = sh("ls -A");
+    payload.putArray("keep").add(".");
+    Context job = new Context(payload);
+    Tree saved = Tree.of(List.of(Tree.Entry.folder("saved")));
+    checkpoints.put(
+        job.attempt().job(), CheckpointOrigin.add(saved, Platform.of("macos", "ppc")).write(store));
+
+    Map<String, String> outputs = outputs(start(job).get());
+
+    assertThat(outputs).containsEntry("stdout", "saved\n");
+    assertThat(outputs.get("stderr")).contains("were written on macOS on ppc");
   }
 
   @Test
