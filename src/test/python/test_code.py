@@ -77,6 +77,33 @@ def write(name, text):
 """
 
 
+class OtherSystemsTest(unittest.TestCase):
+    def run_python(self, script: str) -> str:
+        environment = {**os.environ, "PYTHONPATH": os.pathsep.join(map(os.path.abspath, sys.path))}
+        return subprocess.check_output([sys.executable, "-B", "-c", script], env=environment, text=True).strip()
+
+    def test_client_imports_nothing_that_windows_lacks(self) -> None:
+        self.run_python(
+            "import os, signal, socket, sys, subprocess, concurrent.futures, tempfile, uuid, cloudpickle\n"
+            "sys.modules.update(fcntl=None, resource=None, pwd=None, termios=None)\n"
+            "for it in (os, signal, socket):\n"
+            "    for name in ('fork', 'register_at_fork', 'pread', 'SIGKILL', 'SIGUSR2', 'AF_UNIX'):\n"
+            "        vars(it).pop(name, None)\n"
+            "from grapevine import Executor"
+        )
+
+    def test_paths_of_a_caller_on_windows_lead_into_the_workspace(self) -> None:
+        script = (
+            "import os\n"
+            "from grapevine._mirror import Layout, Mirror, Update\n"
+            "mirror = Mirror()\n"
+            r"mirror._note(Update(b'', (), Layout(((r'C:\shop', '.'),)), {}, {}))"
+            "\n"
+            r"print(os.path.relpath(mirror._relocate(r'C:\shop\api\main.py')))"
+        )
+        self.assertEqual(self.run_python(script), os.path.join("api", "main.py"))
+
+
 class CodeTest(unittest.TestCase):
     def check(self, scenario: str, before_grapevine: str = "") -> None:
         with tempfile.TemporaryDirectory() as temporary:

@@ -7,6 +7,7 @@ import json
 import os
 import socket
 import struct
+import sys
 import threading
 from typing import Union
 
@@ -152,7 +153,8 @@ def listen() -> socket.socket:
     try:
         with contextlib.suppress(FileNotFoundError):
             os.unlink(name, dir_fd=folder)
-        # An address has at most 107 bytes, and this path to the folder is always short.
-        return socket.create_server(f"/proc/self/fd/{folder}/{name}", family=socket.AF_UNIX)
+        # An address has at most 107 bytes. Linux has a short path to each open folder; on macOS the peer gives one.
+        short = f"/proc/self/fd/{folder}" if sys.platform == "linux" else path
+        return socket.create_server(f"{short}/{name}", family=socket.AF_UNIX)
     finally:
         os.close(folder)

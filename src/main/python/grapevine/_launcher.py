@@ -24,7 +24,7 @@ import time
 from pathlib import Path
 from typing import NoReturn
 
-from ._description import REPORT_VARIABLE, Description, Report
+from ._description import REPORT_VARIABLE, Description, Report, this_platform
 from ._distributions import installed
 from ._uv import BuildError, build
 
@@ -59,6 +59,8 @@ def main() -> NoReturn:
             _prepend("PATH", folder / "venv/bin")
     if (own / "site").is_dir():
         _prepend("PYTHONPATH", own / "site")
+        if description["platform"] != this_platform():
+            note = f"{note}\n{_compiled(own / 'site', description['platform'])}".strip()
     report = Report(description=str(own / "description.json"), refused=refused, remedy=remedy, note=note)
     os.environ[REPORT_VARIABLE] = json.dumps(report)
     os.execv(python, [python, *sys.argv[2:]])
@@ -142,6 +144,13 @@ def _differences(description: Description) -> str:
     more = len(found) - _DIFFERENCES_MAX
     listed = ", ".join(found[:_DIFFERENCES_MAX]) + (f" and {more} more" if more > 0 else "")
     return listed and f"Other versions are installed there: {listed}."
+
+
+def _compiled(site: Path, platform: str) -> str:
+    """Names the libraries that came along as files and have code that was compiled for the caller's platform."""
+    files = (it for it in site.rglob("*") if it.suffix in (".so", ".pyd", ".dylib", ".dll"))
+    names = ", ".join(sorted({it.relative_to(site).parts[0] for it in files}))
+    return names and f"Built for {platform}, and of no use on {this_platform()}: {names}. Choose machines with on=."
 
 
 def _prepend(variable: str, folder: Path) -> None:

@@ -193,7 +193,8 @@ class Mirror:
         if module.file and not self._place(module.file):
             # An editable distribution from outside the project has its data files in the environment.
             installed = PathFinder.find_spec(name, path)
-            if installed and installed.origin and os.path.basename(installed.origin) == os.path.basename(module.file):
+            wanted = os.path.basename(_with_slashes(module.file))
+            if installed and installed.origin and os.path.basename(installed.origin) == wanted:
                 file, folders = installed.origin, installed.submodule_search_locations
         loader = _Loader(name, file or "", module, self._outdated.get(name), self._loaded)
         spec = ModuleSpec(name, loader, origin=file)
@@ -205,10 +206,17 @@ class Mirror:
         return self._place(path) or path
 
     def _place(self, path: str) -> str | None:
+        path = _with_slashes(path)
         for there, here in self._layout.places:
+            there = _with_slashes(there)
             if (path + "/").startswith(there.rstrip("/") + "/"):
                 return os.path.normpath(os.path.join(self._start, here, path[len(there) :].lstrip("/")))
         return None
+
+
+def _with_slashes(path: str) -> str:
+    """Turns an absolute path of a caller on Windows into one that this system can split."""
+    return path if path.startswith("/") else path.replace("\\", "/")
 
 
 class _Loader(SourceFileLoader):

@@ -105,9 +105,10 @@ class Project:
         answer = _upload.upload(words, self._here, context, may_remember=may_remember)
         self._payload = answer["payload"]
         root = Path(self._payload["path"])
-        self.places = (*packages.items(), (str(root), os.path.relpath(root, self._here)))
+        self.places = (*packages.items(), (str(root), Path(os.path.relpath(root, self._here)).as_posix()))
         self._left_out = {root / path for path in answer["leftOut"]}
-        self._watch(file for file in answer["files"] if not file.startswith(str(own)))
+        # On Windows, the command's paths have both kinds of separator.
+        self._watch(file for file in map(os.path.normpath, answer["files"]) if not file.startswith(str(own)))
         self._folders = {it: _names(it) for it in answer["folders"] if not it.startswith(str(own))}
         if answer["omitted"] and not self._named:
             _warn_without_project(f"The files of {root} stay here, since {answer['omitted']}.")

@@ -17,6 +17,7 @@ from ._watchdog import Watchdog
 
 _OPEN = {"QUEUED", "SOLICITING", "DIALING", "RUNNING"}
 _OTHER_PYTHON = "Calls need the same version of Python there. Install it, or choose one with python= or image=."
+_SYSTEMS = "Workers need Linux, such as WSL2 on Windows, or macOS without image=."
 
 #: Machines have answered an offer after two such periods.
 _ANSWER_SECONDS = 2.5
@@ -43,7 +44,9 @@ class Launcher:
         self.project = project
         self.watchdog = Watchdog(peer)
         pool = "py-" + uuid.uuid4().hex[:8]
-        self._payload = {**payload, "socket": True, "yields": True, "pool": pool}
+        # A worker needs fork, flock and a Unix socket. On macOS, such a socket does not reach into a container.
+        systems = "linux" if "image" in payload else "linux,macos"
+        self._payload = {**payload, "os": systems, "socket": True, "yields": True, "pool": pool}
         # `grapevine jobs` and `grapevine cancel` find the pool by these labels.
         self._labels = {"from": "python", "pool": pool, "name": _program_name()}
         self._chosen = self._resolve(on) if on else []
@@ -154,6 +157,8 @@ class Run:
         is_hopeless = bool(obstacles["remedy"])
         if is_hopeless and self._was_hopeless:
             remedy = _OTHER_PYTHON if obstacles["lacksProgram"] else obstacles["remedy"]
+            if any(it["kind"] == "OTHER_SYSTEM" for it in obstacles["machines"].values()):
+                remedy += " " + _SYSTEMS
             raise NoMachineError(f"No machine can run the calls: {obstacles['text']}. {remedy}")
         self._was_hopeless = is_hopeless
         return None if is_hopeless else self._job.get("waitsFor")

@@ -77,7 +77,8 @@ def _change_times(answer: Any) -> list[list[int]]:
     for path in [*answer["files"], *answer["folders"], git, git / "refs/tags"]:
         try:
             stat = os.stat(path)
-            times.append([stat.st_ctime_ns, stat.st_ino])
+            # On Windows, ctime is the time of creation.
+            times.append([stat.st_mtime_ns if sys.platform == "win32" else stat.st_ctime_ns, stat.st_ino])
         except OSError:
             times.append([0, 0])
     return times

@@ -70,6 +70,7 @@ class Watchdog:
                     env=self._variables,
                     # Jupyter kills the whole process group of a kernel.
                     start_new_session=True,
+                    creationflags=getattr(subprocess, "DETACHED_PROCESS", 0),
                 )
             if self._process and self._process.stdin:
                 self._process.stdin.write(job_id.encode() + b"\n")
