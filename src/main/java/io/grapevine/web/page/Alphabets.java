@@ -39,7 +39,7 @@ final class Alphabets {
   };
 
   /** Detectors take it for Greek or Cyrillic. */
-  private static final Charset ARABIC = Charset.forName("windows-1256");
+  private static final Charset ARABIC = Encoding.of("windows-1256").orElseThrow();
 
   private static final String ARABIC_LETTERS = "ءآأؤإئابةتثجحخدذرزسشصضطظعغفقكلمنهوىيپچژگ";
 

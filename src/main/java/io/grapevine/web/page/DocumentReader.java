@@ -1,6 +1,7 @@
 package io.grapevine.web.page;
 
 import java.nio.charset.Charset;
+import java.nio.charset.UnsupportedCharsetException;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -96,6 +97,7 @@ public final class DocumentReader {
    * Reads a document that a browser may have rewritten.
    *
    * @param sentCharset the character set in which the site sent it; null if the body is as sent
+   * @throws UnsupportedCharsetException if this Java lacks the character set of the document
    */
   public WebDocument read(Body body, @Nullable Charset sentCharset) throws InterruptedException {
     if (PdfText.isPdf(body.bytes(), type)) {
@@ -106,6 +108,9 @@ public final class DocumentReader {
     }
     note(Omission.BYTES, body.truncated());
     Charset charset = TextDecoder.charset(body.bytes(), type);
+    if (charset instanceof Encoding.Missing && !TextDecoder.isAscii(body.bytes())) {
+      throw new UnsupportedCharsetException(charset.name());
+    }
     String text = TextDecoder.decode(body.bytes(), charset);
     QueryEncoding queries = new QueryEncoding(sentCharset == null ? charset : sentCharset);
     DocumentKind kind = DocumentKind.of(type, text);

@@ -100,7 +100,7 @@ final class TextDecoder {
   }
 
   /** An escape begins a character of ISO-2022. */
-  private static boolean isAscii(byte[] body) {
+  static boolean isAscii(byte[] body) {
     return IntStream.range(0, body.length).allMatch(at -> body[at] >= 0 && body[at] != 0x1B);
   }
 
@@ -140,7 +140,7 @@ final class TextDecoder {
     detector.dataEnd();
     String found = detector.getDetectedCharset();
     Charset charset = Encoding.of(found == null ? "" : found).orElse(Alphabets.WESTERN);
-    if (isSingleByte(charset)) {
+    if (isSingleByte(charset) || charset instanceof Encoding.Missing) {
       return Alphabets.choose(sample, charset);
     }
     return isReadable(sample, charset) ? charset : Alphabets.choose(sample, Alphabets.WESTERN);

@@ -16,6 +16,8 @@ import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.NameResolver;
 import java.net.InetAddress;
+import java.nio.charset.UnsupportedCharsetException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -178,6 +180,12 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
     Bytes body = page.body();
     try (var _ = HeapBudget.PARSING.await(body.isLarge() ? TREE_FACTOR * body.size() : 0)) {
       read = ScrapedPage.read(request.url(), page, config.limits());
+    } catch (UnsupportedCharsetException missing) {
+      throw WorkException.unreachable(
+              ("The page has the encoding %s, which the Java of this worker lacks. Use a worker"
+                      + " that runs the jar on a Java with the module jdk.charsets.")
+                  .formatted(missing.getCharsetName()))
+          .after(Duration.ofDays(1));
     }
     String seen = read.path("title").asString() + " " + read.path("text").asString();
     fetcher.checkRefusal(page, PlainText.shorten(seen.strip(), SEEN_LENGTH_MAX));
