@@ -101,7 +101,7 @@ def _after_words(line: str, count: int) -> str:
 if sys.platform == "win32":
 
     def _run_on_windows(words: list[str]) -> int:
-        """Windows has no exec. The arguments pass as they were typed, since quotes decide whether `*` is a pattern."""
+        """Windows has no exec. The arguments pass as they were typed, so that only Java parses them."""
         import ctypes
         import signal
         import subprocess

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.grapevine.run.api.PythonArchives;
 import io.grapevine.testing.PackagedJar;
 import io.grapevine.testing.Programs;
 import java.io.IOException;
@@ -110,6 +111,20 @@ class PackagedJarIT {
               "Mac/aarch64",
               "Windows/x86_64",
               "Windows/aarch64");
+    }
+  }
+
+  /** The package grapevine-client has the folder grapevine/, and may be installed beside it. */
+  @Test
+  @Tag("quick")
+  void wheelHasTheJarAndSharesNoFileWithTheClient() throws IOException {
+    String name = "grapevine_run-" + PythonArchives.VERSION + PythonArchives.WHEEL_SUFFIX;
+    try (JarFile wheel = new JarFile(PackagedJar.path().resolveSibling(name).toFile())) {
+      assertThat(wheel.stream().map(JarEntry::getName))
+          .allMatch(path -> path.startsWith("grapevine_run"))
+          .contains("grapevine_run/__init__.py", "grapevine_run/lib/grapevine/_executor.py");
+      assertThat(wheel.getEntry("grapevine_run/grapevine.jar").getSize())
+          .isEqualTo(Files.size(PackagedJar.path()));
     }
   }
 

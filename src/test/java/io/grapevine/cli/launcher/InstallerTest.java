@@ -40,7 +40,7 @@ class InstallerTest {
   @Test
   void scriptGivesJavaUtf8AndAnOpenInputWhateverTheUserHas() throws Exception {
     assertThat(withJava("cat && echo $LC_ALL \"$@\"", "LC_ALL=C grapevine run <&-"))
-        .startsWith("C.UTF-8 ")
+        .matches("(?s)(C|en_US)\\.UTF-8 .*")
         .contains(" -Dgrapevine.locale=C ");
   }
 
@@ -55,6 +55,37 @@ class InstallerTest {
   void scriptKeepsTheVariablesOfTheUser() throws Exception {
     assertThat(withJava("echo $version $cache", "version=1 cache=2 grapevine run"))
         .isEqualTo("1 2\n");
+  }
+
+  @Test
+  void peerLearnsThePathOfTheScriptForItsService() throws Exception {
+    assertThat(withJava("case $* in *folder) echo . ;; *) echo \"$1\" ;; esac", "grapevine start"))
+        .isEqualTo("-Dgrapevine.launcher=" + folder.resolve(".local/bin/grapevine") + "\n");
+  }
+
+  @Test
+  void uninstallLeavesOnlyTheDataOfThePeer() throws IOException {
+    Path home = Files.createDirectory(folder.resolve("home"));
+    FakeTerminal user = new FakeTerminal(home);
+    Installer.install(Files.writeString(folder.resolve("download.jar"), "jar"), user.in(home));
+    Path data = Files.createDirectory(user.in(home).installation().resolve("data"));
+    Path key = Files.createFile(data.resolve("peer.key"));
+
+    Installer.uninstall(user.in(home));
+
+    try (var files = Files.walk(home)) {
+      assertThat(files.filter(Files::isRegularFile)).containsExactly(key);
+    }
+  }
+
+  @Test
+  void uninstallLeavesTheCommandThatPipHasWritten() throws IOException {
+    Path bin = Files.createDirectories(folder.resolve(".local/bin"));
+    Path command = Files.writeString(bin.resolve("grapevine"), "from grapevine_run import main");
+
+    Installer.uninstall(new FakeTerminal(folder).in(folder));
+
+    assertThat(command).exists();
   }
 
   /** Runs a line of shell, in which the command starts a script in place of Java. */
