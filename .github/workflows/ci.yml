@@ -40,3 +40,35 @@ jobs:
           path: |
             target/*-reports
             target/rest/*-reports
+
+  # This job has never run. It may fail without failing the workflow until it has passed on both systems.
+  other-systems:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    continue-on-error: true
+    timeout-minutes: 30
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+        with:
+          distribution: temurin
+          java-version: 25
+          cache: maven
+      - run: ./mvnw -B -ntp -DskipTests package
+      - name: Install the wheel
+        id: install
+        run: |
+          pipx install target/grapevine_run-*.whl
+          pipx environment --value PIPX_BIN_DIR >>"$GITHUB_PATH"
+      - run: grapevine doctor --self-test
+      - name: Run the tests that need no Linux
+        if: ${{ !cancelled() && steps.install.outcome == 'success' }}
+        run: ./mvnw -B -ntp toolchains:select-jdk-toolchain surefire:test -Dtest='io.grapevine.job.*Test,io.grapevine.membership.*Test,io.grapevine.cli.client.*Test,EncodingTest,SelfTestTest'
