@@ -87,6 +87,8 @@ record PdfText(String title, String language, String text, boolean truncated) {
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD);
     // It needs no secrets, and no options that are meant for this process.
     builder.environment().clear();
+    // Without a locale, Java on Linux cannot start from a path with letters beyond ASCII.
+    builder.environment().put("LC_ALL", "C.UTF-8");
     return builder.start();
   }
 
