@@ -22,7 +22,7 @@ true 3>&2 || exec 2>/dev/null
 
 case $1 in start | join)
   _folder=$(/bin/sh "$_script" folder) && mkdir -p "$_folder" && cd "$_folder" || exit 1
-  exec "$_java" -Dgrapevine.launcher="$_script" -jar "$_jar" "$@"
+  exec "$_java" -Dio.grapevine.launcher="$_script" -jar "$_jar" "$@"
 esac
 
 # Java reads classes as it needs them, and crashes if the jar is overwritten meanwhile. So commands
@@ -54,12 +54,12 @@ if [ -f "$_archive" ] && { [ "$1" != run ] || [ -f "$_archive.final" ]; }; then 
 set -- -jar "$_jar" "$@"
 [ -f "$_archive" ] && set -- -XX:SharedArchiveFile="$_archive" "$@"
 if $_lists && { [ -d "$_cache" ] || (umask 077 && mkdir -p "$_cache") 2>/dev/null; } && [ -w "$_cache" ]; then
-  set -- -XX:DumpLoadedClassList="$_cache/$$.list" -Dgrapevine.classes="$_cache/$$.list" "$@"
+  set -- -XX:DumpLoadedClassList="$_cache/$$.list" -Dio.grapevine.classes="$_cache/$$.list" "$@"
 fi
 # Internal commands can stay in the background for long, and need little memory.
 case " $* " in *" --collect "*) set -- -Xms8m "$@" ;; esac
 _terminal=false
 [ -t 2 ] && [ "${TERM:-dumb}" != dumb ] && _terminal=true
-exec "$_java" $_compiler -XX:+UseSerialGC -XX:-UsePerfData -Xlog:disable -Dgrapevine.archive="$_archive" \
+exec "$_java" $_compiler -XX:+UseSerialGC -XX:-UsePerfData -Xlog:disable -Dio.grapevine.archive="$_archive" \
   -XX:+DisplayVMOutputToStderr -Dgrapevine.locale="$_locale" \
-  -Dgrapevine.terminal=$_terminal -Dgrapevine.launcher="$_script" "$@"
+  -Dgrapevine.terminal=$_terminal -Dio.grapevine.launcher="$_script" "$@"

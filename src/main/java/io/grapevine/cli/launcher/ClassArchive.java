@@ -24,10 +24,10 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ClassArchive {
   /** Set by the launcher: the archive that the command uses, or that it lists classes for. */
-  private static final String ARCHIVE = "grapevine.archive";
+  private static final String ARCHIVE = "io.grapevine.archive";
 
   /** Set by the launcher: the list that Java writes. In its name, %p is the id of the process. */
-  private static final String LIST = "grapevine.classes";
+  private static final String LIST = "io.grapevine.classes";
 
   /**
    * Ends the name of the file that tells the launcher to list no more. Windows cannot replace an

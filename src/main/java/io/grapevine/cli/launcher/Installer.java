@@ -26,7 +26,7 @@ public final class Installer {
   static final String MAIN_CLASS = "io.grapevine.GrapevineApplication";
 
   /** Set by the launcher: the absolute path of the script, or on Windows of the argument file. */
-  static final String LAUNCHER = "grapevine.launcher";
+  static final String LAUNCHER = "io.grapevine.launcher";
 
   private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 

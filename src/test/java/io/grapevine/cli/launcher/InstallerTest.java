@@ -60,7 +60,7 @@ class InstallerTest {
   @Test
   void peerLearnsThePathOfTheScriptForItsService() throws Exception {
     assertThat(withJava("case $* in *folder) echo . ;; *) echo \"$1\" ;; esac", "grapevine start"))
-        .isEqualTo("-Dgrapevine.launcher=" + folder.resolve(".local/bin/grapevine") + "\n");
+        .isEqualTo("-Dio.grapevine.launcher=" + folder.resolve(".local/bin/grapevine") + "\n");
   }
 
   @Test
