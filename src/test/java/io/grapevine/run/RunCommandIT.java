@@ -228,11 +228,11 @@ class RunCommandIT {
   @Test
   void pauseEndsACommandWhichStartsAgainAfterwards() throws Exception {
     // A workspace is reset for each start, and its home directory is not.
-    String script = "cd; [ -e began ] && exec rm began; : >began; : >\"$OLDPWD/$0\"; sleep 600";
-    Process command = launch("laptop", "run", "sh", "-c", script, "before-the-pause");
-    awaitFile("before-the-pause");
+    String script = "cd; [ -e began ] && exec rm began; : >began; echo; sleep 600";
+    Process command = launch("laptop", "run", "sh", "-c", script);
+    assertThat(command.getInputStream().read()).isEqualTo('\n');
     try {
-      assertThat(end(launch("box", "pause", "2h")).out()).contains("paused until", "(1 job)");
+      assertThat(end(launch("box", "pause", "2h")).out()).contains("paused until", "Work that runs here");
       await()
           .atMost(PATIENCE)
           .until(

@@ -70,6 +70,9 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   /** Earlier jobs of a type from which its run time is learned. */
   private static final int RUN_TIMES = 20;
 
+  /** Short jobs that follow each other within this time count as continuous work. */
+  private static final Duration WORK_GAP_MAX = Duration.ofSeconds(1);
+
   private final PeerId self;
   private final WorkerConfig config;
   private final PeerNames names;
@@ -86,7 +89,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private Worker worker;
   private boolean draining;
   private volatile Load latestLoad;
-  private volatile boolean isWorking;
+  private volatile Instant worksUntil = Instant.MIN;
 
   WorkerDriver(PeerComponents components, Listeners listeners, EventLoop loop) {
     this.network = components.network();
@@ -198,13 +201,16 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     }
     LoadProbe.Sample sample = probe.sample();
     latestLoad = worker.load(sample.cpu(), sample.memory());
-    // A slot is held for some seconds after each job, which bridges the gaps between short jobs.
-    isWorking = latestLoad.reserved() > 0 || worker.isWorking();
+    if (worker.isWorking()) {
+      worksUntil = Instant.MAX;
+    } else if (worksUntil.equals(Instant.MAX)) {
+      worksUntil = clock.instant().plus(WORK_GAP_MAX);
+    }
   }
 
-  /** Whether the worker had work at the latest event. Safe for use by many threads. */
+  /** Whether the worker has work, or had some a moment ago. Safe for use by many threads. */
   boolean isWorking() {
-    return isWorking;
+    return clock.instant().isBefore(worksUntil);
   }
 
   /** Whether there is no run, and no result that a requester may still fetch. */
