@@ -25,6 +25,9 @@ public final class Pause {
   /** The longest pause. */
   public static final Duration LENGTH_MAX = Duration.ofDays(7);
 
+  /** The code in the refusals of a paused worker. */
+  public static final String CODE = "paused";
+
   private static final Logger LOG = LoggerFactory.getLogger(Pause.class);
 
   private final @Nullable Path file;

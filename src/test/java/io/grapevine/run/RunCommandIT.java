@@ -232,7 +232,8 @@ class RunCommandIT {
     Process command = launch("laptop", "run", "sh", "-c", script);
     assertThat(command.getInputStream().read()).isEqualTo('\n');
     try {
-      assertThat(end(launch("box", "pause", "2h")).out()).contains("paused until", "Work that runs here");
+      assertThat(end(launch("box", "pause", "2h")).out())
+          .contains("paused until", "Work that runs here");
       await()
           .atMost(PATIENCE)
           .until(

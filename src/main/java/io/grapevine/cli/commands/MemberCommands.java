@@ -76,7 +76,7 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
     if (member.path("mine").asBoolean()) {
       role = role.isEmpty() ? "yours" : "yours, " + role;
     }
-    out.printf("%-24s %-27s %-20s %s%n", name(member), state(member), role, id(member));
+    out.printf("%-24s %-29s %-20s %s%n", name(member), state(member), role, id(member));
   }
 
   public static String id(JsonNode member) {

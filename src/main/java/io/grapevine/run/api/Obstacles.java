@@ -3,6 +3,7 @@ package io.grapevine.run.api;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
+import io.grapevine.coordination.Pause;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.Job;
 import io.grapevine.job.Refusal;
@@ -56,6 +57,9 @@ record Obstacles(String text, String remedy, boolean lacksProgram, Map<String, M
   record Machine(String name, String state, Kind kind) {
     static Machine of(String name, Refusal refusal) {
       String detail = refusal.detail();
+      if (refusal.code().equals(Pause.CODE)) {
+        return new Machine(name, "is " + detail, Kind.PASSING);
+      }
       return switch (refusal.reason()) {
         case BUSY -> new Machine(name, "is busy", Kind.BUSY);
         case SHUTTING_DOWN -> new Machine(name, "is about to stop", Kind.PASSING);

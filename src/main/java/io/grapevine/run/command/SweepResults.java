@@ -59,6 +59,8 @@ final class SweepResults implements SweepMerge.Contents {
   /** The pause after a large table is so many times as long as it took to write. */
   private static final int TABLE_PAUSE_FACTOR = 50;
 
+  private static final String LOST =
+      "The machine was lost or stopped after it had got the command.";
   private static final String SPOOL = "results";
   private static final int CELL_LENGTH_MAX = 200;
 
@@ -253,7 +255,9 @@ final class SweepResults implements SweepMerge.Contents {
       JsonNode failure = line.path("failure");
       boolean isCancelled = failure.path("code").asString("").equals("CANCELLED");
       String status = isCancelled ? SweepTable.NOT_RUN : "failed";
-      round.rows.add(Row.withoutResult(item, batch, status, failure.path("detail").asString("")));
+      boolean isLost = failure.path("code").asString("").equals("POSSIBLY_STARTED");
+      String why = isLost ? LOST : failure.path("detail").asString("");
+      round.rows.add(Row.withoutResult(item, batch, status, why));
       return;
     }
     BlobId id = JobResult.outputs(result).orElse(null);

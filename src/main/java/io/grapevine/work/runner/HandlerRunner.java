@@ -4,6 +4,7 @@ import io.grapevine.coordination.Channel;
 import io.grapevine.coordination.JobChannels;
 import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.JobTracing;
+import io.grapevine.coordination.Pause;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Failure;
@@ -123,7 +124,7 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
         handler ->
             requester == null ? handler.readiness(wanted) : handler.readiness(wanted, requester);
     return offDuty()
-        .map(Readiness::unequipped)
+        .map(why -> Readiness.unequipped(why).withCode(pausedFor().isZero() ? "" : Pause.CODE))
         .or(() -> catalog.handler(type).map(ask))
         .orElse(Readiness.READY);
   }

@@ -52,6 +52,13 @@ class ObstaclesTest {
   }
 
   @Test
+  void pausedMachineLetsTheRunWait() {
+    assertThat(of(nas("paused by its owner until 14:30 CET", "paused")))
+        .extracting(Obstacles::text, Obstacles::remedy)
+        .containsExactly("nas is paused by its owner until 14:30 CET", "");
+  }
+
+  @Test
   void machineOfAnotherSystemGivesNoHope() {
     Machine mac = Machine.of("mac", refusal(RefusalReason.UNSUITABLE, "in any words", "os"));
 
