@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 
 /**
  * The supervisor on macOS: a shell that leads a new session, and needs only what POSIX defines. The
- * script is written for bash 3.2, which is {@code /bin/sh} there, and for dash.
+ * script has to work in bash 3.2, which is {@code /bin/sh} there, and in dash.
  *
  * <pre>
  * sh                   leads the session, and has the terminal if there is one

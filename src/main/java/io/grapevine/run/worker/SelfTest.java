@@ -11,6 +11,7 @@ import io.grapevine.job.BlobId;
 import io.grapevine.run.folder.SharedFiles;
 import io.grapevine.run.folder.WorkingCopy;
 import io.grapevine.run.terminal.WindowSize;
+import io.grapevine.work.runner.SleepInhibitor;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class SelfTest {
   private static final String ADVICE = "Report this, with all lines of the self-test.";
-  private static final Duration GRACE = Duration.ofSeconds(5);
+  private static final Duration GRACE = Duration.ofSeconds(30);
 
   /** Names that every system can have, and that break careless quoting or a wrong charset. */
   private static final List<String> ODD_NAMES =
@@ -64,6 +65,9 @@ public final class SelfTest {
             best.map(level -> "Commands would run at the level " + level + ".")
                 .orElseGet(() -> levels.absent().summary())));
     findings.addAll(new SelfTest(Runner.HERE, best.orElse(SandboxLevel.NONE)).run());
+    try (SleepInhibitor inhibitor = SleepInhibitor.start(() -> false)) {
+      findings.addAll(inhibitor.examine());
+    }
     return findings;
   }
 
@@ -135,7 +139,8 @@ public final class SelfTest {
         Optional.empty());
     awaitOutput(trial, "up");
     require(TrialCommand.await(() -> trial.supervisor.members().size() > 2), "They are not found.");
-    trial.end(GRACE);
+    // Ping goes on after Ctrl+Break, and would use all of the grace.
+    trial.end(runner == Runner.WINDOWS ? Duration.ZERO : GRACE);
     require(trial.supervisor.hasWholeOutput(), "One in the background has outlived its command.");
     return "All of a command end with it, also those in the background.";
   }

@@ -14,7 +14,7 @@ import java.util.concurrent.locks.LockSupport;
  * run, but needs no peer, and all its files are in a temporary directory. For one thread.
  */
 final class TrialCommand implements AutoCloseable {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration LIMIT = Duration.ofMinutes(1);
 
   /** It has the directories of the command, and is itself closed to a sandbox. */
   final Path directory;
@@ -70,7 +70,7 @@ final class TrialCommand implements AutoCloseable {
     supervisor.release();
   }
 
-  /** Waits for half a minute at most, and returns whether the condition holds. */
+  /** Waits for a minute at most, and returns whether the condition holds. */
   static boolean await(Condition condition) throws IOException {
     long begun = System.nanoTime();
     while (!condition.holds()) {
@@ -85,8 +85,7 @@ final class TrialCommand implements AutoCloseable {
 
   /** Waits for the command and its output, and returns its exit status; empty if it has none. */
   OptionalInt awaitEnd() throws IOException {
-    await(() -> !supervisor.isAlive());
-    end(Duration.ofSeconds(1));
+    end(await(() -> !supervisor.isAlive()) ? LIMIT : Duration.ZERO);
     return supervisor.status();
   }
 

@@ -113,7 +113,19 @@ final class WindowsSupervisor extends Supervisor {
 
   @Override
   boolean signal(Signal signal) {
-    return process().filter(it -> !it.hasExited() && ConsoleSignal.send(it.id, signal)).isPresent();
+    WindowsProcess running = process;
+    if (running == null || running.hasExited()) {
+      return false;
+    }
+    boolean isSent = ConsoleSignal.send(running.id, signal);
+    if (!isSent && signal == Signal.INT && !running.hasExited()) {
+      try {
+        note("Ctrl+C does not reach this program. Press it again to end the run.");
+      } catch (IOException full) {
+        LOG.debug("A note was not added to the errors of a command", full);
+      }
+    }
+    return isSent;
   }
 
   @Override
