@@ -69,7 +69,7 @@ public final class CommandLine {
       ClassArchive.update(status == Command.DONE && PeerClient.hasCalled());
       System.exit(status);
     }
-    List<String> settings = new ArrayList<>(Arguments.settingsAmong(words));
+    List<String> settings = new ArrayList<>(Arguments.settingsAmong(exact.toArray(new String[0])));
     if (Installer.jar().isPresent()) {
       for (CommandSet set : CommandTable.sets()) {
         set.beforePeerStarts(settings, terminal);

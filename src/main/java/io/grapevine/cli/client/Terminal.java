@@ -1,5 +1,7 @@
 package io.grapevine.cli.client;
 
+import io.grapevine.os.OperatingSystem;
+import io.grapevine.os.WindowsConsole;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
@@ -9,6 +11,7 @@ import java.io.PrintStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +36,7 @@ public record Terminal(
     JsonLines json) {
 
   private static final String DEVICE = "/dev/tty";
+  private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 
   /** A terminal that prints text, and no JSON. */
   public Terminal(
@@ -47,16 +51,26 @@ public record Terminal(
 
   /** That of this process. */
   public static Terminal ofProcess() {
+    if (IS_WINDOWS) {
+      WindowsConsole.useUtf8();
+    }
     return new Terminal(
         userEnvironment(),
         Path.of("").toAbsolutePath(),
         System.in,
         System.out,
         System.err,
-        // The script knows, and the console takes long to start.
-        System.getProperty("grapevine.terminal") == null
-            ? Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent()
-            : Boolean.getBoolean("grapevine.terminal"));
+        isStderrShown());
+  }
+
+  private static boolean isStderrShown() {
+    if (IS_WINDOWS) {
+      return WindowsConsole.mode(2).isPresent();
+    }
+    // The script knows, and the console takes long to start.
+    return System.getProperty("grapevine.terminal") == null
+        ? Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent()
+        : Boolean.getBoolean("grapevine.terminal");
   }
 
   /** The script sets LC_ALL for Java, and passes the user's value as a property. */
@@ -66,7 +80,7 @@ public record Terminal(
     if (locale != null) {
       environment.compute("LC_ALL", (_, _) -> locale.isEmpty() ? null : locale);
     }
-    return Map.copyOf(environment);
+    return Collections.unmodifiableMap(environment);
   }
 
   /**
@@ -74,6 +88,9 @@ public record Terminal(
    * stdin nor stdout is a pipe, so this asks the shell, which takes some milliseconds.
    */
   public Terminal withStderrChecked() {
+    if (IS_WINDOWS) {
+      return this;
+    }
     try {
       Process test =
           new ProcessBuilder("/bin/sh", "-c", "test -t 2").redirectError(Redirect.INHERIT).start();
@@ -123,8 +140,8 @@ public record Terminal(
     }
     errors.print("grapevine: " + printable(question) + (usual ? " [Y/n] " : " [y/N] "));
     errors.flush();
-    try (BufferedReader answers = Files.newBufferedReader(Path.of(DEVICE))) {
-      return Optional.ofNullable(answers.readLine())
+    try {
+      return readLine()
           .map(answer -> answer.isBlank() ? usual : answer.strip().matches("(?i)y|yes"));
     } catch (IOException inBackground) {
       errors.println();
@@ -132,8 +149,20 @@ public record Terminal(
     }
   }
 
+  private static Optional<String> readLine() throws IOException {
+    if (IS_WINDOWS) {
+      return WindowsConsole.readLine();
+    }
+    try (BufferedReader answers = Files.newBufferedReader(Path.of(DEVICE))) {
+      return Optional.ofNullable(answers.readLine());
+    }
+  }
+
   /** Whether this process has a terminal, and still has it. */
   public static boolean isOpen() {
+    if (IS_WINDOWS) {
+      return WindowsConsole.exists();
+    }
     try (var _ = Files.newInputStream(Path.of(DEVICE))) {
       return true;
     } catch (IOException none) {

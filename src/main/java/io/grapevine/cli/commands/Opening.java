@@ -27,11 +27,16 @@ final class Opening {
     if (!fragment.isEmpty()) {
       terminal.say("the link works once, for ten minutes; the login ends when the peer stops");
     }
-    boolean isMac = OperatingSystem.MACOS.isCurrent();
     boolean hasScreen =
         terminal.variable("DISPLAY").or(() -> terminal.variable("WAYLAND_DISPLAY")).isPresent();
-    if (terminal.isInteractive() && (isMac || hasScreen)) {
-      startBrowser(isMac ? "open" : "xdg-open", link, terminal);
+    String program =
+        switch (OperatingSystem.CURRENT) {
+          case MACOS -> "open";
+          case WINDOWS -> terminal.variable("SystemRoot").orElse("C:/Windows") + "/explorer.exe";
+          case LINUX, OTHER -> hasScreen ? "xdg-open" : "";
+        };
+    if (terminal.isInteractive() && !program.isEmpty()) {
+      startBrowser(program, link, terminal);
     }
   }
 

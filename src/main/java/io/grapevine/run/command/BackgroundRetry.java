@@ -28,7 +28,9 @@ import java.util.Map;
  */
 public final class BackgroundRetry {
   /** What the command needs. {@code --env TOKEN} must fail, and not find a secret of the peer. */
-  private static final String INHERITED = "HOME|PATH|TZ|LANG|LANGUAGE|LC_\\w+|XDG_\\w+_HOME";
+  private static final String INHERITED =
+      "HOME|PATH|TZ|LANG|LANGUAGE|LC_\\w+|XDG_\\w+_HOME"
+          + "|Path|(?i:SystemRoot|USERPROFILE|USERDOMAIN|(LOCAL)?APPDATA|TE?MP)";
 
   private final Map<String, String> environment;
   private final Path keyFile;

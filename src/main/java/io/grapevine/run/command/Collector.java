@@ -5,8 +5,9 @@ import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.launcher.Installer;
+import io.grapevine.os.DetachedProcess;
+import io.grapevine.os.OperatingSystem;
 import java.io.Closeable;
-import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.ProcessBuilder.Redirect;
@@ -18,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * peer or the next command brings it back.
  *
  * <p>A command that follows its run needs no such process, unless it is killed. So a shell {@link
- * #standBy stands by}, which costs far less than a second Java.
+ * #standBy stands by}, which costs far less than a second Java. Windows has no such shell, and ends
+ * a command with its window. There the process starts once a run has lasted some seconds.
  */
 final class Collector {
   /** The first argument of that process. */
@@ -51,7 +55,10 @@ final class Collector {
       if command -v setsid; then exec setsid "$@"; else exec "$@"; fi
       """;
 
-  private static final boolean HAS_SHELL = File.separatorChar == '/';
+  private static final boolean HAS_SHELL = !OperatingSystem.WINDOWS.isCurrent();
+
+  /** Without a shell, a run that lasts longer gets the process. */
+  private static final long UNATTENDED_SECONDS = 3;
 
   private final Terminal terminal;
   private final PeerClient peer;
@@ -73,7 +80,11 @@ final class Collector {
         return;
       }
     }
-    launch().getOutputStream().close();
+    if (HAS_SHELL) {
+      launch().getOutputStream().close();
+    } else {
+      DetachedProcess.start(command(), terminal.state());
+    }
   }
 
   /**
@@ -81,7 +92,10 @@ final class Collector {
    * process if the run is still open.
    */
   Closeable standBy(RunRecord run) throws IOException {
-    OutputStream shell = HAS_SHELL ? launch().getOutputStream() : OutputStream.nullOutputStream();
+    if (!HAS_SHELL) {
+      return startLater(run);
+    }
+    OutputStream shell = launch().getOutputStream();
     return () -> {
       try (shell) {
         if (!run.isClosed()) {
@@ -94,21 +108,45 @@ final class Collector {
     };
   }
 
+  private Closeable startLater(RunRecord run) {
+    CountDownLatch over = new CountDownLatch(1);
+    Runnable watch =
+        () -> {
+          try {
+            while (!over.await(UNATTENDED_SECONDS, TimeUnit.SECONDS)) {
+              if (runs.open(peer).stream().anyMatch(open -> open.number == run.number)) {
+                ensure();
+                return;
+              }
+            }
+          } catch (IOException | InterruptedException failed) {
+            // The next command starts the process if this one dies.
+          }
+        };
+    Thread.ofPlatform().daemon().name("collector-standby").start(watch);
+    return () -> {
+      over.countDown();
+      if (!run.isClosed()) {
+        ensure();
+      }
+    };
+  }
+
+  private List<String> command() {
+    List<String> command = new ArrayList<>(Installer.command());
+    command.addAll(List.of(WORD, "--grapevine.access.key-file=" + peer.location()));
+    return command;
+  }
+
   private Process launch() throws IOException {
     Path log = terminal.state().resolve("collector.log");
-    List<String> command = new ArrayList<>();
-    if (HAS_SHELL) {
-      command.addAll(List.of("/bin/sh", "-c", STAND_BY, "sh", log.toString()));
-    }
-    command.addAll(Installer.command());
-    command.addAll(List.of(WORD, "--grapevine.access.key-file=" + peer.location()));
+    List<String> command =
+        new ArrayList<>(List.of("/bin/sh", "-c", STAND_BY, "sh", log.toString()));
+    command.addAll(command());
     ProcessBuilder process = new ProcessBuilder(command);
     process.environment().clear();
     process.environment().putAll(terminal.environment());
-    return process
-        .redirectOutput(Redirect.DISCARD)
-        .redirectError(HAS_SHELL ? Redirect.DISCARD : Redirect.to(log.toFile()))
-        .start();
+    return process.redirectOutput(Redirect.DISCARD).redirectError(Redirect.DISCARD).start();
   }
 
   private @Nullable Closeable tryLock() throws IOException {

@@ -67,7 +67,7 @@ final class InnerShell implements KeyFilter.Target {
   private static Channel open(Terminal terminal, PeerClient peer, RunRecord run)
       throws IOException {
     String type = terminal.variable("TERM").filter(ShellMessage::isTerminalType).orElse("dumb");
-    String name = "shell/" + Stty.size().orElse(WindowSize.DEFAULT) + "/" + type;
+    String name = "shell/" + LocalTerminal.get().size().orElse(WindowSize.DEFAULT) + "/" + type;
     for (int tries = 1; ; tries++) {
       try {
         return new ChannelClient(peer).open(run.id, name);
@@ -82,7 +82,7 @@ final class InnerShell implements KeyFilter.Target {
 
   private int converse() throws IOException {
     try (raw) {
-      boolean hasKeys = Stty.isTerminal(terminal, Stty.INPUT);
+      boolean hasKeys = LocalTerminal.isTerminal(terminal, LocalTerminal.INPUT);
       if (hasKeys) {
         var listener = new RawTerminal.Listener(new KeyFilter(this), this::resize, this::leave);
         raw.start(listener, () -> false);

@@ -1,11 +1,11 @@
 package io.grapevine.run.command;
 
 import io.grapevine.files.FileNames;
+import io.grapevine.files.ImpossibleNameException;
 import io.grapevine.files.Tree;
 import io.grapevine.run.folder.Listing;
 import io.grapevine.run.folder.Project;
 import java.io.IOException;
-import java.nio.file.InvalidPathException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -64,7 +64,7 @@ final class ItemFiles {
   static Optional<String> fromRoot(Project project, String value) throws IOException {
     try {
       return project.fromRoot(value);
-    } catch (InvalidPathException noPath) {
+    } catch (ImpossibleNameException noPath) {
       return Optional.empty();
     }
   }

@@ -1,5 +1,7 @@
 package io.grapevine.run.command;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.PeerClient;
@@ -16,8 +18,12 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.os.Platform;
 import io.grapevine.run.folder.FolderMerge;
 import io.grapevine.run.folder.FolderMerge.Outcome;
+import io.grapevine.run.folder.Project;
 import io.grapevine.run.folder.RunChanges;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -100,7 +106,10 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
       lines.add("the command ran out of memory on " + machine + ". Ask for more with --memory");
     }
     if (exitCode(result) == RunRecord.NOT_FOUND) {
-      adviceOnShellSyntax(run.arguments().operands().getFirst()).ifPresent(lines::add);
+      String program = run.arguments().operands().getFirst();
+      adviceOnShellSyntax(program)
+          .or(() -> adviceOnLineEnds(run.project, program))
+          .ifPresent(lines::add);
     }
     Outcome outcome = merge(sent, status);
     if (isGitChanged()) {
@@ -143,6 +152,23 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
       return Optional.of("There is no shell. To set a variable, write: --env " + name + "=…");
     }
     return Optional.empty();
+  }
+
+  /** Git for Windows checks scripts out with CRLF, and Unix then looks for "/bin/sh\r". */
+  static Optional<String> adviceOnLineEnds(Project project, String program) {
+    try {
+      Path script = project.resolve(program);
+      if (!Files.isRegularFile(script)) {
+        return Optional.empty();
+      }
+      try (InputStream in = Files.newInputStream(script)) {
+        return new String(in.readNBytes(256), ISO_8859_1).matches("#![^\n]*\r\n(?s).*")
+            ? Optional.of(program + " has the line ends of Windows (CRLF). Save it with LF.")
+            : Optional.empty();
+      }
+    } catch (IOException noScript) {
+      return Optional.empty();
+    }
   }
 
   /** The changes in a result whose tree the peer has. */

@@ -35,6 +35,7 @@ final class RawTerminal implements AutoCloseable {
   record Listener(KeyFilter keys, Consumer<WindowSize> resized, Runnable hungUp) {}
 
   private final Terminal terminal;
+  private final LocalTerminal local = LocalTerminal.get();
   private final ScreenModes modes = new ScreenModes();
   private final AtomicBoolean wasStopped = new AtomicBoolean();
   private final AtomicBoolean isResized = new AtomicBoolean();
@@ -88,7 +89,7 @@ final class RawTerminal implements AutoCloseable {
   private void read(Listener listener, BooleanSupplier isOver) {
     try (var _ = this;
         var _ = Signals.handle("CONT", () -> wasStopped.set(true));
-        var _ = Signals.handle("WINCH", () -> isResized.set(true))) {
+        var _ = local.onResize(() -> isResized.set(true))) {
       byte[] keys = new byte[4096];
       while (!isClosed && !isOver.getAsBoolean()) {
         if ((wasStopped.getAndSet(false) || !isRaw) && !take()) {
@@ -96,7 +97,7 @@ final class RawTerminal implements AutoCloseable {
           continue;
         }
         if (isResized.getAndSet(false)) {
-          Stty.size().ifPresent(listener.resized());
+          local.size().ifPresent(listener.resized());
         }
         listener.keys().accept(keys, readKeys(keys));
       }
@@ -109,34 +110,34 @@ final class RawTerminal implements AutoCloseable {
     long begun = System.nanoTime();
     int count;
     try {
-      count = terminal.in().read(keys);
+      count = local.read(terminal.in(), keys);
     } catch (IOException inBackground) {
       wasStopped.set(true);
       count = 0;
     }
     if (count <= 0 && System.nanoTime() - begun < HANG_UP_NANOS) {
       // This fails after a hang-up.
-      String _ = Stty.settings();
+      String _ = local.settings();
     }
     return Math.max(0, count);
   }
 
   /** Makes the terminal raw, unless this process is in the background. */
   private synchronized boolean take() throws IOException {
-    if (isClosed || !Stty.isInForeground()) {
+    if (isClosed || !local.isInForeground()) {
       isRaw = false;
       return false;
     }
-    saved = saved.isEmpty() ? Stty.settings() : saved;
+    saved = saved.isEmpty() ? local.settings() : saved;
     isRaw = true;
-    Stty.makeRaw();
+    local.makeRaw();
     isResized.set(true);
     return true;
   }
 
   private synchronized void restore() {
-    if (isRaw && Stty.isInForeground()) {
-      Stty.restore(saved);
+    if (isRaw && local.isInForeground()) {
+      local.restore(saved);
     }
     saved = "";
     isRaw = false;
@@ -145,12 +146,12 @@ final class RawTerminal implements AutoCloseable {
   /** Gives the terminal back to the shell, and stops this process until {@code fg} or bg. */
   void suspend() {
     restore();
-    Stty.suspend();
+    local.suspend();
   }
 
   /** Undoes what a program has done to the screen, since it will not do so itself. */
   void resetScreen() {
-    if (Stty.isTerminal(terminal, Stty.OUTPUT)) {
+    if (LocalTerminal.isTerminal(terminal, LocalTerminal.OUTPUT)) {
       terminal.out().print(modes.reset());
       terminal.out().flush();
     }
@@ -171,7 +172,7 @@ final class RawTerminal implements AutoCloseable {
 
     @Override
     public void write(byte[] bytes, int offset, int length) {
-      if (!isRaw || !Stty.hasErrors()) {
+      if (!isRaw || !LocalTerminal.hasErrors()) {
         super.write(bytes, offset, length);
         return;
       }

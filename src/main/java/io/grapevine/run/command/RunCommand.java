@@ -5,6 +5,7 @@ import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.cli.commands.Option;
+import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -158,7 +159,9 @@ enum RunCommand implements Command {
       return List.of("HUP", "INT", "TSTP");
     }
     // A closed terminal ends no run, and one in the shell's background is not stopped for input.
-    return startsRun() ? List.of("HUP", "TTIN", "TTOU") : List.of();
+    // On Windows, Java reports a closed window as TERM, and nothing else does.
+    String closed = OperatingSystem.WINDOWS.isCurrent() ? "TERM" : "HUP";
+    return startsRun() ? List.of(closed, "TTIN", "TTOU") : List.of();
   }
 
   @Override

@@ -59,7 +59,7 @@ final class RunOutput {
    * @param mayRepeat whether a new attempt may get the input that an earlier one has had
    */
   void passInput(BooleanSupplier mayRepeat) {
-    boolean isTerminal = Stty.isTerminal(terminal, Stty.INPUT);
+    boolean isTerminal = LocalTerminal.isTerminal(terminal, LocalTerminal.INPUT);
     InputSender input = new InputSender(terminal.in(), isTerminal, InputSender.KEPT_MAX, mayRepeat);
     start("input", () -> console.copyInput(input), () -> {});
   }

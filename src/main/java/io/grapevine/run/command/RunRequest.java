@@ -7,13 +7,17 @@ import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Option;
 import io.grapevine.files.FileNames;
+import io.grapevine.files.ImpossibleNameException;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
+import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.FileRules;
 import io.grapevine.run.folder.Project;
 import io.grapevine.run.worker.CommandScript;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -147,7 +151,9 @@ final class RunRequest {
     for (String text : arguments.all(RunOption.OUT)) {
       patterns.add(
           project
-              .patternFromRoot(placeholders.fill(text, item, (value, _) -> Project.escape(value)))
+              .patternFromRoot(
+                  placeholders.fill(
+                      withSlashes(text), item, (value, _) -> Project.escape(withSlashes(value))))
               .orElseThrow(() -> notInside(RunOption.OUT, text)));
     }
     for (String path : live()) {
@@ -157,6 +163,37 @@ final class RunRequest {
       }
     }
     return patterns;
+  }
+
+  private static String withSlashes(String path) {
+    return path.replace(File.separatorChar, '/');
+  }
+
+  /**
+   * The command of an item. PowerShell completes {@code train.py} to {@code .\train.py}, which no
+   * other system finds. So an argument that names an existing file gets slashes, which Windows
+   * accepts too, except in its own shells.
+   */
+  List<String> command(int item) throws IOException {
+    List<String> words = placeholders.command(arguments.operands(), item);
+    if (!OperatingSystem.WINDOWS.isCurrent() || isForWindows()) {
+      return words;
+    }
+    List<String> portable = new ArrayList<>();
+    for (String word : words) {
+      String path = word.substring(word.indexOf('=') + 1);
+      boolean isFile =
+          path.indexOf('\\') > 0
+              && ItemFiles.fromRoot(project, path).isPresent()
+              && Files.exists(project.resolve(path));
+      portable.add(isFile ? withSlashes(word) : word);
+    }
+    return portable;
+  }
+
+  private boolean isForWindows() {
+    return arguments.value(RunOption.OS).orElse("").equalsIgnoreCase("windows")
+        || arguments.operands().getFirst().matches("(?i)(cmd|powershell)(\\.exe)?");
   }
 
   private UsageException notInside(Option option, String text) {
@@ -207,11 +244,13 @@ final class RunRequest {
   }
 
   private void requireReachable(String word, Path home) throws IOException {
-    boolean climbs = (word + "/").startsWith("../");
-    if (!climbs && !word.startsWith("/")) {
+    boolean climbs = (withSlashes(word) + "/").startsWith("../");
+    boolean hasDrive = Project.hasDrive(word);
+    // On Windows, a word that begins with a slash is an option or a path of the other machine.
+    if (!climbs && !(OperatingSystem.WINDOWS.isCurrent() ? hasDrive : word.startsWith("/"))) {
       return;
     }
-    Optional<String> inside = project.fromRoot(word);
+    Optional<String> inside = ItemFiles.fromRoot(project, word);
     if (inside.isPresent()) {
       if (!climbs && project.root().getParent() != null) {
         String relative = project.fromHere(inside.get());
@@ -221,8 +260,15 @@ final class RunRequest {
       }
       return;
     }
-    Path path = project.resolve(word);
-    if (climbs || (path.startsWith(home) && home.getParent() != null)) {
+    Path path;
+    try {
+      path = project.resolve(word);
+    } catch (ImpossibleNameException pattern) {
+      return;
+    }
+    if (climbs
+        || (hasDrive && !isForWindows())
+        || (path.startsWith(home) && home.getParent() != null)) {
       throw new UsageException(
           ("%s is outside the project, so it does not go along. Add --with %<s, and write %s in the"
                   + " command. If the other machine has that path, add --yes.")
@@ -236,7 +282,8 @@ final class RunRequest {
     for (Map.Entry<String, String> variable : terminal.environment().entrySet()) {
       String name = variable.getKey();
       if (name.equals("LANG") || name.equals("LANGUAGE") || name.startsWith("LC_")) {
-        variables.put(name, variable.getValue());
+        // The Terminal of macOS sets LC_CTYPE=UTF-8, which is no locale on Linux.
+        variables.put(name, variable.getValue().equals("UTF-8") ? "C.UTF-8" : variable.getValue());
       }
     }
     variables.put(
@@ -282,11 +329,6 @@ final class RunRequest {
       return id;
     }
     return id.contains("+") ? id.replace('+', '-') : id.replace('-', '+');
-  }
-
-  /** The program of an item, and its arguments. */
-  List<String> command(int item) throws UsageException {
-    return placeholders.command(arguments.operands(), item);
   }
 
   /** Adds members that all items share. */

@@ -121,7 +121,7 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     payload.putAll(files.commonMembers());
     if (!run.isDetached && !run.arguments().has(RunOption.AFTER)) {
       // Without input, the command reads /dev/null there too, and no channel is opened for it.
-      run.hasInput = run.arguments().has(RunOption.TTY) || !Stty.isInputNull(terminal);
+      run.hasInput = run.arguments().has(RunOption.TTY) || !LocalTerminal.isInputNull(terminal);
       if (run.hasInput) {
         payload.put("stdin", true);
       }

@@ -70,16 +70,21 @@ final class RunTerminal implements KeyFilter.Target, AutoCloseable {
   static void request(Terminal terminal, RunRecord run, Map<String, Object> payload)
       throws UsageException {
     Arguments arguments = run.arguments();
-    boolean hasKeys = payload.containsKey("stdin") && Stty.isTerminal(terminal, Stty.INPUT);
-    boolean isUsual = hasKeys && !terminal.json().isOn() && Stty.isTerminal(terminal, Stty.OUTPUT);
+    boolean hasKeys =
+        payload.containsKey("stdin") && LocalTerminal.isTerminal(terminal, LocalTerminal.INPUT);
+    boolean isUsual =
+        hasKeys
+            && !terminal.json().isOn()
+            && LocalTerminal.isTerminal(terminal, LocalTerminal.OUTPUT);
     if (!arguments.has(RunOption.TTY) && (!isUsual || arguments.has(RunOption.NO_TTY))) {
       return;
     }
-    WindowSize size = Stty.size().orElse(WindowSize.DEFAULT);
+    WindowSize size = LocalTerminal.get().size().orElse(WindowSize.DEFAULT);
     run.window = hasKeys ? size : null;
     // Errors that are redirected here stay apart there.
     payload.put(
-        "terminal", Map.of("size", size.toString(), "stderr", !isUsual || Stty.hasErrors()));
+        "terminal",
+        Map.of("size", size.toString(), "stderr", !isUsual || LocalTerminal.hasErrors()));
     Map<Object, Object> variables =
         new HashMap<>((Map<?, ?>) payload.getOrDefault("env", Map.of()));
     for (String name : new String[] {"TERM", "COLORTERM", "NO_COLOR"}) {

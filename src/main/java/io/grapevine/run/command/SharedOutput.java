@@ -1,6 +1,7 @@
 package io.grapevine.run.command;
 
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +15,9 @@ final class SharedOutput {
 
   /** Only the terminal of this process has file descriptors. */
   static boolean isUsedBy(Terminal terminal) {
-    return terminal.in().equals(System.in) && isSame(Path.of("/dev/fd/1"), Path.of("/dev/fd/2"));
+    return !OperatingSystem.WINDOWS.isCurrent()
+        && terminal.in().equals(System.in)
+        && isSame(Path.of("/dev/fd/1"), Path.of("/dev/fd/2"));
   }
 
   /** What goes to /dev/null is read from the log later, where the two should stay apart. */

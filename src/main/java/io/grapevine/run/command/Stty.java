@@ -2,8 +2,9 @@ package io.grapevine.run.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.launcher.Signals;
 import io.grapevine.run.terminal.WindowSize;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.ProcessBuilder.Redirect;
@@ -12,16 +13,13 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The terminal at the standard input of this process, which POSIX {@code stty} reads and sets.
+ * A terminal of Unix, which POSIX {@code stty} reads and sets.
  *
  * <p>The five short processes for a raw terminal cost the JVM less than a tenth of the processor
  * time that JLine 4.6 with its FFM provider takes, and the command has to start in 0.3 seconds.
  */
-final class Stty {
-  // The standard streams, as bits.
-  static final int INPUT = 1;
-  static final int OUTPUT = 2;
-  private static final int ERRORS = 4;
+final class Stty implements LocalTerminal {
+  static final Stty INSTANCE = new Stty();
 
   /** Its exit status has the bits of the streams that are terminals. */
   private static final String TEST =
@@ -36,7 +34,7 @@ final class Stty {
     private static int find() {
       try {
         // Pipes, files and /dev/null need no further process.
-        if (!isDevice("/dev/fd/0") || isInputNull()) {
+        if (!isDevice("/dev/fd/0") || INSTANCE.isInputNull()) {
           return 0;
         }
         Process test = new ProcessBuilder("/bin/sh", "-c", TEST).inheritIO().start();
@@ -51,17 +49,13 @@ final class Stty {
     }
   }
 
-  /** Whether the input is a terminal, and this stream too. */
-  static boolean isTerminal(Terminal terminal, int stream) {
-    return terminal.in().equals(System.in) && (~Streams.TERMINALS & (INPUT | stream)) == 0;
+  @Override
+  public int streams() {
+    return Streams.TERMINALS;
   }
 
-  /** Whether the input is /dev/null, as under cron and in most CI systems. */
-  static boolean isInputNull(Terminal terminal) {
-    return terminal.in().equals(System.in) && isInputNull();
-  }
-
-  private static boolean isInputNull() {
+  @Override
+  public boolean isInputNull() {
     try {
       return Files.isSameFile(Path.of("/dev/fd/0"), Path.of("/dev/null"));
     } catch (IOException noUnix) {
@@ -69,19 +63,19 @@ final class Stty {
     }
   }
 
-  /** Whether the errors go to the terminal. */
-  static boolean hasErrors() {
-    return (Streams.TERMINALS & ERRORS) != 0;
+  @Override
+  public Closeable onResize(Runnable action) {
+    return Signals.handle("WINCH", action);
   }
 
-  /** The size of the terminal; empty if the input is none, or does not tell it. */
-  static Optional<WindowSize> size() {
+  @Override
+  public Optional<WindowSize> size() {
     return run("stty", "size")
         .flatMap(size -> WindowSize.parse(size.replaceFirst("(\\d+) (\\d+)", "$2x$1")));
   }
 
-  /** Whether this process may use the terminal. A background job of the shell must leave it. */
-  static boolean isInForeground() {
+  @Override
+  public boolean isInForeground() {
     String[] groups;
     try {
       String stat = Files.readString(Path.of("/proc/self/stat"));
@@ -95,28 +89,31 @@ final class Stty {
     return groups.length < 2 || groups[0].equals(groups[1]) || groups[1].matches("-1|0");
   }
 
-  /** Stops the job of this process, as Ctrl+Z does. */
-  static void suspend() {
+  @Override
+  public void suspend() {
     Optional<String> _ = run("/bin/sh", "-c", "trap '' TSTP; kill -TSTP 0");
   }
 
-  /** The settings in the form for {@link #restore}. */
-  static String settings() throws IOException {
+  @Override
+  public String settings() throws IOException {
     return run("stty", "-g").orElseThrow(Stty::gone);
   }
 
-  /**
-   * Makes the terminal raw. Keys that were typed ahead stay in it. From now on a read returns after
-   * a tenth of a second without a key, which Java reports as the end of the stream.
-   */
-  static void makeRaw() throws IOException {
+  /** From now on a read returns after a tenth of a second without a key. */
+  @Override
+  public void makeRaw() throws IOException {
     String _ =
         run("stty", "raw", "-echo", "-iexten", "min", "0", "time", "1").orElseThrow(Stty::gone);
   }
 
-  /** Does nothing if the terminal is gone. */
-  static void restore(String settings) {
+  @Override
+  public void restore(String settings) {
     Optional<String> _ = run("stty", settings);
+  }
+
+  @Override
+  public int read(InputStream stdin, byte[] keys) throws IOException {
+    return stdin.read(keys);
   }
 
   private static IOException gone() {

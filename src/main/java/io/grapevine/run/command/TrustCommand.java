@@ -107,7 +107,7 @@ record TrustCommand(Terminal terminal, PeerClient peer, Function<String, Optiona
 
   private Optional<Boolean> ask(String id) throws IOException {
     return user.apply(
-        "This is the first run for %s, which has the id %s.%n%1$s would get the files of this project. Trust it?"
+        "This is the first run for %s, which has the id %s.\n%1$s would get the files of this project. Trust it?"
             .formatted(name(id), id));
   }
 

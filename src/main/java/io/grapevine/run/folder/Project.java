@@ -3,7 +3,9 @@ package io.grapevine.run.folder;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import io.grapevine.files.FileNames;
+import io.grapevine.files.ImpossibleNameException;
 import io.grapevine.job.Digest;
+import io.grapevine.os.OperatingSystem;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,6 +24,7 @@ import java.util.Optional;
  */
 public record Project(Path root, String directory) {
   private static final int GIT_FILE_SIZE_MAX = 8192;
+  private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 
   /**
    * Finds the project around a directory: the git work tree, or else the nearest directory with a
@@ -51,8 +54,9 @@ public record Project(Path root, String directory) {
   /** Another user must not be able to widen the project, for example by creating /tmp/.git. */
   private static boolean isOwn(Path marker, Path here) throws IOException {
     UserPrincipal owner = Files.getOwner(marker, NOFOLLOW_LINKS);
-    return owner.equals(Files.getOwner(here))
-        || owner.getName().equals(System.getProperty("user.name"));
+    // Windows puts the computer or the domain in front of the name.
+    String name = IS_WINDOWS ? owner.getName().replaceFirst(".*\\\\", "") : owner.getName();
+    return owner.equals(Files.getOwner(here)) || name.equals(System.getProperty("user.name"));
   }
 
   /**
@@ -93,10 +97,17 @@ public record Project(Path root, String directory) {
     return directory.isEmpty() ? root : root.resolve(FileNames.toPath(directory));
   }
 
-  /** The absolute form of a path that the user wrote, which need not be UTF-8. */
+  /**
+   * The absolute form of a path that the user wrote, which need not be UTF-8.
+   *
+   * @throws ImpossibleNameException if it is no path on this system
+   */
   public Path resolve(String path) throws IOException {
-    boolean isWindows = File.separatorChar == '\\';
-    return here().resolve(isWindows ? Path.of(path) : FileNames.toPath(path)).normalize();
+    try {
+      return here().resolve(IS_WINDOWS ? Path.of(path) : FileNames.toPath(path)).normalize();
+    } catch (InvalidPathException impossible) {
+      throw new ImpossibleNameException(path);
+    }
   }
 
   /**
@@ -122,11 +133,12 @@ public record Project(Path root, String directory) {
    */
   public Optional<String> patternFromRoot(String pattern) {
     String text = escape(directory) + "/" + pattern;
-    if (pattern.startsWith("/")) {
-      if (!(pattern + "/").startsWith(root + "/")) {
+    if (pattern.startsWith("/") || hasDrive(pattern)) {
+      String top = root.toString().replace(File.separatorChar, '/');
+      if (!(pattern + "/").regionMatches(IS_WINDOWS, 0, top + "/", 0, top.length() + 1)) {
         return Optional.empty();
       }
-      text = pattern.substring(root.toString().length());
+      text = pattern.substring(top.length());
     }
     List<String> names = new ArrayList<>();
     for (String name : text.split("/", -1)) {
@@ -150,6 +162,11 @@ public record Project(Path root, String directory) {
         names.size() > 1
             ? String.join("/", names)
             : names.isEmpty() ? "/*" : "/" + names.getFirst());
+  }
+
+  /** Whether this is Windows, and a word begins with a drive and a separator. */
+  public static boolean hasDrive(String word) {
+    return IS_WINDOWS && word.matches("(?s)[A-Za-z]:[/\\\\].*");
   }
 
   /** Returns the pattern that matches just this text. */

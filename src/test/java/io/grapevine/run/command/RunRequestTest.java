@@ -75,6 +75,14 @@ class RunRequestTest {
   }
 
   @Test
+  void localeOfAMacBecomesOneThatLinuxHas() throws IOException {
+    FakeTerminal user = new FakeTerminal(HOME);
+    user.environment.put("LC_CTYPE", "UTF-8");
+
+    assertThat(request("true").variables(user.in(FOLDER))).containsEntry("LC_CTYPE", "C.UTF-8");
+  }
+
+  @Test
   void zoneGoesAlongInTheFormOfPosix() throws IOException {
     FakeTerminal user = new FakeTerminal(HOME);
     user.environment.put("TZ", "");
