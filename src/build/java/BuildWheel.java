@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.zip.CRC32;
 
 /**
  * Writes the wheel {@code grapevine-run} beside the jar that goes into it: {@code java -cp
@@ -39,10 +40,14 @@ final class BuildWheel {
   public static void main(String[] arguments) throws IOException {
     Path jar = Path.of(System.getProperty("java.class.path"));
     byte[] program = Files.readAllBytes(jar);
+    // It only tells builds apart. A second SHA-256 of the jar would take a second.
+    CRC32 checksum = new CRC32();
+    checksum.update(program);
+    String build = "%d-%08x".formatted(program.length, checksum.getValue());
     Map<String, byte[]> files = new HashMap<>();
     files.put("grapevine_run/__init__.py", Files.readAllBytes(COMMAND));
     files.put("grapevine_run/grapevine.jar", program);
-    files.put("grapevine_run/build", PythonArchives.hash(program).getBytes(UTF_8));
+    files.put("grapevine_run/build", build.getBytes(UTF_8));
     files.put("grapevine_run.pth", "grapevine_run/lib\n".getBytes(UTF_8));
     PythonArchives.modules().forEach((path, file) -> files.put("grapevine_run/lib/" + path, file));
     Map<String, String> metadata = Map.of("METADATA", METADATA, "entry_points.txt", ENTRY_POINTS);

@@ -84,8 +84,7 @@ public final class PythonArchives {
     return zip("", files);
   }
 
-  /** The hash of a file, as the record of a wheel has it. */
-  public static String hash(byte[] content) {
+  private static String hash(byte[] content) {
     try {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(content);
       return "sha256=" + Base64.getUrlEncoder().withoutPadding().encodeToString(digest);
