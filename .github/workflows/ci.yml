@@ -71,4 +71,8 @@ jobs:
       - run: grapevine doctor --self-test
       - name: Run the tests that need no Linux
         if: ${{ !cancelled() && steps.install.outcome == 'success' }}
-        run: ./mvnw -B -ntp toolchains:select-jdk-toolchain surefire:test -Dtest='io.grapevine.job.*Test,io.grapevine.membership.*Test,io.grapevine.cli.client.*Test,EncodingTest,SelfTestTest'
+        run: |
+          tests='io.grapevine.job.*Test,io.grapevine.membership.*Test,EncodingTest,SelfTestTest'
+          tests+=,FileNamesTest,MergePlanTest,ThisProcessTest,WindowsCommandLineTest
+          tests+=,WindowsSupervisorTest,WindowsArgumentsTest,WindowsFolderTest
+          ./mvnw -B -ntp toolchains:select-jdk-toolchain surefire:test -Dtest="$tests"
