@@ -3532,7 +3532,10 @@ components:
           type: [string, "null"]
           format: date-time
           description: When the pause ends that it has announced; null if it is not paused, or is off.
-      required: [administrator, connected, invitedBy, lastSeen, mine, name, pausedUntil, peerId, self]
+        version:
+          type: [string, "null"]
+          description: Its version of Grapevine; null if it is neither connected nor was heard lately.
+      required: [administrator, connected, invitedBy, lastSeen, mine, name, pausedUntil, peerId, self, version]
 
     Pause:
       type: object

@@ -4,6 +4,7 @@ import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.PeerFolders;
+import io.grapevine.cli.client.Settings;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.ThisProcess;
 import io.grapevine.cli.client.UsageException;
@@ -13,13 +14,18 @@ import io.grapevine.cli.commands.CommandSet;
 import io.grapevine.cli.commands.CommandTable;
 import io.grapevine.cli.commands.Completion;
 import io.grapevine.cli.commands.ServiceCommand;
+import io.grapevine.cli.commands.StartMode;
 import io.grapevine.cli.launcher.ClassArchive;
 import io.grapevine.cli.launcher.Installer;
 import io.grapevine.cli.launcher.JavaOptions;
 import io.grapevine.cli.launcher.QuitSignal;
 import io.grapevine.cli.launcher.Signals;
 import io.grapevine.cli.launcher.WindowsLauncher;
+import io.grapevine.cli.service.PeerProcess;
+import io.grapevine.cli.service.PeerService;
+import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -46,40 +52,63 @@ public final class CommandLine {
     if (WindowsLauncher.isUsed()) {
       launchOnWindows(terminal, words);
     }
-    if (startsPeer(words)) {
-      if (Installer.jar().isPresent()) {
-        // First of all, since only a folder without data is known to be the user's own.
-        new PeerFolders(terminal).remember();
-      }
+    boolean startsPeer = startsPeer(words);
+    if (startsPeer && Installer.jar().isPresent()) {
+      // First of all, since only a folder without data is known to be the user's own.
+      new PeerFolders(terminal).remember();
+    }
+    List<String> exact = ThisProcess.arguments(List.of(words));
+    if (startsPeer) {
+      exact = StartMode.choose(exact, () -> StartMode.hasTerminal(Terminal.ofProcess()));
+    }
+    if (startsPeer && !StartMode.isBackground(exact)) {
       JavaOptions.apply();
     } else {
       QuitSignal.watch();
     }
-    Optional<Command> command = first(List.of(words));
-    if (command.isPresent() && !command.get().ignoredSignals().isEmpty()) {
-      Signals.ignore(command.get().ignoredSignals().toArray(new String[0]));
+    Command command = first(exact).orElse(ServiceCommand.START);
+    if (!command.ignoredSignals().isEmpty()) {
+      Signals.ignore(command.ignoredSignals().toArray(new String[0]));
     }
-    if (command.equals(Optional.of(ServiceCommand.JOIN))) {
-      // It asks a question although its invitation comes through a pipe.
+    if (command instanceof ServiceCommand own && own.talksToUser() && !terminal.isInteractive()) {
       terminal = terminal.withStderrChecked();
     }
-    List<String> exact = ThisProcess.arguments(List.of(words));
     int status = new CommandLine(terminal).run(exact.toArray(new String[0]));
     if (status != Command.START_PEER) {
-      ClassArchive.update(status == Command.DONE && PeerClient.hasCalled());
+      ClassArchive.update(
+          status == Command.DONE && PeerClient.hasCalled() && command != ServiceCommand.UNINSTALL);
       System.exit(status);
     }
-    List<String> settings = new ArrayList<>(Arguments.settingsAmong(exact.toArray(new String[0])));
+    try {
+      return prepareForPeer(exact, terminal).toArray(String[]::new);
+    } catch (IOException failed) {
+      terminal.say(CommandException.explain(failed));
+      System.exit(command.exitCode(failed));
+      throw new AssertionError(failed);
+    }
+  }
+
+  /** Makes this process the peer of its folder, and returns the peer's settings. */
+  private static List<String> prepareForPeer(List<String> words, Terminal terminal)
+      throws IOException {
+    List<String> settings = new ArrayList<>(Arguments.settingsAmong(words.toArray(String[]::new)));
+    if (StartMode.usesKeptSettings(words)) {
+      settings = PeerService.prepareForeground(settings, terminal);
+    }
+    if (Installer.jar().isPresent() || StartMode.usesKeptSettings(words)) {
+      Path data = new PeerClient(new Settings(settings, terminal.environment())).data();
+      new PeerProcess(data, OperatingSystem.CURRENT).claim();
+    }
     if (Installer.jar().isPresent()) {
       for (CommandSet set : CommandTable.sets()) {
         set.beforePeerStarts(settings, terminal);
       }
     }
-    if (Arguments.asksForJson(List.of(words))
+    if (Arguments.asksForJson(words)
         && settings.stream().noneMatch(setting -> setting.startsWith(LOG_FORMAT))) {
       settings.add(LOG_FORMAT + "ecs");
     }
-    return settings.toArray(String[]::new);
+    return settings;
   }
 
   /** Does the two things that {@code grapevine.sh} does elsewhere before it starts Java. */

@@ -15,6 +15,7 @@ import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.doctor.Checkups;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
+import io.grapevine.job.Version;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.discovery.Discovery;
@@ -72,11 +73,6 @@ import org.slf4j.LoggerFactory;
 /** Starts peers from the settings. */
 final class PeerFactory {
   private static final Logger LOG = LoggerFactory.getLogger(PeerFactory.class);
-
-  /** The manifest is used because an embedding application has build properties of its own. */
-  private static final String VERSION =
-      Objects.requireNonNullElse(
-          PeerFactory.class.getPackage().getImplementationVersion(), "development");
 
   private final PeerProperties peer;
   private final NetworkProperties network;
@@ -204,7 +200,7 @@ final class PeerFactory {
                 probe,
                 new MonotonicClock(),
                 new SecureRandom(),
-                VERSION,
+                Version.CURRENT,
                 names,
                 store.results(identity.peerId()),
                 new JobFiles(identity.peerId(), files, catalog, store.jobsKept().keptFor()),
@@ -302,7 +298,7 @@ final class PeerFactory {
 
   /** Starts the libp2p stack. Further workers in the same process always use Grapevine's own. */
   private PeerNetwork listen(KeyPair identity, Location location, PeerObservers observers) {
-    String agent = "grapevine/" + VERSION;
+    String agent = Version.AGENT;
     try {
       if (location.isFirst() && network.stack() == NetworkProperties.Stack.JVM_LIBP2P) {
         var addresses =

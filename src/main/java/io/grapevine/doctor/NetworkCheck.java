@@ -7,6 +7,7 @@ import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.Finding.Severity;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.doctor.Diagnosis.Cause;
+import io.grapevine.job.Version;
 import io.grapevine.libp2p.host.DialException;
 import io.grapevine.libp2p.host.DialException.Reason;
 import io.grapevine.libp2p.host.Host;
@@ -81,6 +82,7 @@ public record NetworkCheck(
     }
     found.addAll(host.connectedPeers().isEmpty() ? missed : askAll());
     found.addAll(namesakes());
+    found.addAll(versions());
     found.add(summary());
     return found;
   }
@@ -301,6 +303,21 @@ public record NetworkCheck(
         "The clock of %s is %d s %s %s."
             .formatted(owner, Math.abs(ahead), ahead > 0 ? "ahead of" : "behind", other),
         "Turn on time synchronisation (NTP) %s.".formatted(where));
+  }
+
+  private List<Finding> versions() {
+    List<Finding> found = new ArrayList<>();
+    for (PeerId peer : host.connectedPeers()) {
+      String version = Version.ofAgent(host.peerStore().agent(peer)).orElse(Version.CURRENT);
+      if (!version.equals(Version.CURRENT)) {
+        String message =
+            "%s has Grapevine %s, and this machine has %s. They may not work together."
+                .formatted(names.label(peer), version, Version.CURRENT);
+        String advice = "Install the same version on both, and run there: grapevine start";
+        found.add(Finding.warning("version", message, advice));
+      }
+    }
+    return found;
   }
 
   /** Without a list of members, the former identity of a machine cannot be removed. */

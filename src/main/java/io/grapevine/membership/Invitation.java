@@ -1,6 +1,9 @@
 package io.grapevine.membership;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.grapevine.job.Digest;
+import io.grapevine.job.Version;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
@@ -20,9 +23,14 @@ import org.jspecify.annotations.Nullable;
  * @param inviter who is dialled first
  * @param addresses of the inviter, without its id, at most {@value #ADDRESSES_MAX}
  * @param ticket null if the network has no list of members, so that the key is enough
+ * @param version of Grapevine at the inviter
  */
 public record Invitation(
-    PreSharedKey key, PeerId inviter, List<Multiaddr> addresses, @Nullable Ticket ticket) {
+    PreSharedKey key,
+    PeerId inviter,
+    List<Multiaddr> addresses,
+    @Nullable Ticket ticket,
+    String version) {
 
   /**
    * What a newcomer redeems at the inviter for a place on the list of members.
@@ -56,6 +64,12 @@ public record Invitation(
     addresses = addresses.stream().limit(ADDRESSES_MAX).toList();
   }
 
+  /** An invitation by this version of Grapevine. */
+  public Invitation(
+      PreSharedKey key, PeerId inviter, List<Multiaddr> addresses, @Nullable Ticket ticket) {
+    this(key, inviter, addresses, ticket, Version.CURRENT);
+  }
+
   /** Whether the newcomer becomes a machine of the person who invites it. */
   public boolean isForOwnMachine() {
     return ticket != null && ticket.owner() != null;
@@ -64,6 +78,7 @@ public record Invitation(
   /** The line. */
   public String toLine() {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
+    write(content, version.getBytes(US_ASCII));
     content.write(ticket == null ? KEY_ONLY : isForOwnMachine() ? FOR_OWN_MACHINE : WITH_TICKET);
     content.writeBytes(key.toBytes());
     if (ticket != null) {
@@ -122,10 +137,15 @@ public record Invitation(
   }
 
   private static Invitation read(ByteBuffer content) throws MalformedException {
+    String version = new String(next(content), US_ASCII);
+    if (!Version.isValid(version)) {
+      throw broken();
+    }
     byte form = content.get();
     if (form < KEY_ONLY || form > FOR_OWN_MACHINE) {
       throw new MalformedException(
-          "The invitation comes from a newer version of Grapevine. Update this machine first.");
+          "The invitation comes from Grapevine %s, and this machine has %s. Install the same version on both."
+              .formatted(version, Version.CURRENT));
     }
     PreSharedKey key = PreSharedKey.of(Statement.next(content, PreSharedKey.BYTES));
     Ticket ticket = null;
@@ -140,7 +160,7 @@ public record Invitation(
     while (content.hasRemaining()) {
       addresses.add(Multiaddr.decode(next(content)));
     }
-    return new Invitation(key, inviter, addresses, ticket);
+    return new Invitation(key, inviter, addresses, ticket, version);
   }
 
   private static byte[] next(ByteBuffer content) {

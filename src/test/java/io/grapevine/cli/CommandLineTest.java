@@ -54,10 +54,38 @@ class CommandLineTest {
   }
 
   @Test
-  void helpSaysHowToStartAPeer() {
+  void helpBeginsWithTheFirstStep() {
     assertThat(commands.run("--help")).isEqualTo(Command.DONE);
 
-    assertThat(out.toString(UTF_8)).contains("Starts a peer");
+    assertThat(out.toString(UTF_8).lines().findFirst().orElseThrow())
+        .endsWith("grapevine invite --mine");
+  }
+
+  @Test
+  void inviteWithoutATerminalStartsNoPeerAndNamesTheFirstStep() {
+    assertThat(commands.run("invite")).isEqualTo(Command.FAILED);
+
+    assertThat(errors.toString(UTF_8)).contains("is not running", "grapevine join");
+  }
+
+  @Test
+  void statusFailsWithoutAPeerAndStopDoesNot() {
+    assertThat(commands.run("status", "--json")).isEqualTo(Command.FAILED);
+    assertThat(commands.run("stop", "--json")).isEqualTo(Command.DONE);
+
+    assertThat(out.toString(UTF_8))
+        .containsSubsequence("\"running\":false", "\"unavailable\"", "\"wasRunning\":false");
+  }
+
+  @Test
+  void joinSaysThatTheInviterHasAnotherVersion(@TempDir Path folder) {
+    Invitation any = invitation();
+    String line = new Invitation(any.key(), any.inviter(), List.of(), null, "9.1.0").toLine();
+
+    commands("\n" + line).run("join", "--grapevine.identity.key-file=" + folder.resolve("key"));
+
+    assertThat(errors.toString(UTF_8)).contains("the inviting machine has Grapevine 9.1.0");
+    assertThat(out.toString(UTF_8)).contains("has joined", "grapevine lend");
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.Finding.Severity;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.Version;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
@@ -47,6 +48,10 @@ class NetworkCheckTest {
 
     /** Joins the first machine, if there is one. */
     Machine(String name) throws Exception {
+      this(name, Version.AGENT);
+    }
+
+    Machine(String name, String agent) throws Exception {
       if (machines.isEmpty()) {
         Membership.found(keys, file);
       } else {
@@ -55,7 +60,13 @@ class NetworkCheckTest {
       membership = Membership.load(keys, file, clock);
       names = new PeerNames(keys.peerId(), name, new NoArchive());
       List<Multiaddr> listen = List.of(Multiaddr.parse("/ip4/127.0.0.1/tcp/0"));
-      host = Host.builder().keyPair(keys).listenAddresses(listen).network(membership).build();
+      host =
+          Host.builder()
+              .keyPair(keys)
+              .agentVersion(agent)
+              .listenAddresses(listen)
+              .network(membership)
+              .build();
       host.start();
       membership.serve(host, names);
       Checkups.serve(host, clock, true);
@@ -98,6 +109,14 @@ class NetworkCheckTest {
 
   private static void until(Callable<Boolean> condition) {
     await().atMost(PATIENCE).until(condition);
+  }
+
+  @Test
+  void machineOfAnotherVersionIsNamedByItsAgentAlone() throws Exception {
+    Machine laptop = new Machine("laptop");
+    new Machine("box", "grapevine/9.1.0");
+
+    laptop.finds("box has Grapevine 9.1.0, and this machine has .* same version .*");
   }
 
   @Test

@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.job.Digest;
+import io.grapevine.job.Version;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -31,6 +34,25 @@ class InvitationTest {
     var own = new Invitation(usual.key(), usual.inviter(), usual.addresses(), ticket);
 
     assertThat(Invitation.parse(own.toLine())).isEqualTo(own);
+  }
+
+  @Test
+  void lineNamesTheVersionOfItsMaker() throws Exception {
+    Invitation any = invitation();
+    String line = new Invitation(any.key(), any.inviter(), List.of(), null, "9.1.0").toLine();
+
+    assertThat(Invitation.parse(line).version()).isEqualTo("9.1.0");
+  }
+
+  @Test
+  void lineOfAnUnknownFormNamesBothVersions() {
+    byte[] content = {0, 3, '9', '.', '1', 99};
+    byte[] all = Arrays.copyOf(content, content.length + 4);
+    System.arraycopy(Digest.of(content).toBytes(), 0, all, content.length, 4);
+    String line = Invitation.PREFIX + Base64.getUrlEncoder().encodeToString(all);
+
+    assertThatThrownBy(() -> Invitation.parse(line))
+        .hasMessageContainingAll("Grapevine 9.1", "has " + Version.CURRENT);
   }
 
   @Test

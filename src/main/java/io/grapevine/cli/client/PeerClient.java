@@ -12,6 +12,7 @@ import java.net.Proxy;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
@@ -126,8 +127,21 @@ public final class PeerClient {
             () ->
                 new PeerException(
                     PeerException.NO_ANSWER,
-                    "Your peer is not running%s. Start it: grapevine start"
-                        .formatted(port.map(number -> " at port " + number).orElse(""))));
+                    "Your peer is not running%s. %s"
+                        .formatted(
+                            port.map(number -> " at port " + number).orElse(""), nextStep())));
+  }
+
+  private String nextStep() {
+    return Files.exists(keyFile)
+        ? "Start it: grapevine start"
+        : "On your first machine, begin with: grapevine invite --mine. On the others: grapevine"
+            + " join";
+  }
+
+  /** Whether this is the client of a peer on this machine, and not of one that a URL names. */
+  public boolean isLocal() {
+    return url().isEmpty();
   }
 
   /** The token of the local peer never goes to another one. */

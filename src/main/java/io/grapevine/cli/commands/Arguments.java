@@ -126,7 +126,10 @@ public record Arguments(
 
   /** Names the setting for an option that other programs have. */
   private static String advice(@Nullable Command command, String[] parts) {
-    if (command != null && command != ServiceCommand.JOIN && !command.options().isEmpty()) {
+    if (command != null
+        && command != ServiceCommand.START
+        && command != ServiceCommand.JOIN
+        && !command.options().isEmpty()) {
       return "The options are listed by: grapevine help " + command.word();
     }
     String value = parts.length > 1 ? parts[1] : "VALUE";

@@ -6,6 +6,7 @@ import io.grapevine.coordination.Finding;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The commands that a feature adds to the program. {@link java.util.ServiceLoader} finds the
@@ -15,10 +16,22 @@ public interface CommandSet {
   /** The commands, in the order of the help. */
   List<Command> commands();
 
-  /** Lines for the end of the help that show a newcomer the first steps; may be empty. */
-  default String firstSteps() {
-    return "";
+  /** The first thing to try once two machines are connected, as a command; may be absent. */
+  default Optional<String> firstUse() {
+    return Optional.empty();
   }
+
+  /**
+   * What this machine does for the others, for {@code status} and {@code join}.
+   *
+   * @return sentences; if it does nothing yet, they say how to change that
+   */
+  default List<String> describeMachine(PeerClient peer) throws IOException {
+    return List.of();
+  }
+
+  /** Called before {@code uninstall} stops the peer, to end whatever would outlive it. */
+  default void beforeUninstall(PeerClient peer) throws IOException {}
 
   /**
    * The words that a shell offers for a kind of operand or value, such as {@code RUN}.

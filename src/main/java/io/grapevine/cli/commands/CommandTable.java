@@ -36,6 +36,11 @@ public final class CommandTable {
     return SETS;
   }
 
+  /** The first thing to try once two machines are connected, if a feature offers one. */
+  static Optional<String> firstUse() {
+    return SETS.stream().flatMap(set -> set.firstUse().stream()).findFirst();
+  }
+
   /** The command that a word names. */
   public static Optional<Command> named(String word) {
     for (Command command : all()) {

@@ -53,18 +53,19 @@ final class Help {
   }
 
   private static void printCommands(PrintStream out) {
-    out.printf("Usage: grapevine COMMAND [OPTION ...]%n%n");
+    out.println("Begin on your first machine with:  grapevine invite --mine");
+    out.println("Then, on each other one:           grapevine join");
+    CommandTable.firstUse()
+        .ifPresent(use -> out.println("Then, on any of them:              " + use));
+    out.printf("%nUsage: grapevine COMMAND [OPTION ...]%n%n");
     for (Command command : CommandTable.listed()) {
-      out.printf("  %-8s %s%n", command.word(), command.summary());
-    }
-    for (CommandSet set : CommandTable.sets()) {
-      out.print(set.firstSteps().isEmpty() ? "" : System.lineSeparator() + set.firstSteps());
+      out.printf("  %-9s %s%n", command.word(), command.summary());
     }
     out.print(
         """
 
-        java -jar grapevine.jar takes the same commands; without one, it starts a peer here.
-        start and join take settings: --grapevine.name=gpu-box, --spring.config.import=FILE
+        start and join take settings, and keep them: --grapevine.name=gpu-box
+        java -jar grapevine.jar takes the same commands; without one, it runs a peer here.
         GRAPEVINE_URL and GRAPEVINE_KEY name another peer than yours.
         Every command takes --json, and then prints JSON objects for programs.
         """);

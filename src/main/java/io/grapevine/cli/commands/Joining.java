@@ -4,10 +4,12 @@ import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Settings;
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.client.Words;
 import io.grapevine.coordination.LocalHostName;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.coordination.UnsafeFileException;
 import io.grapevine.doctor.FailedJoin;
+import io.grapevine.job.Version;
 import io.grapevine.libp2p.host.DialException;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
@@ -33,31 +35,112 @@ final class Joining {
   private Joining() {}
 
   /**
-   * Redeems the invitation; the peer starts afterwards. The invitation is the first line of the
-   * input. It is no argument, because all users of the machine can read the arguments of a process.
+   * Redeems the invitation, and starts the peer if that is to run in the background. The invitation
+   * is the first line of the input. It is no argument, because all users of the machine can read
+   * the arguments of a process.
    */
-  static void join(Arguments arguments, Terminal terminal) throws CommandException {
-    Settings settings = new Settings(arguments.settings(), terminal.environment());
+  static void join(Arguments arguments, Terminal terminal) throws IOException {
     if (!arguments.operands().isEmpty()) {
       throw new CommandException(
-          "An invitation is secret, and other users of this machine can see arguments. Run this"
-              + " instead: echo LINE | grapevine join");
+          "An invitation is secret, and other users of this machine can see arguments. Run"
+              + " grapevine join and paste it, or in a script: echo LINE | grapevine join");
     }
-    if (new PeerClient(settings).isRunning()) {
-      throw new CommandException("A peer runs in this directory. Stop it first, and join again.");
+    PeerCommands commands = PeerCommands.inFolder(terminal);
+    boolean isBackground = arguments.has(ServiceOption.BACKGROUND);
+    Settings settings =
+        isBackground || arguments.has(ServiceOption.FOREGROUND)
+            ? commands.service().settingsWith(arguments.settings())
+            : new Settings(arguments.settings(), terminal.environment());
+    boolean mustStop = hasPeerToReplace(settings, commands);
+    Invitation invitation = read(terminal);
+    boolean mayRunHere =
+        invitation.isForOwnMachine() && (arguments.has(ServiceOption.YES) || ask(terminal));
+    if (!invitation.version().equals(Version.CURRENT)) {
+      terminal.say(Versions.between("the inviting machine", invitation.version(), Version.CURRENT));
+    }
+    if (mustStop) {
+      requireOtherInviter(invitation, commands.service().peer());
+      commands.service().stop();
+    }
+    // Only the question says that there is no sandbox, so -y does not agree to that.
+    boolean withoutSandbox = mayRunHere && !HAS_SANDBOX && !arguments.has(ServiceOption.YES);
+    store(invitation, mayRunHere, withoutSandbox, settings);
+    terminal.json().line("joined").with("inviter", invitation.inviter()).print();
+    if (isBackground) {
+      commands.startAfterJoin(arguments.settings(), invitation.inviter().toString());
+    } else {
+      terminal
+          .out()
+          .println("This machine has joined. Next time, start its peer with: grapevine start");
+      if (!mayRunHere) {
+        terminal
+            .out()
+            .println("To let another machine run commands here: grapevine lend --to NAME");
+      }
+    }
+  }
+
+  /**
+   * Whether a peer runs here that has no network to lose, as after a first {@code start}.
+   *
+   * @throws CommandException if one runs that has
+   */
+  private static boolean hasPeerToReplace(Settings settings, PeerCommands commands)
+      throws IOException {
+    PeerClient named = new PeerClient(settings);
+    PeerClient usual = commands.service().peer();
+    if (!named.data().equals(usual.data())) {
+      if (named.isRunning()) {
+        throw new CommandException("A peer runs with these keys. Stop it, and join again.");
+      }
+      return false;
+    }
+    if (!commands.isRunning()) {
+      return false;
+    }
+    MachineReport machine = MachineReport.of(usual);
+    if (!machine.isAlone()) {
+      throw new CommandException(
+          ("This machine is in a network with %s already. To change to another one, first run:"
+                  + " grapevine leave. If that cannot work any more: grapevine stop")
+              .formatted(Words.some(machine.others().stream().map(MemberCommands::name).toList())));
+    }
+    return true;
+  }
+
+  /** Stopping the inviter would only make its invitation useless. */
+  private static void requireOtherInviter(Invitation invitation, PeerClient peer)
+      throws IOException {
+    String self = peer.call("GET", "/api/v1/network").path("peerId").asString();
+    if (self.equals(invitation.inviter().toString())) {
+      throw new CommandException("This machine made the invitation. Run join on the other one.");
+    }
+  }
+
+  private static Invitation read(Terminal terminal) throws IOException {
+    if (terminal.isInteractive() && terminal.in().available() == 0) {
+      terminal.errors().print("Paste the invitation: ");
+      terminal.errors().flush();
+    }
+    BufferedReader lines =
+        new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8));
+    String line = lines.readLine();
+    // The line break before it is easily copied, too.
+    for (int skipped = 0; line != null && line.isBlank() && skipped < 2; skipped++) {
+      line = lines.readLine();
     }
     try {
-      if (terminal.isInteractive() && terminal.in().available() == 0) {
-        terminal.out().println("Paste the line that invite printed:");
-      }
-      String line =
-          new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8))
-              .readLine();
-      Invitation invitation = Invitation.parse(line == null ? "" : line);
-      boolean mayRunHere =
-          invitation.isForOwnMachine() && (arguments.has(ServiceOption.YES) || ask(terminal));
-      // Only the question says that there is no sandbox, so -y does not agree to that.
-      boolean withoutSandbox = mayRunHere && !HAS_SANDBOX && !arguments.has(ServiceOption.YES);
+      return Invitation.parse(line == null ? "" : line);
+    } catch (MalformedException wrong) {
+      throw new CommandException(
+          wrong.getMessage() + " To get one, run on the other machine: grapevine invite --mine");
+    }
+  }
+
+  private static void store(
+      Invitation invitation, boolean mayRunHere, boolean withoutSandbox, Settings settings)
+      throws CommandException {
+    try {
       Path keyFile = Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key"));
       PrivateFiles.createDirectoryOf(keyFile);
       redeem(invitation, keyFile);
@@ -71,10 +154,6 @@ final class Joining {
       if (name.isPresent()) {
         Files.writeString(LocalHostName.givenBeside(keyFile), name.get());
       }
-      terminal
-          .out()
-          .println("This machine has joined. Next time, start its peer with: grapevine start");
-      terminal.json().line("joined").with("inviter", invitation.inviter()).print();
     } catch (CommandException
         | MalformedException
         | MembershipException

@@ -9,6 +9,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,7 @@ import tools.jackson.databind.JsonNode;
 public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
   private static final String MEMBERS = "/api/v1/network/members";
 
-  void invite(boolean isForOwnMachine) throws IOException {
+  void invite(boolean isForOwnMachine, boolean isForPerson) throws IOException {
     JsonNode invitation =
         peer.call("POST", "/api/v1/network/invitations" + (isForOwnMachine ? "?mine=true" : ""));
     json.line("invitation")
@@ -28,20 +29,23 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
         .with("singleUse", invitation.path("singleUse"))
         .with("warning", invitation.path("warning"))
         .print();
-    out.println("On the new machine, run:");
-    out.println();
-    out.printf("echo %s | grapevine join%n", invitation.path("line").asString());
-    out.println();
-    out.println("If grapevine is not installed there, write java -jar grapevine.jar in its place.");
-    if (isForOwnMachine) {
-      out.println("The line works for one machine, for 15 minutes, while this peer runs.");
-      out.println(
-          "Keep it secret: its holder can run commands on your machines, and gets your runs.");
-    } else if (invitation.path("singleUse").asBoolean()) {
-      out.println(
-          "The line works for one machine, for a day, while this peer runs. Keep it secret.");
+    String line = invitation.path("line").asString();
+    if (isForPerson) {
+      // What is pasted at the question stays out of the shell's history.
+      out.println("On the other machine, install Grapevine, run grapevine join, and paste this:");
+      // No empty line follows: pasted along, it would answer the next question.
+      out.println(line);
     } else {
-      out.println("The line works for any number of machines. Keep it secret: it is the key.");
+      out.printf("On the new machine, run:%n%necho %s | grapevine join%n%n", line);
+    }
+    if (isForOwnMachine) {
+      out.println(
+          "It works once, for 15 minutes. Keep it secret: its holder can run commands on your"
+              + " machines, and gets your runs.");
+    } else if (invitation.path("singleUse").asBoolean()) {
+      out.println("It works for one machine, for a day, while this peer runs. Keep it secret.");
+    } else {
+      out.println("It works for any number of machines. Keep it secret: it is the key.");
     }
     if (!invitation.path("warning").isNull()) {
       out.println("Warning: " + invitation.path("warning").asString());
@@ -49,7 +53,9 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
   }
 
   public void list() throws IOException {
-    members(peer).forEach(this::print);
+    List<JsonNode> members = members(peer);
+    members.forEach(this::print);
+    Versions.differences(members, peer).forEach(out::println);
   }
 
   public static List<JsonNode> members(PeerClient peer) throws IOException {
@@ -68,7 +74,8 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
             "pausedUntil",
             "administrator",
             "mine",
-            "invitedBy")) {
+            "invitedBy",
+            "version")) {
       line.with(name, member.path(name));
     }
     line.print();
@@ -112,7 +119,8 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
     int jobs = peer.call("POST", "/api/v1/network/leave").path("handedOver").asInt();
     json.line("left").with("handedOver", jobs).print();
     out.printf(
-        "This machine has left its network. Jobs that it handed over: %d. Stop the peer now.%n",
+        "This machine has left its network. Jobs that it handed over: %d. Now run: grapevine"
+            + " stop%n",
         jobs);
   }
 
@@ -189,8 +197,10 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
           .map(why -> new PeerException(off.status(), why))
           .orElse(off);
     }
+    List<JsonNode> all = new ArrayList<>(findings.valueStream().toList());
+    Versions.finding(members(peer), peer).ifPresent(all::addFirst);
     int wrong = 0;
-    for (JsonNode finding : findings) {
+    for (JsonNode finding : all) {
       String severity = finding.path("severity").asString();
       json.line("finding")
           .with("severity", severity)

@@ -4,18 +4,21 @@ import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerFolders;
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.launcher.Installer;
+import io.grapevine.job.Version;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 
 /** The commands of the service itself, which start a peer and manage its network. */
 public enum ServiceCommand implements Command {
-  START("", "Starts a peer"),
-  INVITE("", "Prints the line that lets one new machine join"),
-  JOIN("", "Reads that line from standard input, joins its network and starts a peer"),
+  INVITE("", "Prints the line that lets one new machine join, and starts the peer if needed"),
+  JOIN("", "Reads that line from standard input, joins its network and starts the peer"),
+  START("", "Starts a peer: in a terminal as a service, and otherwise in the foreground"),
+  STATUS("", "Shows whether the peer runs, what this machine offers, and who is connected"),
+  STOP("", "Stops the peer, which then stays off until the next start"),
   MEMBERS("", "Lists the machines of the network"),
   PAUSE("[TIME]", "Takes no work for a time such as 2h; what runs here moves to other machines"),
   APPOINT("MACHINE", "Makes a machine an administrator, which can invite and remove"),
@@ -25,6 +28,7 @@ public enum ServiceCommand implements Command {
   DOCTOR("", "Finds out what is wrong with the peer, and what to do"),
   FOLDER("", "Prints the folder of your peer, which has its data/"),
   INSTALL("", "Installs the command grapevine for you, with completion for bash, zsh and fish"),
+  UNINSTALL("", "Stops the peer and removes the command; asks before it deletes keys and data"),
   VERSION("", "Prints the version"),
   HELP("[COMMAND]", "Lists the commands, or the options of one");
 
@@ -55,14 +59,21 @@ public enum ServiceCommand implements Command {
   public List<Option> options() {
     return switch (this) {
       case INVITE -> List.of(ServiceOption.MINE);
-      case JOIN -> List.of(ServiceOption.YES);
       case DOCTOR -> List.of(ServiceOption.SELF_TEST);
       case PAUSE -> List.of(ServiceOption.END_PAUSE);
+      case JOIN -> List.of(ServiceOption.YES, ServiceOption.FOREGROUND, ServiceOption.BACKGROUND);
+      case START -> List.of(ServiceOption.FOREGROUND, ServiceOption.BACKGROUND);
+      case UNINSTALL -> List.of(ServiceOption.DELETE);
       default -> List.of();
     };
   }
 
-  /** Whether a peer starts after this command. */
+  /** Whether it acts otherwise for a person at a terminal, even if stdin or stdout is a pipe. */
+  public boolean talksToUser() {
+    return this == JOIN || this == INVITE || this == UNINSTALL;
+  }
+
+  /** Whether this command starts a peer, in this process or in the background. */
   public boolean startsPeer() {
     return this == START || this == JOIN;
   }
@@ -72,9 +83,19 @@ public enum ServiceCommand implements Command {
     List<String> given = arguments.operands();
     PeerClient peer = terminal.peer(arguments.settings());
     MemberCommands members = new MemberCommands(peer, terminal.out(), terminal.json());
+    boolean isBackground = arguments.has(ServiceOption.BACKGROUND);
+    if (isBackground && arguments.has(ServiceOption.FOREGROUND)) {
+      throw new UsageException("Choose one of --foreground and --background.");
+    }
     switch (this) {
-      case START -> {}
-      case INVITE -> members.invite(arguments.has(ServiceOption.MINE));
+      case START -> {
+        if (isBackground) {
+          PeerCommands.inFolder(terminal).start(arguments.settings());
+        }
+      }
+      case STATUS -> PeerCommands.ofUser(terminal).status(peer);
+      case STOP -> PeerCommands.ofUser(terminal).stop();
+      case INVITE -> invite(arguments, terminal, peer);
       case JOIN -> Joining.join(arguments, terminal);
       case MEMBERS -> members.list();
       case LEAVE -> {
@@ -89,7 +110,7 @@ public enum ServiceCommand implements Command {
       case OPEN -> Opening.open(peer, terminal);
       case DOCTOR -> {
         if (arguments.has(ServiceOption.SELF_TEST)) {
-          SelfTestReport.run(version(), terminal);
+          SelfTestReport.run(Version.CURRENT, terminal);
         } else {
           members.doctor();
         }
@@ -100,22 +121,28 @@ public enum ServiceCommand implements Command {
         terminal.json().line("folder").with("path", folder.toAbsolutePath()).print();
       }
       case INSTALL -> Installer.install(jar(), terminal);
+      case UNINSTALL -> Uninstalling.ofUser(terminal).run(arguments.has(ServiceOption.DELETE));
       case VERSION -> {
-        terminal.out().println("Grapevine " + version());
-        terminal.json().line("version").with("version", version()).print();
+        terminal.out().println("Grapevine " + Version.CURRENT);
+        terminal.json().line("version").with("version", Version.CURRENT).print();
       }
       case HELP -> Help.print(given, terminal);
     }
-    return startsPeer() ? START_PEER : DONE;
+    return startsPeer() && !isBackground ? START_PEER : DONE;
+  }
+
+  /** A script may call {@code invite} until its own peer is ready, so only a person starts one. */
+  private static void invite(Arguments arguments, Terminal terminal, PeerClient named)
+      throws IOException {
+    boolean starts = terminal.isInteractive() && named.isLocal() && !named.isRunning();
+    PeerClient peer =
+        starts ? PeerCommands.ofUser(terminal).ensureRunning(arguments.settings()) : named;
+    new MemberCommands(peer, terminal.out(), terminal.json())
+        .invite(arguments.has(ServiceOption.MINE), terminal.isInteractive());
   }
 
   private static Path jar() throws CommandException {
     return Installer.jar()
         .orElseThrow(() -> new CommandException("There is no jar. Build it: ./mvnw package"));
-  }
-
-  private static String version() {
-    return Objects.requireNonNullElse(
-        ServiceCommand.class.getPackage().getImplementationVersion(), "development");
   }
 }

@@ -14,6 +14,9 @@ enum ServiceOption implements Option {
   SELF_TEST(
       "--self-test", "Tries what running commands needs on this machine, and prints a report"),
   END_PAUSE("--off", "Ends the pause now"),
+  DELETE("-y --yes", "Agrees without asking that the keys, jobs and results are deleted"),
+  FOREGROUND("--foreground", "Runs the peer in this terminal, with the settings that are kept"),
+  BACKGROUND("--background", "Starts the peer as a service, even without a terminal"),
   JSON("--json", "Prints JSON objects for programs, one on each line of the standard output");
 
   private final String spellings;

@@ -70,6 +70,12 @@ public final class Installer {
         MAIN_CLASS);
   }
 
+  /** The same for a peer, to which {@link JavaOptions} adds its options after {@code -jar}. */
+  public static List<String> peerCommand() {
+    Optional<Path> jar = jar().filter(_ -> launcher().isEmpty());
+    return jar.isPresent() ? List.of(java(), "-jar", jar.get().toString()) : command();
+  }
+
   static List<String> command(String java, Path launcher) {
     return IS_WINDOWS
         ? List.of(java, "@" + launcher, MAIN_CLASS)

@@ -12,6 +12,7 @@ import java.io.InputStream;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +22,7 @@ import java.util.Objects;
  * Writes and deletes the files of an installation. A file is replaced by a rename, so a process
  * that has it open goes on with the old one.
  */
-final class ProgramFiles {
+public final class ProgramFiles {
   private static final String PLAIN = "rw-r--r--";
 
   private ProgramFiles() {}
@@ -73,9 +74,13 @@ final class ProgramFiles {
    *
    * @return whether it is gone; Windows keeps the files that a process has open
    */
-  static boolean delete(Path path) {
+  public static boolean delete(Path path) {
     try {
-      if (Files.isDirectory(path, NOFOLLOW_LINKS)) {
+      // A junction of Windows counts as a directory, and as "other".
+      if (Files.isDirectory(path, NOFOLLOW_LINKS)
+          && !Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS).isOther()) {
+        // A workspace may have read-only directories, such as those of Go's modules.
+        path.toFile().setWritable(true);
         list(path, "*").forEach(ProgramFiles::delete);
       }
       if (OperatingSystem.WINDOWS.isCurrent()) {

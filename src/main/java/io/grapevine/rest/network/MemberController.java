@@ -4,6 +4,7 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
+import io.grapevine.job.Version;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.NetworkMembers;
@@ -60,6 +61,7 @@ final class MemberController {
     for (KnownPeer known : service.workers()) {
       known.pausedUntil().ifPresent(end -> pauses.put(known.announcement().peer(), end));
     }
+    Map<PeerId, String> versions = versions();
     return new Members(
         members.members().stream()
             .map(
@@ -73,7 +75,8 @@ final class MemberController {
                         members.inviterOf(peer).map(PeerId::toString).orElse(null),
                         connected.contains(peer),
                         service.names().lastSeen(peer).orElse(null),
-                        pauses.get(peer)))
+                        pauses.get(peer),
+                        versions.get(peer)))
             .sorted(
                 Comparator.comparing(MemberView::self)
                     .thenComparing(MemberView::connected)
@@ -83,6 +86,20 @@ final class MemberController {
             .toList(),
         removed(),
         members.isPrivate());
+  }
+
+  /** A connected peer whose announcements cannot be read any more still names its agent. */
+  private Map<PeerId, String> versions() {
+    Map<PeerId, String> versions = new HashMap<>();
+    for (KnownPeer known : service.workers()) {
+      versions.put(known.announcement().peer(), known.announcement().version());
+    }
+    for (NetworkSnapshot.Connection connection : service.network().connections()) {
+      Version.ofAgent(connection.agent()).ifPresent(one -> versions.put(connection.peerId(), one));
+    }
+    versions.values().removeIf(version -> !Version.isValid(version));
+    versions.put(service.names().self(), Version.CURRENT);
+    return versions;
   }
 
   private List<RemovedView> removed() {
@@ -147,5 +164,6 @@ final class MemberController {
       @Nullable String invitedBy,
       boolean connected,
       @Nullable Instant lastSeen,
-      @Nullable Instant pausedUntil) {}
+      @Nullable Instant pausedUntil,
+      @Nullable String version) {}
 }

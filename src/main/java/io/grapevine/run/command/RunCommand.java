@@ -1,10 +1,13 @@
 package io.grapevine.run.command;
 
 import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.PeerFolders;
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.cli.commands.Option;
+import io.grapevine.cli.service.PeerLog;
 import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.time.Instant;
@@ -61,7 +64,11 @@ enum RunCommand implements Command {
       RunOption.NO_TTY,
       RunOption.YES),
   JOBS("", "Lists your runs, and the pools of Python", RunOption.ALL),
-  LOGS("[RUN]", "Prints the output of a run, by default the latest", RunOption.FOLLOW),
+  LOGS(
+      "[RUN]",
+      "Prints the output of a run, by default the latest, or the log of the peer",
+      RunOption.FOLLOW,
+      RunOption.PEER),
   FETCH("[RUN]", "Brings back what a run has written so far; if nothing, waits for its end"),
   WAIT(
       "[RUN ...]",
@@ -137,7 +144,9 @@ enum RunCommand implements Command {
       case RUN -> status = runs.run(arguments);
       case SHELL -> status = runs.shell(arguments);
       case JOBS -> status = runs.jobs(arguments);
-      case LOGS -> status = runs.logs(arguments);
+      case LOGS ->
+          status =
+              arguments.has(RunOption.PEER) ? peerLog(arguments, terminal) : runs.logs(arguments);
       case FETCH -> status = runs.fetch(arguments);
       case WAIT -> status = runs.await(arguments);
       case CANCEL -> status = runs.cancel(arguments);
@@ -151,6 +160,14 @@ enum RunCommand implements Command {
     }
     new Runs(terminal).expireUndoLogs(Instant.now());
     return status;
+  }
+
+  private static int peerLog(Arguments arguments, Terminal terminal) throws IOException {
+    if (!arguments.operands().isEmpty()) {
+      throw new UsageException("Name a run or --peer, not both.");
+    }
+    new PeerLog(new PeerFolders(terminal).find()).print(terminal, arguments.has(RunOption.FOLLOW));
+    return DONE;
   }
 
   @Override

@@ -2,10 +2,12 @@ package io.grapevine.run.command;
 
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.Settings;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.cli.commands.CommandSet;
+import io.grapevine.cli.commands.MemberCommands;
 import io.grapevine.coordination.Finding;
 import io.grapevine.run.consent.ConsentFile;
 import io.grapevine.run.worker.SelfTest;
@@ -14,12 +16,15 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import tools.jackson.databind.JsonNode;
 
 /** Adds the commands for runs to the program. */
 public final class RunCommandSet implements CommandSet {
   private static final int RUNS_OFFERED = 10;
+  private static final String LENDING = "/api/v1/lending";
 
   @Override
   public List<Command> commands() {
@@ -27,11 +32,37 @@ public final class RunCommandSet implements CommandSet {
   }
 
   @Override
-  public String firstSteps() {
-    return """
-    Begin on one machine with: grapevine lend --to NAME
-    Then, on the machine NAME: grapevine run -- python3 train.py
-    """;
+  public Optional<String> firstUse() {
+    return Optional.of("grapevine run -- hostname");
+  }
+
+  @Override
+  public List<String> describeMachine(PeerClient peer) throws IOException {
+    Optional<JsonNode> lending = lending(peer);
+    if (lending.isEmpty()) {
+      return List.of();
+    }
+    return List.of(LendingSummary.of(lending.get(), MemberCommands.members(peer)));
+  }
+
+  /** Runs outlive their peer, and no later one would end them. */
+  @Override
+  public void beforeUninstall(PeerClient peer) throws IOException {
+    if (lending(peer).filter(terms -> !terms.path("to").isEmpty()).isPresent()) {
+      peer.call("DELETE", LENDING);
+    }
+  }
+
+  /** Empty if commands are switched off at the peer, or the key may not see the terms. */
+  private static Optional<JsonNode> lending(PeerClient peer) throws IOException {
+    try {
+      return Optional.of(peer.call("GET", LENDING));
+    } catch (PeerException refused) {
+      if (refused.isTemporary()) {
+        throw refused;
+      }
+      return Optional.empty();
+    }
   }
 
   @Override

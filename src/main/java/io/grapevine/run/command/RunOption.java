@@ -31,6 +31,7 @@ enum RunOption implements Option {
   YES("-y --yes", "", "Sends a large project without asking, and accepts unusual paths and braces"),
   TTY("-t -tt --tty", "", "Gives the command a terminal, although input or output is none here"),
   NO_TTY("-T --no-tty", "", "Gives the command no terminal"),
+  PEER("--peer", "", "Prints the log of this machine's peer instead"),
   FOLLOW("-f --follow", "", "Follows the output until the run ends"),
   WAIT_TIMEOUT("--timeout", "TIME", "Returns with exit code 75 after this time; the runs go on"),
   ALL("-a --all", "", "Lists all runs, not only the open and the latest ones"),

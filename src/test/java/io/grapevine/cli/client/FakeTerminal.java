@@ -39,7 +39,7 @@ public final class FakeTerminal {
     return out.toString(UTF_8);
   }
 
-  String errors() {
+  public String errors() {
     return errors.toString(UTF_8);
   }
 }

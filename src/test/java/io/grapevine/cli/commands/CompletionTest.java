@@ -18,6 +18,8 @@ class CompletionTest {
       textBlock =
           """
           inv               | invite
+          unin              | uninstall
+          start --f         | --foreground
           help doc          | doctor
           remove x          | ''
           """)

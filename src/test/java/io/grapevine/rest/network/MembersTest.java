@@ -2,6 +2,7 @@ package io.grapevine.rest.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.Version;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.Invitation;
 import io.grapevine.rest.FakeMembers;
@@ -34,6 +35,12 @@ class MembersTest extends RestTest {
         .isEqualTo("echo " + line + " | java -jar grapevine.jar join");
     assertThat(invitation.path("singleUse").asBoolean()).isTrue();
     assertThat(invitation.path("warning").isNull()).isTrue();
+  }
+
+  @Test
+  void listNamesTheVersionOfThisPeer() throws Exception {
+    assertThat(json(get("/api/v1/network/members")).at("/items/0/version").asString())
+        .isEqualTo(Version.CURRENT);
   }
 
   @Test

@@ -1,0 +1,140 @@
+package io.grapevine.cli.commands;
+
+import io.grapevine.cli.client.CommandException;
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.PeerException;
+import io.grapevine.cli.client.PeerFolders;
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.launcher.Installer;
+import io.grapevine.cli.launcher.ProgramFiles;
+import io.grapevine.cli.service.PeerService;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The command {@code uninstall}. It asks before it changes anything, so that Ctrl+C at a question
+ * leaves the machine as it was. Without a yes, the keys and the data stay, and a later installation
+ * continues as the same machine.
+ */
+record Uninstalling(Terminal terminal, PeerCommands commands) {
+  private static final List<String> UNFINISHED =
+      List.of("QUEUED", "SOLICITING", "DIALING", "RUNNING");
+
+  static Uninstalling ofUser(Terminal terminal) {
+    return new Uninstalling(terminal, PeerCommands.ofUser(terminal));
+  }
+
+  /**
+   * @param isAgreed whether the user has agreed in advance to deleting the data
+   */
+  void run(boolean isAgreed) throws IOException {
+    PeerService service = commands.service();
+    PeerClient peer = service.peer();
+    Path data = service.folder().resolve("data");
+    boolean isRunning = commands.isRunning();
+    boolean hasData = Files.isDirectory(data);
+    boolean deletes = hasData && (isAgreed || ask(data, isRunning));
+    if (isRunning) {
+      if (deletes) {
+        leave(peer, isAgreed);
+      } else if (hasUnfinishedJobs(peer)) {
+        terminal.say("this machine has unfinished jobs. They continue when it is started again.");
+      }
+      for (CommandSet set : CommandTable.sets()) {
+        set.beforeUninstall(peer);
+      }
+    } else if (deletes && isAgreed) {
+      terminal.say("the peer is off, so it has handed no jobs over, and is still a member.");
+    }
+    service.stop();
+    List<Path> others =
+        new PeerFolders(terminal)
+            .known().stream().filter(folder -> !folder.equals(service.folder())).toList();
+    if (deletes) {
+      delete(data);
+      if (others.isEmpty()) {
+        delete(terminal.state());
+      }
+    } else if (hasData) {
+      terminal.out().printf("Grapevine has stopped. Its keys and data stay in %s.%n", data);
+    }
+    for (Path other : others) {
+      terminal.out().printf("You have another peer in %s, which stays as it is.%n", other);
+    }
+    terminal.json().line("uninstalled").with("kept", hasData && !deletes ? data : null).print();
+    Installer.uninstall(terminal);
+  }
+
+  private boolean ask(Path data, boolean isRunning) {
+    if (!isRunning && terminal.isInteractive()) {
+      terminal.say(
+          "the peer is off, so it cannot hand over unfinished jobs or leave its network. For that,"
+              + " press Ctrl+C and run grapevine start first.");
+    }
+    Optional<Boolean> answer =
+        terminal.ask(
+            ("Also delete this machine's keys, jobs, results and workspaces in %s, and the records"
+                    + " of your runs? It would need a new invitation.")
+                .formatted(data),
+            false);
+    return answer.orElse(false);
+  }
+
+  /** Hands the jobs over and leaves the network, or says what is left undone. */
+  private void leave(PeerClient peer, boolean isAgreed) throws IOException {
+    MachineReport machine = MachineReport.of(peer);
+    String obstacle = "No other machine can take them.";
+    try {
+      if (!machine.isAlone()) {
+        for (CommandSet set : CommandTable.sets()) {
+          set.beforePeerLeaves(peer, terminal);
+        }
+        int jobs = peer.call("POST", "/api/v1/network/leave").path("handedOver").asInt(0);
+        terminal.out().printf("This machine has left its network. Jobs handed over: %d.%n", jobs);
+        return;
+      }
+    } catch (CommandException refused) {
+      obstacle = String.valueOf(refused.getMessage());
+    }
+    if (hasUnfinishedJobs(peer)) {
+      terminal.say("unfinished jobs will be lost. " + obstacle);
+      if (!isAgreed && !terminal.agrees("Go on all the same?")) {
+        throw new CommandException("Nothing was removed. To see the jobs: grapevine open");
+      }
+    }
+    if (!machine.isAlone()) {
+      terminal.say("the other machines still list this one. " + obstacle);
+    }
+  }
+
+  private static boolean hasUnfinishedJobs(PeerClient peer) throws IOException {
+    try {
+      for (String status : UNFINISHED) {
+        if (!peer.call("GET", "/api/v1/jobs?limit=1&status=" + status).path("items").isEmpty()) {
+          return true;
+        }
+      }
+      JsonNode batches = peer.call("GET", "/api/v1/batches").path("items");
+      return batches.valueStream().anyMatch(batch -> !batch.hasNonNull("finishedAt"));
+    } catch (PeerException refused) {
+      // A peer that is only a worker has no jobs. One that is busy may have.
+      return refused.isTemporary();
+    }
+  }
+
+  private void delete(Path folder) throws IOException {
+    if (Files.exists(folder)) {
+      terminal
+          .out()
+          .printf(
+              ProgramFiles.delete(folder)
+                  ? "Deleted %s.%n"
+                  : "Parts of %s are left. Delete them.%n",
+              folder);
+    }
+  }
+}

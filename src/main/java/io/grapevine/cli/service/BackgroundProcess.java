@@ -1,0 +1,69 @@
+package io.grapevine.cli.service;
+
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.os.OperatingSystem;
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A process that is detached from the terminal, for a machine without a service manager. Nothing
+ * starts it again after a crash or a restart of the machine.
+ */
+final class BackgroundProcess implements ServiceManager {
+  /** A new session gets no signals of the terminal. macOS has no program for that. */
+  private static final String DETACH =
+      "if command -v setsid >/dev/null; then exec setsid \"$@\"; else exec nohup \"$@\"; fi";
+
+  private final Launch launch;
+  private final Terminal terminal;
+  private @Nullable Process process;
+
+  BackgroundProcess(Launch launch, Terminal terminal) {
+    this.launch = launch;
+    this.terminal = terminal;
+  }
+
+  @Override
+  public String id() {
+    return "process";
+  }
+
+  @Override
+  public boolean isAvailable() {
+    return true;
+  }
+
+  @Override
+  public String start() throws IOException {
+    List<String> words = new ArrayList<>();
+    // On Windows, Java gives a child whose streams are all redirected a hidden console of its own.
+    if (!OperatingSystem.WINDOWS.isCurrent()) {
+      words.addAll(List.of("/bin/sh", "-c", DETACH, "sh"));
+    }
+    words.addAll(launch.peerCommand());
+    ProcessBuilder builder = new ProcessBuilder(words).directory(launch.folder().toFile());
+    builder.environment().clear();
+    builder.environment().putAll(terminal.environment());
+    builder.environment().putAll(launch.variables());
+    process =
+        builder
+            .redirectInput(Redirect.DISCARD.file())
+            .redirectErrorStream(true)
+            .redirectOutput(Redirect.appendTo(launch.log().toFile()))
+            .start();
+    return PeerService.runs("until this machine restarts");
+  }
+
+  @Override
+  public boolean hasEnded() {
+    return process == null || !process.isAlive();
+  }
+
+  @Override
+  public void remove() {
+    // Nothing is registered.
+  }
+}

@@ -1,0 +1,40 @@
+package io.grapevine.job;
+
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * The version of Grapevine.
+ *
+ * <p>Machines have to learn each other's version when nothing else of their protocols matches any
+ * more. So it travels in two places whose form must never change: at the start of an invitation,
+ * and as the agent of libp2p's Identify.
+ */
+public final class Version {
+  /**
+   * That of this program. The manifest has it, since an embedding application has its own build.
+   */
+  public static final String CURRENT =
+      Objects.requireNonNullElse(
+          Version.class.getPackage().getImplementationVersion(), "development");
+
+  private static final String AGENT_PREFIX = "grapevine/";
+
+  /** The name by which this program introduces itself in Identify. */
+  public static final String AGENT = AGENT_PREFIX + CURRENT;
+
+  private Version() {}
+
+  /** Whether a text that another machine has sent is a version, and so is safe to print. */
+  public static boolean isValid(String version) {
+    return version.matches("[\\w.+-]{1,64}");
+  }
+
+  /** The version in an agent of Identify; empty for another program. */
+  public static Optional<String> ofAgent(String agent) {
+    return Optional.of(agent)
+        .filter(name -> name.startsWith(AGENT_PREFIX))
+        .map(name -> name.substring(AGENT_PREFIX.length()))
+        .filter(Version::isValid);
+  }
+}
