@@ -76,8 +76,7 @@ public record NetworkCheck(
           Finding.error(
               "network",
               "This machine was removed from its network.",
-              "To bring it back, run invite on an administrator, and here the command that it"
-                  + " prints."));
+              "To bring it back, run invite on an administrator, and join here."));
       return found;
     }
     found.addAll(host.connectedPeers().isEmpty() ? missed : askAll());

@@ -488,7 +488,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     if (isRemoved()) {
       LOG.warn(
           "This machine was removed from its network. To bring it back, run invite on an"
-              + " administrator, and here the command that it prints.");
+              + " administrator, and join here.");
     }
   }
 
