@@ -69,7 +69,7 @@ import org.jspecify.annotations.Nullable;
  * {@link BatchPlan} finds further items in the results; the {@link Frontier} keeps those.
  */
 final class ActiveBatch extends ActiveJob {
-  /** Pause after a share was not stored, and between attempts to read the journal. */
+  /** Pause after a share was not stored or a pinned one not begun, and between journal reads. */
   private static final Duration RETRY = Duration.ofSeconds(1);
 
   /** Pause between checks of a share that may end at another requester. */
@@ -244,6 +244,7 @@ final class ActiveBatch extends ActiveJob {
         queue.cut(slots, itemsMax, item -> !mayRunAt(item, worker) || hasFailedAt(item, worker));
     items.forEach(item -> failedAt.remove(item.number()));
     Duration limit = spec.options().attemptTimeout();
+    open.put(shareId, items);
     JobSpec share =
         new JobSpec(
             shareId,
@@ -255,13 +256,19 @@ final class ActiveBatch extends ActiveJob {
                 .attemptTimeout(
                     limit == null || items.size() == 1 ? limit : limit.plus(ShareFormat.SLICE))
                 .maxAttempts(isLongRunning ? tally.attemptsLeft(items.getFirst().number()) : 1)
+                .workers(isPinned(shareId) ? Set.of(worker) : spec.options().workers())
                 .callback(null) // Only the end of the whole batch is reported.
                 .build(),
             spec.id(),
             spec.client());
-    open.put(share.id(), items);
     report();
     return share;
+  }
+
+  /** Whether an open share has an item that only one worker may have. */
+  boolean isPinned(JobId share) {
+    return open.getOrDefault(share, List.of()).stream()
+        .anyMatch(item -> pinned.containsKey(item.number()));
   }
 
   /** Allows the batch to run. */
@@ -523,6 +530,8 @@ final class ActiveBatch extends ActiveJob {
         if (result.worker() != null) {
           failedAt.put(item.number(), result.worker());
         }
+      } else if (line == null && pinned.containsKey(item.number())) {
+        queue.giveBack(item, result.endedAt().plus(RETRY));
       } else if (line == null || asked.isZero()) {
         untried.add(item);
       } else {

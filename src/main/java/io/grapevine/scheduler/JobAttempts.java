@@ -86,6 +86,12 @@ final class JobAttempts extends ActiveJob {
 
   private boolean mayRunTwice;
 
+  /**
+   * Whether this is a share that only one worker may have. If that worker does not begin it, the
+   * share ends. Its item then waits in the batch, which tells the client what it waits for.
+   */
+  private boolean isPinned;
+
   /** Present while the job waits for the last result of a worker that has had a signal. */
   private @Nullable GracefulStop stop;
 
@@ -135,9 +141,12 @@ final class JobAttempts extends ActiveJob {
   /**
    * Marks the job as a share of this batch. The batch retries items itself, so its options decide
    * whether the work may run twice.
+   *
+   * @param isPinned whether only one worker may have its item
    */
-  void shareOf(JobSpec batch) {
+  void shareOf(JobSpec batch, boolean isPinned) {
     mayRunTwice = mayRunTwice(batch);
+    this.isPinned = isPinned;
   }
 
   /** Sets what happens when a share has been narrowed durably. See {@link ShareItems}. */
@@ -720,7 +729,7 @@ final class JobAttempts extends ActiveJob {
     // The deadline can be past already, because a late result is accepted and may prove invalid.
     if (!isTimeLeft()) {
       end(outcomes.expired(attempts.last()), null);
-    } else if (attempts.isUsedUp()) {
+    } else if (attempts.isUsedUp() || (isPinned && attempts.starts() == 0)) {
       end(outcomes.usedUp(), null);
     } else if (backoff.isPausing(now()) && !retryAt.isBefore(deadline)) {
       endTooLate(retryAt);

@@ -707,7 +707,7 @@ public final class Scheduler {
         new JobEvent.Submitted(share.id(), effects.now(), share, config.self());
     queue.addShare(share);
     admissions.put(share.id(), new Admission(entry, effects.write(entry, null)));
-    addJob(share, entry.at()).shareOf(batch.spec());
+    addJob(share, entry.at()).shareOf(batch.spec(), batch.isPinned(share.id()));
     return share.id();
   }
 }

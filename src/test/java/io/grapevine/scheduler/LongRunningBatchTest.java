@@ -1,15 +1,19 @@
 package io.grapevine.scheduler;
 
 import static io.grapevine.testing.JobSamples.job;
+import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.StopSignal;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerFixture.Machine;
 import io.grapevine.testing.Settings;
 import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** An item of a long-running type survives what a single job survives. */
@@ -64,6 +68,32 @@ class LongRunningBatchTest {
 
     assertThat(outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(fixture.started).hasSize(2);
+  }
+
+  @Test
+  void pinnedItemWaitsInItsBatchIfItsWorkerIsLostBetweenBidAndAward() {
+    fixture.plan =
+        new BatchPlan() {
+          @Override
+          public Optional<PeerId> worker(String item) {
+            return Optional.of(peer(1));
+          }
+        };
+    fixture.worker(2, 1, WORK);
+    start(1);
+    long offer = fixture.offers.getLast().id();
+
+    fixture.handle(new SchedulerEvent.BidReceived(SchedulerFixture.bid(offer, 1, 1)));
+    fixture.run(MINUTE);
+
+    assertThat(fixture.awardsByWorker()).containsOnlyKeys(1);
+    assertThat(fixture.scheduler.waitReason(job(1), fixture.now)).isPresent();
+
+    fixture.worker(1, 1, WORK);
+    fixture.run(WORK.plus(MINUTE));
+
+    assertThat(outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
+    assertThat(fixture.started).hasSize(1);
   }
 
   @Test

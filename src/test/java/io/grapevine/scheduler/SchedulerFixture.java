@@ -83,6 +83,7 @@ final class SchedulerFixture {
 
   Instant now = START;
   String client = "client";
+  BatchPlan plan = BatchPlan.FIXED;
   private final Map<PeerId, Machine> machines = new LinkedHashMap<>();
   private final Map<AttemptId, Machine> running = new LinkedHashMap<>();
   private final Map<AttemptId, JobSpec> specs = new LinkedHashMap<>();
@@ -132,7 +133,7 @@ final class SchedulerFixture {
   }
 
   SchedulerFixture(SchedulerConfig config) {
-    scheduler = new Scheduler(config, () -> job(shares++), _ -> 0, _ -> 0, _ -> BatchPlan.FIXED);
+    scheduler = new Scheduler(config, () -> job(shares++), _ -> 0, _ -> 0, _ -> plan);
   }
 
   static Bid bid(long offer, int worker, int slots) {
