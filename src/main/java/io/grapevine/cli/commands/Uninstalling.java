@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -23,6 +24,17 @@ import tools.jackson.databind.JsonNode;
 record Uninstalling(Terminal terminal, PeerCommands commands) {
   private static final List<String> UNFINISHED =
       List.of("QUEUED", "SOLICITING", "DIALING", "RUNNING");
+
+  /** The names of what a peer keeps in its {@code data/}. */
+  private static final Pattern OWN_NAMES =
+      Pattern.compile(
+          """
+          (peer|access)\\.key | network\\.keys | (lending|consent)\\.json | address(\\.token)?
+          | grapevine\\.db(-wal|-shm|\\.lock)? | java-[0-9a-f]+\\b.*\\.(jar|jsa|part)
+          | blocks | runs | checkpoints | name | paused-until | failed-join
+          | settings | service | ports\\.properties | process(\\.stop)? | peer\\.log(\\.1)?
+          """,
+          Pattern.COMMENTS);
 
   static Uninstalling ofUser(Terminal terminal) {
     return new Uninstalling(terminal, PeerCommands.ofUser(terminal));
@@ -55,7 +67,7 @@ record Uninstalling(Terminal terminal, PeerCommands commands) {
         new PeerFolders(terminal)
             .known().stream().filter(folder -> !folder.equals(service.folder())).toList();
     if (deletes) {
-      delete(data);
+      deleteData(data);
       if (others.isEmpty()) {
         delete(terminal.state());
       }
@@ -124,6 +136,25 @@ record Uninstalling(Terminal terminal, PeerCommands commands) {
       // A peer that is only a worker has no jobs. One that is busy may have.
       return refused.isTemporary();
     }
+  }
+
+  /** Outside the installation, {@code data/} may also be that of a project of the user. */
+  private void deleteData(Path data) throws IOException {
+    List<Path> entries = ProgramFiles.list(data, "*");
+    if (data.startsWith(terminal.installation()) || entries.stream().allMatch(this::isOwn)) {
+      delete(data);
+      return;
+    }
+    for (Path entry : entries) {
+      if (isOwn(entry) && !ProgramFiles.delete(entry)) {
+        terminal.out().printf("Parts of %s are left. Delete them.%n", entry);
+      }
+    }
+    terminal.out().printf("Deleted the peer's keys and data. The other files in %s stay.%n", data);
+  }
+
+  private boolean isOwn(Path entry) {
+    return OWN_NAMES.matcher(String.valueOf(entry.getFileName())).matches();
   }
 
   private void delete(Path folder) throws IOException {

@@ -61,7 +61,7 @@ public final class ProgramFiles {
   }
 
   /** The entries of a folder whose names match a glob. */
-  static List<Path> list(Path folder, String glob) throws IOException {
+  public static List<Path> list(Path folder, String glob) throws IOException {
     List<Path> entries = new ArrayList<>();
     try (DirectoryStream<Path> found = Files.newDirectoryStream(folder, glob)) {
       found.forEach(entries::add);

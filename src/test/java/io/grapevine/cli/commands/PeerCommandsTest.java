@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.grapevine.cli.CommandLine;
 import io.grapevine.cli.client.AddressFile;
 import io.grapevine.cli.client.FakeTerminal;
+import io.grapevine.cli.client.PeerFolders;
 import io.grapevine.job.Version;
 import java.io.Closeable;
 import java.io.IOException;
@@ -128,6 +129,19 @@ class PeerCommandsTest {
     run("uninstall");
 
     assertThat(calls).isNotEmpty().doesNotContain("POST network/leave");
+  }
+
+  @Test
+  void uninstallLeavesTheUsersFilesInTheDataOfAnotherFolder() throws IOException {
+    Path project = home.resolve("project");
+    Path images = Files.createDirectories(project.resolve("data/images"));
+    new PeerFolders(user.in(project)).remember();
+    for (String own : List.of("peer.key", "grapevine.db-wal", "java-0a-grapevine.jar.jsa")) {
+      Files.createFile(images.resolveSibling(own));
+    }
+
+    assertThat(run("uninstall", "-y")).contains("other files in " + images.getParent());
+    assertThat(project.resolve("data").toFile().list()).containsExactly("images");
   }
 
   @Test
