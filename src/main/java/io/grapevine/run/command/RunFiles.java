@@ -31,6 +31,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The files that go along with a run: its project, those of {@code --with}, those of its items. */
@@ -47,6 +49,9 @@ final class RunFiles {
   private final Map<String, Object> shared = new HashMap<>();
   private final Map<Integer, BlobId> own = new HashMap<>();
   private @Nullable List<String> untouchable;
+
+  /** The entries of the home folder, if the run needs none of them. */
+  private List<String> withheld = List.of();
 
   RunFiles(Terminal terminal, PeerClient peer, RunRecord run) throws IOException {
     this(terminal, peer, run, RunSources.with(run.project, run.arguments().all(RunOption.WITH)));
@@ -119,7 +124,7 @@ final class RunFiles {
 
   /** Finds the files that would go. It sends nothing, and asks nothing. */
   RunSources scan() throws IOException {
-    return scanWithout(sweepFolder());
+    return scanWithout(Stream.concat(sweepFolder().stream(), withheld.stream()).toList());
   }
 
   /** As {@link #scan}, but these paths of the project stay here too. */
@@ -140,6 +145,7 @@ final class RunFiles {
 
   /** Lists what would go, for {@code --dry-run}. */
   void print() throws IOException {
+    boolean _ = withholdHome();
     RunSources sources = scan();
     sources.print(terminal);
     String git = git(sources).describe();
@@ -154,6 +160,9 @@ final class RunFiles {
 
   /** Scans the files. The first time that a project is large, or the home, the user must agree. */
   RunSources list() throws IOException {
+    if (withholdHome()) {
+      return scan();
+    }
     RunSources sources = scan();
     Listing listing = sources.project().listing();
     boolean isHome = terminal.home().startsWith(run.folder);
@@ -164,6 +173,44 @@ final class RunFiles {
       Files.write(cached("agreed", project.root()), new byte[0]);
     }
     return sources;
+  }
+
+  /**
+   * A new terminal starts in the home folder, and a command such as {@code hostname} needs nothing
+   * of it. So no file of the home goes, unless the command names one or the user has agreed.
+   *
+   * @return whether the home is withheld
+   */
+  private boolean withholdHome() throws IOException {
+    Path home = terminal.home();
+    if (!home.equals(run.folder)
+        || !Files.isSameFile(home, project.root())
+        || run.arguments().has(RunOption.YES)
+        || hasAgreed()) {
+      return false;
+    }
+    List<String> entries;
+    try (Stream<Path> found = Files.list(home)) {
+      entries = found.map(entry -> FileNames.of(home.relativize(entry))).toList();
+    }
+    List<String> words = new ArrayList<>(run.arguments().operands());
+    run.items.lists().values().forEach(words::addAll);
+    if (words.stream().anyMatch(word -> entries.stream().anyMatch(name -> names(word, name)))) {
+      return false;
+    }
+    withheld = entries;
+    terminal.say("no files go along from your home folder. To send them, add --yes.");
+    return true;
+  }
+
+  /** Whether a word, which may be a line of a shell, has the name of a file or a wildcard. */
+  private static boolean names(String word, String name) {
+    return word.contains("*")
+        || word.equals(".")
+        || (word.contains(name)
+            && Pattern.compile("(?<![\\w.-])" + Pattern.quote(name) + "(?![\\w.-])")
+                .matcher(word)
+                .find());
   }
 
   /** Whether a project is so large that it goes only if the user agrees. */
