@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * worker, or it has neither, and then the client was never told that the job is accepted. Its next
  * try is a new job in either case. With an idempotency key the next try would have to be the same
  * job, and with at-most-once delivery the job must not run unrecorded, so such jobs never start
- * speculatively.
+ * speculatively. The exception covers that one attempt: its worker gets the payload again after a
+ * reconnect, while the payload of any later attempt waits for the journal.
  */
 final class Outbox {
   private final JobSpec spec;

@@ -60,6 +60,35 @@ class SpeculativeStartTest {
   }
 
   @Test
+  void payloadIsRepeatedToTheSameWorkerAfterAReconnect() {
+    submit(PLAIN, true);
+    Dial dial = all(Dial.class).getFirst();
+    handle(new AttemptEvent.AwardConfirmed(dial.attempt()));
+    handle(new AttemptEvent.ConnectionLost(dial.attempt(), "reset"));
+    handle(new AttemptEvent.AwardConfirmed(dial.attempt()));
+
+    assertThat(all(SendPayload.class))
+        .extracting(SendPayload::attempt)
+        .containsExactly(dial.attempt(), dial.attempt());
+  }
+
+  @Test
+  void payloadOfTheSecondAttemptWaitsForItsAward() {
+    submit(PLAIN, true);
+    Dial first = all(Dial.class).getFirst();
+    handle(new AttemptEvent.DialFailed(first.attempt(), "refused"));
+    long offer = all(SchedulerEffect.PublishOffer.class).getLast().offer().id();
+    handle(new SchedulerEvent.BidReceived(SchedulerFixture.bid(offer, 2, 1)));
+    Dial second = all(Dial.class).getLast();
+    handle(new AttemptEvent.AwardConfirmed(second.attempt()));
+
+    assertThat(second.attempt()).isNotEqualTo(first.attempt());
+    assertThat(all(SendPayload.class))
+        .extracting(SendPayload::attempt)
+        .containsExactly(first.attempt());
+  }
+
+  @Test
   void payloadWaitsUnlessTheSubmissionAllowsSpeculation() {
     assertWaits(PLAIN, false);
   }

@@ -47,6 +47,9 @@ final class Safety {
   /** The job that the current step submits, if it may start speculatively. */
   private @Nullable JobId speculative;
 
+  /** The attempts whose payload left in the step that submitted their job. */
+  private final Set<AttemptId> speculativeStarts = new LinkedHashSet<>();
+
   void submitted(SimulatedPeer requester, JobSpec spec) {
     jobs.put(spec.id(), new ObservedJob(requester, spec));
   }
@@ -267,8 +270,11 @@ final class Safety {
       }
       case SchedulerEffect.SendPayload(AttemptId attempt, var _) -> {
         require(watched.cancelledIn != requester.life(), "no cancelled job starts", attempt);
+        if (attempt.job().equals(speculative)) {
+          speculativeStarts.add(attempt);
+        }
         require(
-            watched.awardsWritten.contains(attempt) || attempt.job().equals(speculative),
+            watched.awardsWritten.contains(attempt) || speculativeStarts.contains(attempt),
             "an award is durable before its payload leaves, unless the start is speculative",
             attempt);
         require(
