@@ -11,6 +11,9 @@ import java.util.random.RandomGeneratorFactory;
  * <pre>{@code
  * Randomised.runs(500).check(random -> assertThat(decode(encode(any(random)))).isEqualTo(…));
  * }</pre>
+ *
+ * <p>The seeds are consecutive. The first one is drawn at random, unless the environment variable
+ * {@code FIRST_SEED} gives it, as up to 16 hexadecimal digits.
  */
 public final class Randomised {
 
@@ -61,10 +64,17 @@ public final class Randomised {
       checkOnce(property, replayed);
       return;
     }
-    long first = new SecureRandom().nextLong();
+    long first = firstSeed();
     for (int run = 0; run < runs; run++) {
       checkOnce(property, first + run);
     }
+  }
+
+  private static long firstSeed() {
+    String given = System.getenv("FIRST_SEED");
+    return given == null || given.isEmpty()
+        ? new SecureRandom().nextLong()
+        : Long.parseUnsignedLong(given, 16);
   }
 
   private static void checkOnce(Property property, long seed) {
