@@ -35,6 +35,10 @@ class UploadTest(unittest.TestCase):
         self.assertEqual(_upload.upload(words, self.project, context, may_remember=may_remember), answer)
         return (self.top / "count").stat().st_size
 
+    def test_cache_ignores_a_relative_xdg_folder(self) -> None:
+        with mock.patch.dict(os.environ, XDG_CACHE_HOME="here"):
+            self.assertEqual(_upload._cache(), Path.home() / ".cache/grapevine-client")
+
     def test_command_runs_again_only_after_a_change(self) -> None:
         self.assertEqual([self.count_uploads(), self.count_uploads()], [1, 1])
         (self.project / "new").touch()

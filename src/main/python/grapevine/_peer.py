@@ -243,11 +243,16 @@ def _problem(answer: bytes) -> str:
         return ""
 
 
+def base_directory(variable: str, standard: str) -> Path:
+    """A folder of the XDG Base Directory Specification, which says to ignore a relative path."""
+    folder = Path(os.environ.get(variable, ""))
+    return folder if folder.is_absolute() else Path.home() / standard
+
+
 def _find_key_file() -> Path:
     if os.environ.get("GRAPEVINE_ACCESS_KEYFILE"):
         return Path(os.environ["GRAPEVINE_ACCESS_KEYFILE"]).absolute()
-    state = Path(os.environ.get("XDG_STATE_HOME") or Path.home() / ".local/state")
-    known = state / "grapevine/peers"
+    known = base_directory("XDG_STATE_HOME", ".local/state") / "grapevine/peers"
     folders = [os.getcwd(), *(known.read_text("utf-8").splitlines() if known.exists() else [])]
     files = [Path(folder, "data/access.key") for folder in folders]
     return next(filter(_address, files), files[0])

@@ -20,7 +20,7 @@ from pathlib import Path, PurePosixPath
 from typing import Any
 
 from ._modules import stamp
-from ._peer import GrapevineError
+from ._peer import GrapevineError, base_directory
 
 #: The peer keeps an upload for an hour.
 _ANSWER_SECONDS = 1800
@@ -131,7 +131,7 @@ def stage(files: Mapping[str, bytes | Path]) -> Path:
 
 
 def _cache() -> Path:
-    return Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "grapevine-client")
+    return base_directory("XDG_CACHE_HOME", ".cache") / "grapevine-client"
 
 
 def _digest(value: object) -> str:

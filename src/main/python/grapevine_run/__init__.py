@@ -28,7 +28,9 @@ def main() -> None:
 
 def _folder() -> str:
     home = os.environ.get("HOME") or os.path.expanduser("~")
-    data = os.environ.get("XDG_DATA_HOME") or os.path.join(home, ".local", "share")
+    data = os.environ.get("XDG_DATA_HOME", "")
+    if not os.path.isabs(data):
+        data = os.path.join(home, ".local", "share")
     return os.path.abspath(os.path.join(data, "grapevine-run"))
 
 

@@ -12,6 +12,7 @@ import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.membership.NetworkMembers;
+import io.grapevine.os.BaseDirectory;
 import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.run.api.RunApi;
 import io.grapevine.run.consent.Consent;
@@ -99,9 +100,10 @@ class RunConfiguration {
     access.ifAvailable(keys -> secrets.add(keys.keyFile()));
     Optional.ofNullable(network.keyFile()).ifPresent(secrets::add);
     // The command grapevine: its records of runs, and the peer that it starts.
-    secrets.add(userFolder(environment, "XDG_STATE_HOME", ".local/state"));
-    secrets.add(userFolder(environment, "XDG_CACHE_HOME", ".cache"));
-    secrets.add(userFolder(environment, "XDG_DATA_HOME", ".local/share"));
+    Path home = Path.of(environment.getProperty("HOME", System.getProperty("user.home")));
+    for (var base : List.of(BaseDirectory.STATE, BaseDirectory.CACHE, BaseDirectory.DATA)) {
+      secrets.add(base.of(home, environment::getProperty).resolve("grapevine"));
+    }
     secrets.addAll(SettingsFiles.of(environment));
     for (PropertySource<?> source : environment.getPropertySources()) {
       if (source instanceof ConfigTreePropertySource tree) {
@@ -118,13 +120,6 @@ class RunConfiguration {
         .forEach(name -> secrets.add(Path.of(name)));
     return new RunHandler(
         lending, gpus, data.resolve("runs"), secrets, worker.processors(), worker.onlyWhenIdle());
-  }
-
-  private static Path userFolder(
-      ConfigurableEnvironment environment, String variable, String standard) {
-    String base = environment.getProperty(variable, "");
-    String home = environment.getProperty("HOME", System.getProperty("user.home"));
-    return (base.isEmpty() ? Path.of(home, standard) : Path.of(base)).resolve("grapevine");
   }
 
   @Bean

@@ -1,5 +1,6 @@
 package io.grapevine.cli.client;
 
+import io.grapevine.os.BaseDirectory;
 import io.grapevine.os.OperatingSystem;
 import io.grapevine.os.WindowsConsole;
 import java.io.BufferedReader;
@@ -191,23 +192,23 @@ public record Terminal(
   }
 
   /** One of the user's base folders, as the XDG specification names them. */
-  public Path base(String variable, String standard) {
-    return variable(variable).map(Path::of).orElse(home().resolve(standard));
+  public Path base(BaseDirectory kind) {
+    return kind.of(home(), environment::get);
   }
 
   /** Where the command keeps what it must remember. */
   public Path state() {
-    return base("XDG_STATE_HOME", ".local/state").resolve("grapevine");
+    return base(BaseDirectory.STATE).resolve("grapevine");
   }
 
   /** Where the command keeps what makes it faster. */
   public Path cache() {
-    return base("XDG_CACHE_HOME", ".cache").resolve("grapevine");
+    return base(BaseDirectory.CACHE).resolve("grapevine");
   }
 
   /** Where the installed jar is, and the data of a peer that was first started by the command. */
   public Path installation() {
-    return base("XDG_DATA_HOME", ".local/share").resolve("grapevine");
+    return base(BaseDirectory.DATA).resolve("grapevine");
   }
 
   /** The peer that the settings or variables name, or else this user's. */

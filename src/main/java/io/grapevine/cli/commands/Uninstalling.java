@@ -1,5 +1,7 @@
 package io.grapevine.cli.commands;
 
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
@@ -25,16 +27,24 @@ record Uninstalling(Terminal terminal, PeerCommands commands) {
   private static final List<String> UNFINISHED =
       List.of("QUEUED", "SOLICITING", "DIALING", "RUNNING");
 
-  /** The names of what a peer keeps in its {@code data/}. */
-  private static final Pattern OWN_NAMES =
+  /** What a peer makes in its {@code data/}, by relative path. That of a folder ends with "/". */
+  private static final Pattern OWN_PATHS =
       Pattern.compile(
           """
           (peer|access)\\.key | network\\.keys | (lending|consent)\\.json | address(\\.token)?
           | grapevine\\.db(-wal|-shm|\\.lock)? | java-[0-9a-f]+\\b.*\\.(jar|jsa|part)
-          | blocks | runs | checkpoints | name | paused-until | failed-join
+          | name | paused-until | failed-join
           | settings | service | ports\\.properties | process(\\.stop)? | peer\\.log(\\.1)?
+          | blocks/(packs|kept|known|payloads|results)/
+          | checkpoints/[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f-]{21}(\\.\\d+)?
+          | runs/attempts/
+          | runs/[0-9a-f]{16}/(home | shared | ([0-9a-f]{10}|plain)-\\d+ | removed-[0-9a-f-]{36})/
           """,
           Pattern.COMMENTS);
+
+  /** The peer makes these folders too, but a project may have its own files in them. */
+  private static final Pattern SHARED_FOLDERS =
+      Pattern.compile("(blocks|checkpoints|runs|runs/[0-9a-f]{16})/");
 
   static Uninstalling ofUser(Terminal terminal) {
     return new Uninstalling(terminal, PeerCommands.ofUser(terminal));
@@ -140,21 +150,32 @@ record Uninstalling(Terminal terminal, PeerCommands commands) {
 
   /** Outside the installation, {@code data/} may also be that of a project of the user. */
   private void deleteData(Path data) throws IOException {
-    List<Path> entries = ProgramFiles.list(data, "*");
-    if (data.startsWith(terminal.installation()) || entries.stream().allMatch(this::isOwn)) {
+    if (data.startsWith(terminal.installation())) {
       delete(data);
-      return;
+    } else if (deleteOwn(data, "")) {
+      terminal.out().printf("Deleted %s.%n", data);
+    } else {
+      terminal.out().printf("Deleted the peer's data. The other files in %s stay.%n", data);
     }
-    for (Path entry : entries) {
-      if (isOwn(entry) && !ProgramFiles.delete(entry)) {
+  }
+
+  /**
+   * Deletes the peer's entries of a folder, and then the folder if it is empty and no symlink.
+   *
+   * @param prefix the path of the folder below {@code data/}
+   * @return whether the folder is gone
+   */
+  private boolean deleteOwn(Path folder, String prefix) throws IOException {
+    for (Path entry : ProgramFiles.list(folder, "*")) {
+      String path =
+          prefix + entry.getFileName() + (Files.isDirectory(entry, NOFOLLOW_LINKS) ? "/" : "");
+      if (SHARED_FOLDERS.matcher(path).matches()) {
+        deleteOwn(entry, path);
+      } else if (OWN_PATHS.matcher(path).matches() && !ProgramFiles.delete(entry)) {
         terminal.out().printf("Parts of %s are left. Delete them.%n", entry);
       }
     }
-    terminal.out().printf("Deleted the peer's keys and data. The other files in %s stay.%n", data);
-  }
-
-  private boolean isOwn(Path entry) {
-    return OWN_NAMES.matcher(String.valueOf(entry.getFileName())).matches();
+    return !Files.isSymbolicLink(folder) && folder.toFile().delete();
   }
 
   private void delete(Path folder) throws IOException {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.os.BaseDirectory;
 import io.grapevine.os.OperatingSystem;
 import java.io.File;
 import java.io.IOException;
@@ -204,7 +205,7 @@ public final class Installer {
         "complete.zsh",
         zsh(terminal).resolve("_grapevine"),
         "complete.fish",
-        terminal.base("XDG_CONFIG_HOME", ".config").resolve("fish/completions/grapevine.fish"));
+        terminal.base(BaseDirectory.CONFIG).resolve("fish/completions/grapevine.fish"));
   }
 
   private static Path zsh(Terminal terminal) {

@@ -1,5 +1,6 @@
 package io.grapevine.run.git;
 
+import io.grapevine.os.BaseDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,8 +51,7 @@ final class GitSettings {
   GitSettings(Repository repository, Git git, Map<String, String> environment) throws IOException {
     this.repository = repository;
     home = Path.of(environment.getOrDefault("HOME", System.getProperty("user.home")));
-    String xdg = environment.getOrDefault("XDG_CONFIG_HOME", "");
-    defaults = home.resolve(xdg.isEmpty() ? ".config" : xdg).resolve("git");
+    defaults = BaseDirectory.CONFIG.of(home, environment::get).resolve("git");
     sources.addAll(List.of(home.resolve(".gitconfig"), defaults.resolve("config")));
     String[] fields =
         git.run("config", "--list", "-z", "--show-scope", "--show-origin").split("\0", -1);

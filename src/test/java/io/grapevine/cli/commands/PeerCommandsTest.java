@@ -8,6 +8,7 @@ import io.grapevine.cli.CommandLine;
 import io.grapevine.cli.client.AddressFile;
 import io.grapevine.cli.client.FakeTerminal;
 import io.grapevine.cli.client.PeerFolders;
+import io.grapevine.cli.client.Terminal;
 import io.grapevine.job.Version;
 import java.io.Closeable;
 import java.io.IOException;
@@ -19,8 +20,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the commands say and do for the answers of a peer. */
@@ -133,15 +137,82 @@ class PeerCommandsTest {
 
   @Test
   void uninstallLeavesTheUsersFilesInTheDataOfAnotherFolder() throws IOException {
-    Path project = home.resolve("project");
-    Path images = Files.createDirectories(project.resolve("data/images"));
-    new PeerFolders(user.in(project)).remember();
-    for (String own : List.of("peer.key", "grapevine.db-wal", "java-0a-grapevine.jar.jsa")) {
-      Files.createFile(images.resolveSibling(own));
-    }
+    Path shared = dataWithAPeersFiles();
+    List<String> ofUser =
+        List.of(
+            "images/a.png",
+            "runs/first/loss.csv",
+            "runs/fedcba9876543210/loss.csv",
+            "checkpoints/epoch-1.pt",
+            "blocks/map.json",
+            "name/first.txt");
+    create(shared, ofUser);
 
-    assertThat(run("uninstall", "-y")).contains("other files in " + images.getParent());
-    assertThat(project.resolve("data").toFile().list()).containsExactly("images");
+    assertThat(run("uninstall", "-y")).contains("other files in " + shared);
+    try (Stream<Path> left = Files.walk(shared)) {
+      assertThat(left.filter(Files::isRegularFile))
+          .containsExactlyInAnyOrderElementsOf(ofUser.stream().map(shared::resolve).toList());
+    }
+  }
+
+  @Test
+  void uninstallDeletesTheDataOfAnotherFolderIfAllOfItIsThePeers() throws IOException {
+    Path own = dataWithAPeersFiles();
+
+    assertThat(run("uninstall", "-y")).contains("Deleted " + own);
+    assertThat(own).doesNotExist();
+  }
+
+  @Test
+  @DisabledOnOs(OS.WINDOWS)
+  void uninstallKeepsASymlinkOfTheUserAndWhatIsBehindIt() throws IOException {
+    Path project = home.resolve("project");
+    new PeerFolders(user.in(project)).remember();
+    create(home, List.of("project/data/peer.key", "disk/attempts/notes"));
+    Path link = Files.createSymbolicLink(project.resolve("data/runs"), home.resolve("disk"));
+
+    run("uninstall", "-y");
+
+    assertThat(link.resolve("attempts/notes")).exists();
+  }
+
+  private Path dataWithAPeersFiles() throws IOException {
+    Path project = home.resolve("project");
+    new PeerFolders(user.in(project)).remember();
+    create(
+        project.resolve("data"),
+        List.of(
+            "peer.key",
+            "grapevine.db-wal",
+            "java-0a-grapevine.jar.jsa",
+            "blocks/packs/1-own.index",
+            "checkpoints/01900000-0000-7000-8000-000000000000",
+            "runs/attempts/one/log",
+            "runs/0123456789abcdef/home/files/.profile",
+            "runs/0123456789abcdef/0123456789-1/files/main.py"));
+    return project.resolve("data");
+  }
+
+  private static void create(Path folder, List<String> files) throws IOException {
+    for (String file : files) {
+      Files.createDirectories(folder.resolve(file).resolveSibling(""));
+      Files.createFile(folder.resolve(file));
+    }
+  }
+
+  /** With a relative value, a clone named grapevine would count as the cache. */
+  @Test
+  void foldersOfTheCommandIgnoreRelativeXdgVariables() {
+    for (String kind : List.of("CACHE", "STATE", "DATA")) {
+      user.environment.put("XDG_" + kind + "_HOME", ".");
+    }
+    Terminal terminal = user.in(home);
+
+    assertThat(List.of(terminal.cache(), terminal.state(), terminal.installation()))
+        .containsExactly(
+            home.resolve(".cache/grapevine"),
+            home.resolve(".local/state/grapevine"),
+            home.resolve(".local/share/grapevine"));
   }
 
   @Test
