@@ -227,8 +227,15 @@
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <!-- For SQLite's driver. -->
-        <configuration><archive><manifestEntries><Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access></manifestEntries></archive></configuration>
+        <configuration>
+          <!-- The version in the manifest also changes with files that are not in the plain jar. -->
+          <forceCreation>true</forceCreation>
+          <archive>
+            <manifestFile>${project.build.directory}/version.mf</manifestFile>
+            <!-- For SQLite's driver. -->
+            <manifestEntries><Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access></manifestEntries>
+          </archive>
+        </configuration>
         <executions>
           <execution>
             <!-- The plain jar has nothing that Spring Boot would take for the application's own. Tests build against it, so it comes early. -->
@@ -292,6 +299,12 @@
         <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.4</version>
         <configuration><executable>java</executable></configuration>
         <executions>
+          <execution>
+            <id>version</id><phase>process-classes</phase><goals><goal>exec</goal></goals>
+            <configuration>
+              <commandlineArgs>${quickJvm} src/build/java/WriteVersion.java ${project.version} "${project.build.directory}/version.mf"</commandlineArgs>
+            </configuration>
+          </execution>
           <execution>
             <!-- Spring Boot's plugin would compile them with the JDK that runs Maven. -->
             <id>bean-definitions</id><phase>prepare-package</phase><goals><goal>exec</goal></goals>

@@ -114,6 +114,15 @@ class PackagedJarIT {
     }
   }
 
+  @Test
+  @Tag("quick")
+  void versionOfTheJarIsThatOfTheWheelWithAChecksumUnlessItIsARelease() throws IOException {
+    try (JarFile jar = new JarFile(PackagedJar.path().toFile())) {
+      assertThat(jar.getManifest().getMainAttributes().getValue("Implementation-Version"))
+          .matches(Pattern.quote(PythonArchives.VERSION) + "(\\+\\p{XDigit}{8})?");
+    }
+  }
+
   /** The package grapevine-client has the folder grapevine/, and may be installed beside it. */
   @Test
   @Tag("quick")
