@@ -50,7 +50,9 @@ public final class PeerFolders {
    */
   public void remember() {
     List<Path> known = known();
-    if (!known.contains(terminal.folder()) && (isInstallation() || !hasData())) {
+    // The file has one folder on each line, so a line break would add another folder.
+    boolean isOneLine = terminal.folder().toString().matches("[^\r\n]*");
+    if (isOneLine && !known.contains(terminal.folder()) && (isInstallation() || !hasData())) {
       known.add(terminal.folder());
       try {
         PrivateFiles.createDirectoryOf(file);

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -64,6 +65,24 @@ record Launch(String name, Path folder, List<String> program, Map<String, String
         .filter(entry -> entry.startsWith("/"))
         .distinct()
         .collect(Collectors.joining(":"));
+  }
+
+  /**
+   * Whether a manager's file can name the folder and the program. If not, it tells the user.
+   *
+   * @param unfit finds in a path what that file has no escape for
+   */
+  boolean hasNoPathWith(Pattern unfit, Terminal terminal) {
+    Optional<String> path =
+        Stream.concat(Stream.of(folder.toString()), program.stream())
+            .filter(unfit.asPredicate())
+            .findFirst();
+    path.ifPresent(
+        odd ->
+            terminal.say(
+                "the peer cannot be a service, since \"%s\" has a special character. Use another folder."
+                    .formatted(odd.replace('\n', '?'))));
+    return path.isEmpty();
   }
 
   /** The words that run the peer until it is stopped. It reads its settings from their file. */

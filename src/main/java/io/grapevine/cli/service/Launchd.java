@@ -20,6 +20,9 @@ record Launchd(Launch launch, Terminal terminal, Programs programs) implements S
   /** Before the first end, launchd prints "last exit code = (never exited)". */
   private static final Pattern ENDED = Pattern.compile("last exit code = \\d|last terminating");
 
+  /** XML cannot have most control characters. */
+  private static final Pattern UNFIT = Pattern.compile("\\p{Cc}");
+
   @Override
   public String id() {
     return "launchd";
@@ -28,7 +31,8 @@ record Launchd(Launch launch, Terminal terminal, Programs programs) implements S
   /** Over SSH the domain exists only if the user is logged in at the screen, too. */
   @Override
   public boolean isAvailable() {
-    return programs.run("launchctl", "print", domain()).isOk();
+    return programs.run("launchctl", "print", domain()).isOk()
+        && launch.hasNoPathWith(UNFIT, terminal);
   }
 
   @Override

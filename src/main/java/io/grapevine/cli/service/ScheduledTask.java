@@ -8,6 +8,7 @@ import io.grapevine.cli.client.Terminal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 
 /**
  * A task of Windows that starts the peer when the user signs in.
@@ -25,6 +26,9 @@ record ScheduledTask(Launch launch, Terminal terminal, Programs programs, Servic
     implements ServiceManager {
   private static final String BYTE_ORDER_MARK = "\uFEFF";
 
+  /** The scheduler replaces {@code %NAME%} with the value of that variable. */
+  private static final Pattern UNFIT = Pattern.compile("\\p{Cc}|%.+%");
+
   @Override
   public String id() {
     return "task";
@@ -32,7 +36,7 @@ record ScheduledTask(Launch launch, Terminal terminal, Programs programs, Servic
 
   @Override
   public boolean isAvailable() {
-    return true;
+    return launch.hasNoPathWith(UNFIT, terminal);
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * A service of the user's own systemd instance.
@@ -20,6 +21,9 @@ import java.util.List;
  * @see <a href="https://www.freedesktop.org/software/systemd/man/systemd.service.html">Units</a>
  */
 record Systemd(Launch launch, Terminal terminal, Programs programs) implements ServiceManager {
+  /** A line of a unit loses its last spaces, and a backslash at its end joins the next line. */
+  private static final Pattern UNFIT = Pattern.compile("\\p{Cc}|[ \\\\]$");
+
   @Override
   public String id() {
     return "systemd";
@@ -30,6 +34,9 @@ record Systemd(Launch launch, Terminal terminal, Programs programs) implements S
     Programs.Result manager = programs.run("systemctl", "--user", "show-environment");
     // With another HOME, as in a test, the user's real instance must be left alone.
     if (!manager.isOk() || manager.output().lines().noneMatch(this::isOwnHome)) {
+      return false;
+    }
+    if (!launch.hasNoPathWith(UNFIT, terminal)) {
       return false;
     }
     if (!lingers()) {

@@ -9,6 +9,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class InstallerTest {
@@ -22,6 +24,17 @@ class InstallerTest {
 
     assertThat(jarOfCommand(home)).hasContent("no jar");
     assertThat(user.out()).contains("Your PATH lacks that folder");
+  }
+
+  @Test
+  @DisabledOnOs(OS.WINDOWS)
+  void folderWithALineBreakDoesNotMakeAnotherOneKnown() throws IOException {
+    Files.createFile(Files.createDirectories(folder.resolve("clone/data")).resolve("peer.key"));
+    PeerFolders folders = new PeerFolders(new FakeTerminal(folder).in(folder.resolve("clone\nb")));
+
+    folders.remember();
+
+    assertThat(folders.known()).isEmpty();
   }
 
   @Test

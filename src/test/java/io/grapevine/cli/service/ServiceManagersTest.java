@@ -23,6 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The files and the calls of each manager. No real one is called. */
 @DisabledOnOs(OS.WINDOWS)
@@ -132,6 +134,33 @@ class ServiceManagersTest {
 
     assertThat(systemd().isAvailable()).isFalse();
     assertThat(calls).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'100% R&D', true, true, true",
+    "'a\nExecStartPre=evil', false, false, false",
+    "'a\rb', false, false, false",
+    "'a\\', false, true, true",
+    "'a ', false, true, true",
+    "'%TEMP%', true, true, false"
+  })
+  void managerIsNotUsedForAFolderThatItsFileCannotName(
+      String name, boolean bySystemd, boolean byLaunchd, boolean byTask) {
+    Launch odd = new Launch("grapevine", home.resolve(name), launch.program(), Map.of());
+
+    assertThat(new Systemd(odd, terminal, this::answer).isAvailable()).isEqualTo(bySystemd);
+    assertThat(new Launchd(odd, terminal, this::answer).isAvailable()).isEqualTo(byLaunchd);
+    assertThat(new ScheduledTask(odd, terminal, this::answer, systemd()).isAvailable())
+        .isEqualTo(byTask);
+  }
+
+  @Test
+  void lineBreakInThePathOfTheProgramIsNamed() {
+    Launch odd = new Launch("grapevine", home, List.of("/bin/sh", "/a\nb"), Map.of());
+
+    assertThat(new Systemd(odd, terminal, this::answer).isAvailable()).isFalse();
+    assertThat(user.errors()).contains("cannot be a service", "\"/a?b\"");
   }
 
   @Test
