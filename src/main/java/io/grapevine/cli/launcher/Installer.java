@@ -184,6 +184,13 @@ public final class Installer {
                 : "Removed the command grapevine.");
   }
 
+  /** Where {@link #install} and the wheel's command put the program. They need not exist. */
+  public static List<Path> programPaths(Terminal terminal) {
+    Path own = terminal.installation();
+    return List.of(
+        own.resolve("grapevine.jar"), own.resolve("program"), own.resolveSibling("grapevine-run"));
+  }
+
   /** The installed jar, or on Windows the folder that has it. */
   private static Path program(Terminal terminal) {
     return terminal.installation().resolve(IS_WINDOWS ? "program" : "grapevine.jar");

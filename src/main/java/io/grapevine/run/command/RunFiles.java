@@ -8,6 +8,7 @@ import io.grapevine.cli.client.PeerFolders;
 import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.Words;
+import io.grapevine.cli.launcher.Installer;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.TransferProgress;
@@ -109,17 +110,22 @@ final class RunFiles {
     return folders.resolve(Digest.of(path.toString().getBytes(UTF_8)) + "." + kind);
   }
 
-  /** The real paths of the folders that have the keys of a peer, or the records of runs. */
+  /** The real paths that have the keys of a peer, the records of runs, or the program. */
   private List<Path> ownFolders() throws IOException {
     List<Path> folders = new ArrayList<>(List.of(peer.data(), terminal.state(), terminal.cache()));
+    folders.addAll(Installer.programPaths(terminal));
     for (Path known : new PeerFolders(terminal).known()) {
       folders.add(known.resolve("data"));
     }
     List<Path> real = new ArrayList<>();
     for (Path folder : folders) {
-      real.add(Files.exists(folder) ? folder.toRealPath() : folder);
+      real.add(real(folder));
     }
     return real;
+  }
+
+  private static Path real(Path path) throws IOException {
+    return Files.exists(path) ? path.toRealPath() : path;
   }
 
   /** Finds the files that would go. It sends nothing, and asks nothing. */
@@ -165,7 +171,7 @@ final class RunFiles {
     }
     RunSources sources = scan();
     Listing listing = sources.project().listing();
-    boolean isHome = terminal.home().startsWith(run.folder);
+    boolean isHome = real(terminal.home()).startsWith(project.root());
     if ((isHome || isLarge(listing)) && !hasAgreed()) {
       if (!run.arguments().has(RunOption.YES)) {
         ask(listing, isHome ? "Your home folder" : "The project " + project.root());
@@ -182,11 +188,8 @@ final class RunFiles {
    * @return whether the home is withheld
    */
   private boolean withholdHome() throws IOException {
-    Path home = terminal.home();
-    if (!home.equals(run.folder)
-        || !Files.isSameFile(home, project.root())
-        || run.arguments().has(RunOption.YES)
-        || hasAgreed()) {
+    Path home = real(terminal.home());
+    if (!home.equals(project.root()) || run.arguments().has(RunOption.YES) || hasAgreed()) {
       return false;
     }
     List<String> entries;
