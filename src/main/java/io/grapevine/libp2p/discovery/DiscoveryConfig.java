@@ -38,5 +38,11 @@ public record DiscoveryConfig(List<Multiaddr> bootstrap, boolean mdns, int peers
                   + " nor /dnsaddr with at most /p2p behind it")
               .formatted(address));
     }
+    if (dnsaddr && ModuleLayer.boot().findModule("jdk.naming.dns").isEmpty()) {
+      throw new IllegalArgumentException(
+          ("bootstrap address %s needs the module jdk.naming.dns, which this Java lacks. Use /dns4"
+                  + " or /dns6, or run the jar with a complete JDK.")
+              .formatted(address));
+    }
   }
 }

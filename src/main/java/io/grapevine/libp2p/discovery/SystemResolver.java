@@ -32,12 +32,6 @@ final class SystemResolver implements DnsResolver {
   @SuppressWarnings({"JdkObsolete", "BanJNDI"})
   @Override
   public List<String> texts(String name) throws UnknownHostException {
-    if (ModuleLayer.boot().findModule("jdk.naming.dns").isEmpty()) {
-      throw new UnknownHostException(
-          "this Java cannot read the TXT records of %s, since it lacks the module jdk.naming.dns."
-                  .formatted(name)
-              + " Use a /dns4 or /dns6 address, or run the jar on a whole Java.");
-    }
     Hashtable<String, String> settings = new Hashtable<>();
     settings.put(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
     settings.put("com.sun.jndi.dns.timeout.initial", FIRST_WAIT_MILLIS);

@@ -7,12 +7,15 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.testing.Programs;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class DnsAddrTest {
   private static final String PEERS = "_dnsaddr.peers.example";
@@ -31,6 +34,30 @@ class DnsAddrTest {
       }
       return known;
     }
+  }
+
+  static final class Configure {
+    public static void main(String[] arguments) {
+      try {
+        var _ = new DiscoveryConfig(List.of(address(arguments[0])), false, 20);
+      } catch (IllegalArgumentException refused) {
+        System.out.println(refused.getMessage());
+      }
+    }
+  }
+
+  @Test
+  void nameIsRefusedByAJavaWithoutTheModuleForDns(@TempDir Path folder) throws Exception {
+    List<String> java =
+        Programs.java(
+            "--limit-modules=java.se",
+            "-cp",
+            System.getProperty("java.class.path"),
+            Configure.class.getName(),
+            "/dnsaddr/peers.example");
+
+    assertThat(Programs.run(folder, java))
+        .contains("/dnsaddr/peers.example", "jdk.naming.dns", "Use /dns4");
   }
 
   @Test
