@@ -41,6 +41,12 @@ record WindowsCommand(Path program, String line, String environment) {
 
   private static final Pattern CODE_IN_BATCH = Pattern.compile("[\"%\\r\\n]");
 
+  /**
+   * The values of {@code TZ} that the C runtime reads. It takes any other, such as {@code
+   * Asia/Tokyo}, for UTC with daylight saving time. Without the variable it has the machine's zone.
+   */
+  private static final Pattern ZONE = Pattern.compile("UTC|GMT|[A-Za-z]{3}[+-]?\\d.*");
+
   /** The names under which Windows has what other systems call by the first. */
   private static final Map<String, List<String>> SYNONYMS =
       Map.of("python3", List.of("python3", "python", "py"), "python", List.of("python", "py"));
@@ -98,6 +104,17 @@ record WindowsCommand(Path program, String line, String environment) {
   /** An empty map for variables, sorted as Windows sorts them: by their names in upper case. */
   static SortedMap<String, String> newVariables() {
     return new TreeMap<>(Comparator.comparing(name -> name.toUpperCase(Locale.ROOT)));
+  }
+
+  /** The variables of this machine and of a command, without values that Windows would misread. */
+  static SortedMap<String, String> variables(Map<String, String> own, Map<String, String> sent) {
+    SortedMap<String, String> variables = newVariables();
+    variables.putAll(own);
+    variables.putAll(sent);
+    // An empty variable counts as unset here, and that would show all GPUs.
+    variables.replace("CUDA_VISIBLE_DEVICES", "", "-1");
+    variables.computeIfPresent("TZ", (_, zone) -> ZONE.matcher(zone).matches() ? zone : null);
+    return variables;
   }
 
   /**

@@ -53,11 +53,8 @@ final class WindowsSupervisor extends Supervisor {
     createFiles();
     process = null;
     hasTerminal = launch.terminal().isPresent();
-    SortedMap<String, String> variables = WindowsCommand.newVariables();
-    variables.putAll(launch.own());
-    variables.putAll(launch.command().variables());
-    // An empty variable counts as unset here, and that would show all GPUs.
-    variables.replace("CUDA_VISIBLE_DEVICES", "", "-1");
+    SortedMap<String, String> variables =
+        WindowsCommand.variables(launch.own(), launch.command().variables());
     try {
       Path directory = Path.of(launch.directory());
       WindowsCommand command = WindowsCommand.of(launch.command().command(), directory, variables);

@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -84,6 +86,19 @@ class WindowsCommandTest {
   @CsvSource({"0, 0", "3, 3", "256, 255", "-1, 255", "-1073741510, 130"})
   void exitCodeOfThirtyTwoBitsStaysAFailure(int exitCode, int status) {
     assertThat(WindowsProcess.statusOf(exitCode)).isEqualTo(status);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "Asia/Tokyo,",
+    "Etc/UTC,",
+    "CET,",
+    "UTC, UTC",
+    "GMT-01:00, GMT-01:00",
+    "EST5EDT, EST5EDT"
+  })
+  void timeZoneArrivesOnlyInAFormThatTheCRuntimeReads(String sent, @Nullable String passed) {
+    assertThat(WindowsCommand.variables(Map.of(), Map.of("TZ", sent)).get("TZ")).isEqualTo(passed);
   }
 
   private WindowsCommand command(String... words) throws Exception {
