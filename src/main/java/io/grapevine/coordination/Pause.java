@@ -3,6 +3,7 @@ package io.grapevine.coordination;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.files.Disk;
+import io.grapevine.limits.Comparables;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -44,9 +45,7 @@ public final class Pause {
     this.clock = clock;
     try {
       if (file != null) {
-        Instant stored = Instant.parse(Files.readString(file).strip());
-        Instant latest = clock.instant().plus(LENGTH_MAX);
-        end = stored.isAfter(latest) ? latest : stored;
+        end = Instant.parse(Files.readString(file).strip());
       }
     } catch (NoSuchFileException notPaused) {
       // This is the usual case.
@@ -57,13 +56,20 @@ public final class Pause {
 
   /** When the pause ends; empty if the machine is not paused. */
   public Optional<Instant> end() {
-    return Optional.of(end).filter(clock.instant()::isBefore);
+    Instant now = clock.instant();
+    return Optional.of(endAsOf(now)).filter(now::isBefore);
   }
 
   /** The rest of the pause; zero if the machine is not paused. */
   public Duration left() {
-    Duration left = Duration.between(clock.instant(), end);
+    Instant now = clock.instant();
+    Duration left = Duration.between(now, endAsOf(now));
     return left.isPositive() ? left : Duration.ZERO;
+  }
+
+  /** The stored end stays as it is, since a machine may start before its clock is set. */
+  private Instant endAsOf(Instant now) {
+    return Comparables.min(end, now.plus(LENGTH_MAX));
   }
 
   /**

@@ -70,6 +70,18 @@ class AvailabilityTest {
   }
 
   @Test
+  void pauseSurvivesAStartBeforeTheClockIsSet(@TempDir Path folder) throws IOException {
+    Instant begun = clock.now;
+    new Pause(folder.resolve("pause"), clock).set(Duration.ofHours(2));
+    clock.now = Instant.EPOCH;
+    Pause restarted = new Pause(folder.resolve("pause"), clock);
+
+    assertThat(restarted.left()).isEqualTo(Pause.LENGTH_MAX);
+    clock.now = begun.plus(Duration.ofHours(1));
+    assertThat(restarted.left()).isEqualTo(Duration.ofHours(1));
+  }
+
+  @Test
   void pauseThatWasEndedOrIsDamagedDoesNotReturn(@TempDir Path folder) throws IOException {
     Pause pause = new Pause(folder.resolve("pause"), clock);
     pause.set(Duration.ofHours(2));
