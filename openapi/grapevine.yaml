@@ -3386,7 +3386,7 @@ components:
         maxAttempts:
           type: [integer, "null"]
           format: int32
-          description: "How often the job may be started. Default: 3, or the peer's limit if that is lower."
+          description: "How often the job may be started. Default: 3, or the peer's limit if that is lower or the job saves checkpoints."
           examples: [3]
           maximum: 2147483647
           minimum: 1

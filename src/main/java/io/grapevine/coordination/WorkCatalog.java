@@ -20,6 +20,11 @@ public interface WorkCatalog {
     return Requirements.NONE;
   }
 
+  /** Whether a further attempt at a payload continues from a checkpoint. */
+  default boolean savesCheckpoints(WorkType type, Content payload) {
+    return false;
+  }
+
   /** The work types whose jobs may run for hours. */
   default Set<WorkType> longRunning() {
     return Set.of();

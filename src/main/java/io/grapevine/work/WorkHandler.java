@@ -88,6 +88,15 @@ public interface WorkHandler {
   }
 
   /**
+   * Whether a further attempt at a payload continues from a checkpoint. Unless its client names a
+   * number, such a job gets as many attempts as its peer allows. Called for each payload that is
+   * submitted, and for the first item of a batch.
+   */
+  default boolean savesCheckpoints(Content payload) {
+    return false;
+  }
+
+  /**
    * The plan for a batch of this type. With it, results can add further items to their batch.
    * Called at the peer that has accepted the batch; it must return at once.
    *

@@ -122,14 +122,20 @@ final class RequestAdmission {
     boolean isBatch = request.isBatch();
     List<Requirement> hard = new ArrayList<>(asked.requirements().hard());
     // All items of a valid batch require the same.
-    hard.addAll(implied(request, isBatch ? json(ShareFormat.items(payload).getFirst()) : payload));
+    Content first = isBatch ? json(ShareFormat.items(payload).getFirst()) : payload;
+    hard.addAll(implied(request, first));
+    // Each pause or restart of a worker takes an attempt, and the checkpoint goes with the last.
+    int attempts =
+        catalog.savesCheckpoints(request.type(), first)
+            ? config.maxAttempts()
+            : config.defaultAttempts();
     boolean isLongRunning = catalog.longRunning().contains(request.type());
     Duration usual = isBatch ? min(BATCH_TIMEOUT, config.maxTimeout()) : config.defaultTimeout();
     Duration timeout = isLongRunning ? config.maxTimeout() : usual;
     JobOptions options =
         asked.toBuilder()
             .timeout(requireNonNullElse(asked.timeout(), timeout))
-            .maxAttempts(requireNonNullElse(asked.maxAttempts(), config.defaultAttempts()))
+            .maxAttempts(requireNonNullElse(asked.maxAttempts(), attempts))
             .attemptTimeout(
                 isBatch && !isLongRunning
                     ? requireNonNullElse(asked.attemptTimeout(), ITEM_TIMEOUT)

@@ -263,6 +263,15 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   }
 
   @Override
+  public boolean savesCheckpoints(Content payload) {
+    try {
+      return !JsonMapper.shared().readTree(payload.bytes().array()).path("keep").isEmpty();
+    } catch (JacksonException unfit) {
+      return false;
+    }
+  }
+
+  @Override
   public Readiness readiness(Requirements wanted) {
     return machine.lending().terms().to().isEmpty()
         ? Readiness.unequipped("is not lent")

@@ -101,6 +101,11 @@ public final class HandlerCatalog implements WorkCatalog {
   }
 
   @Override
+  public boolean savesCheckpoints(WorkType type, Content payload) {
+    return handler(type).filter(handler -> handler.savesCheckpoints(payload)).isPresent();
+  }
+
+  @Override
   public Content withoutSecrets(WorkType type, Content payload) {
     return hasSecrets(type)
         ? SecretMembers.hidden(payload, handler(type).orElseThrow().secrets())

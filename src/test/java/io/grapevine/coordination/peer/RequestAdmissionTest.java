@@ -75,6 +75,11 @@ class RequestAdmissionTest {
     }
 
     @Override
+    public boolean savesCheckpoints(Content payload) {
+      return JsonMapper.shared().readTree(payload.bytes().array()).has("keep");
+    }
+
+    @Override
     public WorkResult run(JobContext job) {
       return new WorkResult(job.payload());
     }
@@ -104,6 +109,20 @@ class RequestAdmissionTest {
         .get()
         .asString()
         .contains("of one member");
+  }
+
+  @Test
+  void jobThatSavesCheckpointsGetsAllAttemptsThatThePeerAllows() {
+    String keeping = "{\"model\":\"tiny\",\"keep\":true}\n";
+
+    assertThat(attempts(submit("application/json", ITEM.formatted("tiny")))).isEqualTo(3);
+    assertThat(attempts(submit("application/json", keeping))).isEqualTo(CONFIG.maxAttempts());
+    assertThat(attempts(submit(ShareFormat.ITEMS_MEDIA_TYPE, keeping)))
+        .isEqualTo(CONFIG.maxAttempts());
+  }
+
+  private static int attempts(Submission answer) {
+    return ((Submission.Accepted) answer).job().spec().maxAttempts();
   }
 
   @Test

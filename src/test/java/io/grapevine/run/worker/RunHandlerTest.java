@@ -697,6 +697,19 @@ class RunHandlerTest {
   }
 
   @Test
+  void onlyACommandThatKeepsFoldersSavesCheckpoints() {
+    ObjectNode payload = sh("true");
+    assertThat(savesCheckpoints(payload)).isFalse();
+    payload.putArray("keep").add("saved");
+    assertThat(savesCheckpoints(payload)).isTrue();
+  }
+
+  private boolean savesCheckpoints(ObjectNode payload) {
+    return handler.savesCheckpoints(
+        Content.of("application/json", JSON.writeValueAsBytes(payload)));
+  }
+
+  @Test
   void scriptThatIsNotExecutableIsExplained() throws Exception {
     BlobId script = Blobs.write(store, new ByteArrayInputStream("true\n".getBytes(UTF_8)));
     BlobId files = Tree.of(List.of(Tree.Entry.file("go", script, 0))).write(store);
