@@ -18,7 +18,7 @@ record PauseCommand(Terminal terminal, PeerClient peer) {
   private static final Duration LENGTH_MAX = Duration.ofDays(7);
 
   void run(Arguments arguments) throws IOException {
-    String time = String.join("", arguments.operands());
+    String time = String.join(" ", arguments.operands());
     if (arguments.has(ServiceOption.END_PAUSE)) {
       if (!time.isEmpty()) {
         throw new UsageException("--off ends the pause now. Leave the time out.");
@@ -71,11 +71,11 @@ record PauseCommand(Terminal terminal, PeerClient peer) {
 
   /** Reads a time such as 90m, 2h, 1h30m or 3d. */
   static Duration length(String time) throws UsageException {
-    if (!time.matches("([0-9]{1,6}[smhd]){1,4}")) {
+    if (!time.matches("([0-9]{1,6} ?[smhd] ?){1,4}")) {
       throw new UsageException("Write the time with its unit, as in: grapevine pause 2h");
     }
     Duration length = Duration.ZERO;
-    for (String part : time.split("(?<=[smhd])(?=[0-9])", -1)) {
+    for (String part : time.replace(" ", "").split("(?<=[smhd])(?=[0-9])", -1)) {
       length = length.plus(Duration.parse((part.endsWith("d") ? "P" : "PT") + part));
     }
     if (length.isZero() || length.compareTo(LENGTH_MAX) > 0) {
