@@ -157,6 +157,42 @@ class CodeTest(unittest.TestCase):
                 equal(there(lambda: (f(), instance.get())), (number, number))
         """)
 
+    def test_module_whose_reload_raised_here_is_as_that_has_left_it(self) -> None:
+        self.check("""
+            import contextlib
+            write("m.py", "A = abs(1)\\nB = abs(1)\\ndef f(): return A, B")
+            import m
+            same(m.f)
+            write("m.py", "A = abs(2)\\n1 / 0\\nB = abs(2)\\ndef f(): return None")
+            with contextlib.suppress(ZeroDivisionError):
+                reload(m)
+            same(m.f)
+            write("m.py", "def f(): return 3")
+            reload(m)
+            same(m.f)
+        """)
+
+    def test_reload_that_raises_in_a_worker_fails_only_the_calls_that_use_the_module(self) -> None:
+        self.check("""
+            write("m/__init__.py", "N = 1\\ndef f(): return N")
+            write("m/part.py", "")
+            write("user.py", "import m\\ndef g(): return m.f()")
+            write("taker.py", "from m import f\\ndef count():\\n  global n\\n  n = globals().get('n', 0) + 1\\n"
+                              "  return n")
+            import m, taker, user
+            calls = [m.f, lambda: m.f(), user.g, lambda: taker.f()]
+            equal([there(it) for it in (*calls, taker.count)], [1] * 5)
+            write("data", "22")
+            write("m/__init__.py", "from . import part\\nN = int(open('data').read())\\ndef f(): return N")
+            reload(m)
+            calls[0] = m.f
+            for call in calls:
+                equal(there(abs, -1), 1)
+                assert "FileNotFoundError" in str(there(call))
+            write("../empty/data", "22")
+            equal([there(it) for it in (*reversed(calls), taker.count)], [22, 22, 22, 22, 2])
+        """)
+
     def test_module_that_was_edited_before_the_import_of_grapevine_comes_from_memory(self) -> None:
         before = """
             write("m.py", "import contextlib, math\\nN = abs(1)\\nclass C:\\n  def get(self): return N\\n"

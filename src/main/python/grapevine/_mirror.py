@@ -6,6 +6,7 @@ Only what the caller has changed is replaced. So whatever calls leave in a modul
 from __future__ import annotations
 
 import builtins
+import contextlib
 import functools
 import importlib
 import importlib.util
@@ -163,15 +164,35 @@ class Mirror:
             if not (loader and wanted and wanted._replace(patches=b"") == loader.module._replace(patches=b"")):
                 self._unload(name)
         has_reloaded = bool(self._outdated)
-        for name in list(self._outdated):
-            if name in self._modules:
-                importlib.import_module(name)
-            self._outdated.pop(name, None)
+        for name, module in list(self._outdated.items()):
+            if name not in self._modules:
+                del self._outdated[name]
+            else:
+                with contextlib.suppress(Exception, SystemExit):
+                    self._catch_up(name, module)
         for name, loader in list(self._loaded.items()):
             # A patch can name a function of a reloaded module.
             if name in sys.modules and (has_reloaded or loader.module != self._modules[name]):
-                loader.patch(sys.modules[name], self._modules[name])
+                with contextlib.suppress(Exception, SystemExit):
+                    self._catch_up(name, sys.modules[name])
         self._is_current = True
+
+    def _catch_up(self, name: str, module: types.ModuleType) -> None:
+        """Reloads or patches a module. If that raises, the module is stale until a later try succeeds."""
+        if name in sys.modules and name not in self._loaded:
+            return  # Its import is under way.
+        if type(module) is _StaleModule:
+            module.__class__ = types.ModuleType  # type: ignore[assignment]
+        try:
+            if name in self._loaded:
+                self._loaded[name].patch(module, self._modules[name])
+            else:
+                importlib.import_module(name)
+        except BaseException:
+            vars(module)["__catch_up__"] = functools.partial(self._catch_up, name, module)
+            module.__class__ = _StaleModule
+            raise
+        self._outdated.pop(name, None)
 
     def _unload(self, name: str) -> None:
         if loader := self._loaded.pop(name, None):
@@ -217,6 +238,18 @@ class Mirror:
 def _with_slashes(path: str) -> str:
     """Turns an absolute path of a caller on Windows into one that this system can split."""
     return path if path.startswith("/") else path.replace("\\", "/")
+
+
+class _StaleModule(types.ModuleType):
+    """A module whose reload or patch has raised. Globals and other modules still refer to it.
+
+    Each use tries again. So the calls that need the module get the error instead of old code, and the others run.
+    """
+
+    def __getattribute__(self, name: str) -> Any:
+        if not name.startswith("__"):
+            self.__catch_up__()
+        return types.ModuleType.__getattribute__(self, name)
 
 
 class _Loader(SourceFileLoader):

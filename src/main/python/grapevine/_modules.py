@@ -2,6 +2,7 @@
 
 - A loaded module is the source from which it was loaded, with patches for the names that have changed since.
 - If that source is lost, because the file was edited before this package was imported, the whole module is a patch.
+  So it is after a reload that has raised.
 - A module that is not loaded, but that some function imports when it runs, is its file as it is now.
 """
 
@@ -149,7 +150,8 @@ class _Loaded:
         if spec.origin and not load:
             with contextlib.suppress(OSError):
                 text = Path(spec.origin).read_bytes()
-        self._source = _parse(text, spec.origin, spec.parent)
+        self._is_complete = not load or load.is_complete
+        self._source = _parse(text, spec.origin, spec.parent) if self._is_complete else None
         if self._source and not load and self._is_comparable and not self._source.made(module):
             self._source = None
         self._is_certain = bool(load) or not self._is_comparable or _sources.seems_unedited(spec)
@@ -194,6 +196,9 @@ class _Loaded:
             except Exception as error:
                 cause = f"{self.spec.origin} was saved after {name} was imported, and the module cannot be pickled"
                 remedy = f"Call importlib.reload({name}), or import grapevine first."
+                if not self._is_complete:
+                    cause = f"The last reload of {name} has failed, and the module cannot be pickled"
+                    remedy = "Correct the module, and reload it."
                 if not self._source:
                     return blank._replace(problem=f"{cause}: {error}. {remedy}")
                 warnings.warn(f"{cause}. Calls use the file, whose functions are the same. {remedy}", stacklevel=2)

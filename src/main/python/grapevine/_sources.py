@@ -17,7 +17,7 @@ import threading
 import time
 import types
 from collections.abc import Sequence
-from importlib.machinery import ModuleSpec
+from importlib.machinery import ModuleSpec, SourceFileLoader
 from pathlib import Path
 from typing import NamedTuple
 
@@ -33,6 +33,8 @@ class Load(NamedTuple):
     time: int
     #: When a load last had another source than the one before it.
     changed: int
+    #: False if it is a reload that has raised. The module then has parts of two sources.
+    is_complete: bool = True
 
 
 class _ImportWatch:
@@ -53,7 +55,18 @@ class _ImportWatch:
                 is_same = before.source == source if before else target is None
                 changed = now if not is_same else before.changed if before else 0
                 self.loads[name] = Load(spec, source, now, changed)
+                if target is not None and type(spec.loader) is SourceFileLoader:
+                    vars(spec.loader)["exec_module"] = functools.partial(self._reload, spec.loader)
         return spec
+
+    def _reload(self, loader: SourceFileLoader, module: types.ModuleType) -> None:
+        """Stands in for the loader's `exec_module` once, since a module keeps no trace of a reload that has raised."""
+        del vars(loader)["exec_module"]
+        try:
+            loader.exec_module(module)
+        except BaseException:
+            self.loads[loader.name] = self.loads[loader.name]._replace(is_complete=False)
+            raise
 
     def search(self, name: str, path: Sequence[str] | None, target: types.ModuleType | None) -> ModuleSpec | None:
         """Asks all finders. This one answers None while it asks, also to another finder that delegates."""
