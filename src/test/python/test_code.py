@@ -419,7 +419,14 @@ class CodeTest(unittest.TestCase):
                     self.reason = reason
             class Absent(OSError):
                 def __init__(self, file): super().__init__(2, "absent", file)
+            class Frozen(Exception):
+                def __init__(self, code): vars(self)["code"] = code
+                def __setattr__(self, name, value): raise AttributeError(name)
+            class Garbled(json.JSONDecodeError):
+                def __init__(self): super().__init__("bad", "{", 1)
             for make in (
+                lambda: Frozen(3),
+                lambda: Garbled(),
                 lambda: Refused(3, reason="busy"),
                 lambda: Absent("x.csv"),
                 lambda: subprocess.CalledProcessError(returncode=1, cmd="make"),

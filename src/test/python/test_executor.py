@@ -124,6 +124,10 @@ class WarmWorkerTest(unittest.TestCase):
                 super().__init__(f"{status} {reason}")
                 self.status = status
 
+        class AbsentError(OSError):
+            def __init__(self, status: int, file: str) -> None:
+                super().__init__(status, "absent", file)
+
         class ReadOnlyError(Exception):
             def __setattr__(self, name: str, value: object) -> None:
                 raise AttributeError(name)
@@ -141,6 +145,8 @@ class WarmWorkerTest(unittest.TestCase):
             error: Any = self.pool.submit(fail, RefusedError, has_lock).exception(PATIENCE)
             attributes = {"status": 404, "lock": None} if has_lock else {"status": 404}
             self.assertEqual((type(error), str(error), vars(error)), (RefusedError, "404 gone", attributes))
+        error = self.pool.submit(fail, AbsentError, True).exception(PATIENCE)
+        self.assertEqual((type(error), error.errno, error.filename), (AbsentError, 404, "gone"))
         self.assertIsInstance(self.pool.submit(fail, ReadOnlyError, False).exception(PATIENCE), ReadOnlyError)
         self.assertRaises(EmptyError, self.pool.submit(fail, EmptyError, False).result, PATIENCE)
 

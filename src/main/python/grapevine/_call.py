@@ -165,7 +165,7 @@ class CallFuture(Future[Any]):
 def remote_error(failure: Message, machine: str) -> BaseException:
     """Returns the exception of a message RAISED or BROKEN, with its traceback as the cause."""
     trace, remedy_for_module = failure.fields[-2:]
-    error = _load_error(*pickle.loads(failure.body))
+    error = _load_error(failure.body)
     advice = ""
     if remedy_for_module:
         advice = f"{machine} lacks this module, and no other machine could run the call. {remedy_for_module}"
@@ -183,17 +183,10 @@ def remote_error(failure: Message, machine: str) -> BaseException:
     return error
 
 
-def _load_error(whole: bytes, outline: bytes, attributes: dict[str, bytes]) -> BaseException:
-    """If pickle cannot restore an exception, it is put together from its parts, without its constructor."""
+def _load_error(pickled: bytes) -> BaseException:
     with contextlib.suppress(Exception):
-        if isinstance(error := pickle.loads(whole), BaseException):
+        if isinstance(error := pickle.loads(pickled), BaseException):
             return error
-    with contextlib.suppress(Exception):
-        kind, arguments = pickle.loads(outline)
-        rebuilt: BaseException = kind.__new__(kind, *arguments)
-        BaseException.__setattr__(rebuilt, "args", arguments)
-        vars(rebuilt).update((name, pickle.loads(data)) for name, data in attributes.items())
-        return rebuilt
     return GrapevineError("The call raised an exception that cannot be pickled. Its traceback is above.")
 
 

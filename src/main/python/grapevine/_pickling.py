@@ -11,6 +11,7 @@ worker's copy never overwrites that class.
 from __future__ import annotations
 
 import contextlib
+import copy
 import copyreg
 import dis
 import functools
@@ -58,6 +59,25 @@ def dumps(value: object) -> bytes:
     return stream.getvalue()
 
 
+def try_dumps(value: object) -> bytes:
+    """As `dumps`, but returns no bytes if the value cannot be pickled."""
+    try:
+        return dumps(value)
+    except Exception:
+        return b""
+
+
+def dumps_error(error: BaseException) -> bytes:
+    """As `try_dumps`, with None for each attribute that cannot be pickled."""
+    if whole := try_dumps(error):
+        return whole
+    with contextlib.suppress(Exception):
+        stripped = _make_exception(*_exception_parts(error))
+        _fill_exception(stripped, {name: it if try_dumps(it) else None for name, it in vars(error).items()})
+        return dumps(stripped)
+    return b""
+
+
 def split(value: object) -> Split:
     """In a worker: pickles a result, and leaves its large buffers where they are."""
     parts = Split()
@@ -74,9 +94,8 @@ class _ResultPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
             return marshal.loads, (marshal.dumps(value),)
         if type(value) is types.FunctionType and value.__globals__ is vars(sys.modules[MAIN]):
             return _reduce_function(value, MAIN)
-        if _has_only_own_constructor(type(value)):
-            reduced = value.__reduce__()
-            return (_make_exception, (type(value), reduced[1]), *reduced[2:])
+        if issubclass(type(value), BaseException) and not _restores_itself(value):
+            return _make_exception, _exception_parts(value), vars(value), None, None, _fill_exception
         return super().reducer_override(value)
 
 
@@ -318,24 +337,47 @@ def _make_class(key: int, make: Callable[..., type], arguments: tuple[object, ..
     return cls
 
 
-def _has_only_own_constructor(cls: type[Any]) -> bool:
-    """Whether this is an exception with an `__init__` in Python, and with no other say in how it is pickled.
+def _restores_itself(error: BaseException) -> bool:
+    """Whether pickle's usual way, a call of the class, gives an equal exception.
 
-    pickle would call that `__init__` with the arguments of its base class, which fails or garbles the text.
+    It does not if the class has an `__init__` in Python and no other say in how it is pickled: that `__init__` would
+    get the arguments of its base class, which fails or garbles the text. For other classes, a copy shows it.
     """
-    if not issubclass(cls, BaseException) or cls in copyreg.dispatch_table:
-        return False
+    cls = type(error)
     methods = ("__init__", "__new__", "__reduce__", "__reduce_ex__")
     own = [name for name in methods if isinstance(getattr(cls, name), types.FunctionType)]
-    return own == ["__init__"] and not any(vars(it).get("__slots__") for it in cls.__mro__)
+    has_slots = any(vars(it).get("__slots__") for it in cls.__mro__)
+    if own == ["__init__"] and not has_slots and cls not in copyreg.dispatch_table:
+        return False
+    try:
+        copy.copy(error)
+    except Exception:
+        return False
+    return True
 
 
-def _make_exception(cls: type[BaseException], arguments: tuple[object, ...]) -> BaseException:
-    """Runs only the built-in constructor. The attributes follow as the state."""
+def _exception_parts(error: BaseException) -> tuple[type[BaseException], tuple[object, ...], dict[str, object]]:
+    """The class, the arguments of the built-in constructor, and built-in fields such as an ImportError's name."""
+    base: Any = next(it for it in type(error).__mro__ if it.__module__ == "builtins" and "__reduce__" in vars(it))
+    _, arguments, *state = base.__reduce__(error)
+    return type(error), arguments, {name: it for name, it in dict(*state).items() if name not in vars(error)}
+
+
+def _make_exception(cls: type[BaseException], arguments: tuple[object, ...], fields: dict[str, object]) -> Any:
+    """Runs only the built-in constructor. The attributes follow as the state, since they can contain the exception."""
     error = cls.__new__(cls, *arguments)
     constructors = (vars(it).get("__init__") for it in cls.__mro__)
-    next(it for it in constructors if isinstance(it, types.WrapperDescriptorType))(error, *arguments)
+    # That of UnicodeError and a few others refuses arguments that the class itself has never passed on.
+    with contextlib.suppress(TypeError):
+        next(it for it in constructors if isinstance(it, types.WrapperDescriptorType))(error, *arguments)
+    for name, value in fields.items():
+        BaseException.__setattr__(error, name, value)
     return error
+
+
+def _fill_exception(error: BaseException, attributes: dict[str, object]) -> None:
+    """Unlike pickle, this works for a frozen class too."""
+    vars(error).update(attributes)
 
 
 def _sent_class(key: int) -> type:

@@ -132,7 +132,7 @@ class _Runner:
         causes = (error, error.__cause__ or error.__context__) if isinstance(error, ImportError) else ()
         missing = next((it for it in causes if isinstance(it, ModuleNotFoundError)), None)
         remedy = _environment.advice(missing.name) if missing else ""
-        return Message(kind, (*fields, self._format(error), remedy), _pickle_error(error))
+        return Message(kind, (*fields, self._format(error), remedy), _pickling.dumps_error(error))
 
     def _format(self, error: BaseException) -> str:
         frames = error.__traceback__
@@ -159,7 +159,7 @@ class _Runner:
     ) -> None:
         files = {getattr(it, "__dict__", {}).get("__file__"): name for name, it in sys.modules.copy().items()}
         fields = (str(message), filename, lineno, files.get(filename, "__main__"))
-        if not self.send(Message(protocol.WARNED, fields, _try_to_pickle(category))):
+        if not self.send(Message(protocol.WARNED, fields, _pickling.try_dumps(category))):
             sys.stderr.write(warnings.formatwarning(message, category, filename, lineno, line))
 
 
@@ -180,16 +180,3 @@ class _LogForwarder(logging.Handler):
                 print(text, file=sys.stderr)
         except Exception:
             self.handleError(record)
-
-
-def _pickle_error(error: BaseException) -> bytes:
-    """Pickles an exception, and also its parts, for the many classes that pickle cannot construct or cannot write."""
-    attributes = {name: _try_to_pickle(it) or pickle.dumps(None) for name, it in vars(error).items()}
-    return pickle.dumps((_try_to_pickle(error), _try_to_pickle((type(error), error.args)), attributes))
-
-
-def _try_to_pickle(value: object) -> bytes:
-    try:
-        return _pickling.dumps(value)
-    except Exception:
-        return b""
