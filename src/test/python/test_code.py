@@ -193,6 +193,22 @@ class CodeTest(unittest.TestCase):
             equal([there(it) for it in (*reversed(calls), taker.count)], [22, 22, 22, 22, 2])
         """)
 
+    def test_module_that_reads_a_variable_at_import_warns_if_only_the_caller_has_it(self) -> None:
+        self.check("""
+            os.environ.update(SHOP_RATE="2", SHOP_SEED="2", SHOP_FAST="1", SHOP_PASSED="1", SHOP_LATER="1")
+            write("m.py", "import os\\nfrom os import getenv\\nRATE = os.environ.get('SHOP_RATE', '1')\\n"
+                          "class C: seed = getenv('SHOP_SEED')\\nFAST = 'SHOP_FAST' in os.environ\\n"
+                          "OTHERS = getenv('SHOP_PASSED'), getenv('SHOP_UNSET')\\ndef f(): getenv('SHOP_LATER')")
+            import m, warnings
+            def load():
+                os.environ["SHOP_PASSED"] = "1"
+                with warnings.catch_warnings(record=True) as shown:
+                    warnings.simplefilter("always")
+                    import m
+                return [str(it.message).partition(" at import")[0] for it in shown]
+            equal(there(load), ["The module m reads SHOP_FAST, SHOP_RATE, SHOP_SEED"])
+        """)
+
     def test_module_that_was_edited_before_the_import_of_grapevine_comes_from_memory(self) -> None:
         before = """
             write("m.py", "import contextlib, math\\nN = abs(1)\\nclass C:\\n  def get(self): return N\\n"

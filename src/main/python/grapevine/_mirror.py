@@ -15,6 +15,7 @@ import os
 import pickle
 import sys
 import types
+import warnings
 from collections.abc import Sequence
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from typing import Any, NamedTuple
@@ -40,6 +41,8 @@ class Module(NamedTuple):
     patches: bytes = b""
     #: Why the module cannot be reproduced. It fails only the calls that import it.
     problem: str = ""
+    #: The names of the environment variables that the source reads at import, and that the caller has.
+    variables: tuple[str, ...] = ()
 
 
 class Global(NamedTuple):
@@ -279,6 +282,9 @@ class _Loader(SourceFileLoader):
             # The file in the workspace may be another version.
             linecache.cache[self.path] = (0, None, self.get_source(self.name).splitlines(keepends=True), self.path)
             exec(compile(self.module.source, self.path, "exec", dont_inherit=True), vars(module))
+        if lacking := ", ".join(it for it in self.module.variables if it not in os.environ):
+            advice = "A worker has your environment variables only if you pass them: Executor(env={…})"
+            warnings.warn(f"The module {self.name} reads {lacking} at import. {advice}", stacklevel=1)
         self.patch(module, self.module)
         self._loaded[self.name] = self
 

@@ -121,8 +121,8 @@ class Modules:
                 text = Path(spec.origin).read_bytes()
             except OSError:
                 return ()
-        found[name] = Module(spec.origin, _folders(spec), 0, text)
         source = _parse(text, spec.origin, spec.parent)
+        found[name] = Module(spec.origin, _folders(spec), 0, text, variables=_variables(source))
         return source.imports if source else ()
 
 
@@ -154,6 +154,7 @@ class _Loaded:
         self._source = _parse(text, spec.origin, spec.parent) if self._is_complete else None
         if self._source and not load and self._is_comparable and not self._source.made(module):
             self._source = None
+        self._variables = _variables(self._source)
         self._is_certain = bool(load) or not self._is_comparable or _sources.seems_unedited(spec)
 
     def is_untouched(self) -> bool:
@@ -208,7 +209,8 @@ class _Loaded:
             was_replaced = functools.partial(_sources.changed_since, when=self._time)
             self._patched |= self._source.differences(self._module, was_replaced)
         try:
-            return blank._replace(source=self._source.text, patches=self._pickle(self._patched, modules, self._source))
+            patches = self._pickle(self._patched, modules, self._source)
+            return blank._replace(source=self._source.text, patches=patches, variables=self._variables)
         except Exception as error:
             names = ", ".join(sorted(".".join(place) for place in self._patched))
             self._patched = set()
@@ -238,6 +240,11 @@ def _parse(text: bytes, file: str | None, package: str | None) -> Source | None:
         return Source(text, file or "", package)
     except (SyntaxError, ValueError):
         return None
+
+
+def _variables(source: Source | None) -> tuple[str, ...]:
+    """Their values stay here, since they are often secrets. A worker that lacks one warns of it."""
+    return tuple(sorted(it for it in source.environment if it in os.environ)) if source else ()
 
 
 def _folders(spec: ModuleSpec) -> tuple[str, ...] | None:

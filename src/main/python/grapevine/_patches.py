@@ -42,6 +42,8 @@ class Source:
         code = compile(tree, file, "exec", dont_inherit=True)
         self.text = text
         self.imports = imported_by(code, package)
+        #: The environment variables that it reads at import, and whose absence raises no error.
+        self.environment = {name for node in _run_at_import(tree) if (name := _optional_variable(node))}
         self._file = file
         self._package = package
         self._codes = set(codes_in(code))
@@ -82,7 +84,8 @@ class Source:
                     self._imported.update({it.asname or it.name: (origin, it.name) for it in node.names})
                 self._has_star |= node.names[0].name == "*"
             if not scope:
-                self._inputs.update(dict.fromkeys(names, set(_read_at_import(node))))
+                inputs = {it.id for it in _run_at_import(node) if isinstance(it, ast.Name)}
+                self._inputs.update(dict.fromkeys(names, inputs))
 
     def defines(self, name: str) -> bool:
         return name in self._bindings
@@ -247,12 +250,26 @@ def _is_plain(value: Any, depth: int = 8) -> bool:
     return value is None or is_number or type(value) in (str, bytes)
 
 
-def _read_at_import(node: ast.AST) -> Iterator[str]:
-    if isinstance(node, ast.Name):
-        yield node.id
-    elif isinstance(node, _FUNCTIONS):
+def _run_at_import(node: ast.AST) -> Iterator[ast.AST]:
+    """Like `ast.walk`, without the bodies of functions."""
+    yield node
+    if isinstance(node, _FUNCTIONS):
         for child in [*node.decorator_list, *node.args.defaults, *filter(None, node.args.kw_defaults)]:
-            yield from _read_at_import(child)
+            yield from _run_at_import(child)
     elif not isinstance(node, ast.Lambda):
         for inner in ast.iter_child_nodes(node):
-            yield from _read_at_import(inner)
+            yield from _run_at_import(inner)
+
+
+def _optional_variable(node: ast.AST) -> str | None:
+    """The name in `os.getenv("NAME")`, `os.environ.get("NAME")` or `"NAME" in os.environ`."""
+    if isinstance(node, ast.Call) and node.args:
+        name, source = node.args[0], node.func
+    elif isinstance(node, ast.Compare):
+        name, source = node.left, node.comparators[0]
+    else:
+        return None
+    if isinstance(name, ast.Constant) and isinstance(name.value, str):
+        if ast.unparse(source).removeprefix("os.") in ("getenv", "environ.get", "environ"):
+            return name.value
+    return None
