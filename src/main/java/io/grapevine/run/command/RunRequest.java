@@ -70,7 +70,7 @@ final class RunRequest {
     if (!arguments.has(RunOption.YES) && !EveryMachine.isAskedBy(arguments)) {
       placeholders.requireUsedIn(texts);
     }
-    out(0);
+    putCommonOut();
     keep(0);
     putPorts();
     ThisProcess.umask().ifPresent(mask -> needs.put("umask", mask));
@@ -81,6 +81,23 @@ final class RunRequest {
     }
     if (arguments.has(RunOption.FRESH)) {
       needs.put("fresh", true);
+    }
+  }
+
+  /** Tells the workers of a sweep which patterns have no placeholder. It also checks them all. */
+  private void putCommonOut() throws IOException {
+    List<String> patterns = out(0);
+    if (items.isSweep() && items.count() > 1 && !EveryMachine.isAskedBy(arguments)) {
+      List<String> written = arguments.all(RunOption.OUT);
+      List<String> common = new ArrayList<>();
+      for (int i = 0; i < written.size(); i++) {
+        if (placeholders.fill(written.get(i), 0).equals(written.get(i))) {
+          common.add(patterns.get(i));
+        }
+      }
+      if (!common.isEmpty()) {
+        needs.put("commonOut", common);
+      }
     }
   }
 

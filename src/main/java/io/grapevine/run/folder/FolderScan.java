@@ -71,6 +71,7 @@ final class FolderScan {
   private final Set<String> differing = new HashSet<>();
   private final Set<String> newFolders = new HashSet<>();
   private final Map<String, Integer> folderModes = new HashMap<>();
+  private final Map<String, FileStamp> commonOutputs = new HashMap<>();
   private final AtomicInteger leftOutCount = new AtomicInteger();
   private int count;
   private long textSize;
@@ -96,6 +97,12 @@ final class FolderScan {
   /** The returned folders that were not sent, and are no caches. */
   Set<String> newFolders() {
     return newFolders;
+  }
+
+  /** Walks these paths for the entries that only {@code commonOut} asks for. It reads no file. */
+  Map<String, FileStamp> commonOutputs(List<String> paths) throws IOException {
+    Parallel.forAll(paths, this::scanAll);
+    return commonOutputs;
   }
 
   /**
@@ -301,10 +308,14 @@ final class FolderScan {
 
   private void scanChanged(OpenFolder folder, String path, FileStamp stamp, boolean isInCache)
       throws IOException {
-    List<String> patterns = rules.requestedBy(path, stamp.isFolder());
+    List<String> patterns =
+        index.isLeftover(path, stamp) ? List.of() : rules.requestedBy(path, stamp.isFolder());
     patterns.forEach(unmatched::remove);
     boolean isCache = isInCache || rules.isCache(path, stamp.isFolder());
     boolean goesBack = !isCache || !patterns.isEmpty();
+    if (isCache && goesBack && inputs.commonOut().containsAll(patterns)) {
+      commonOutputs.put(path, stamp);
+    }
     if (stamp.isFolder()) {
       folderModes.put(path, stamp.mode());
       if (goesBack && hasRoomFor(path)) {

@@ -47,13 +47,20 @@ public final class WorkingCopy {
    * @param shared the topmost paths of the read-only entries of {@code --with}
    * @param blocks has the content of the tree's files
    * @param out the patterns of the caches that are to come back
+   * @param commonOut those of them that all items of a sweep have. They bring back only what this
+   *     command has written, or else each item would claim the files of the items before it
    * @param origin the path of the root at the requester; symlinks may lead through it
    */
   public record Inputs(
-      Tree tree, Set<String> shared, Blocks blocks, List<String> out, @Nullable Path origin) {
+      Tree tree,
+      Set<String> shared,
+      Blocks blocks,
+      List<String> out,
+      List<String> commonOut,
+      @Nullable Path origin) {
     /** A tree and nothing else. */
     public static Inputs of(Tree tree, Blocks blocks) {
-      return new Inputs(tree, Set.of(), blocks, List.of(), null);
+      return new Inputs(tree, Set.of(), blocks, List.of(), List.of(), null);
     }
 
     boolean isShared(String path) {
@@ -190,6 +197,10 @@ public final class WorkingCopy {
     } else {
       closeWatch();
     }
+    if (!inputs.commonOut().isEmpty()) {
+      FolderScan scan = new FolderScan(root, index(), inputs, false);
+      index().noteLeftovers(scan.commonOutputs(topmost(sync.kept())));
+    }
     isInUse = true;
   }
 
@@ -273,7 +284,7 @@ public final class WorkingCopy {
    */
   public Tree read(List<String> paths, Blocks.Sink into) throws IOException {
     List<String> all = List.of("/*");
-    Inputs nothing = new Inputs(Tree.EMPTY, Set.of(), Tree.EMPTY.blocks(), all, null);
+    Inputs nothing = new Inputs(Tree.EMPTY, Set.of(), Tree.EMPTY.blocks(), all, List.of(), null);
     return new FolderScan(root, new WorkingIndex(indexFile), nothing, false)
         .run(topmost(Set.copyOf(paths)), into)
         .files();

@@ -57,6 +57,7 @@ final class WorkingIndex {
   /** The placed files that may not be on the disk yet. */
   private final Set<String> unsynced = new HashSet<>();
 
+  private volatile Map<String, FileStamp> leftovers = Map.of();
   private volatile Tree tree = Tree.EMPTY;
   private long advancedFromNanos = Long.MAX_VALUE;
   private long unsavedBytes;
@@ -117,6 +118,15 @@ final class WorkingIndex {
     return stamp.equals(secrets.get(path));
   }
 
+  /** Records entries of caches that do not go back unless they change, until the next sync. */
+  void noteLeftovers(Map<String, FileStamp> stamps) {
+    leftovers = stamps;
+  }
+
+  boolean isLeftover(String path, FileStamp stamp) {
+    return stamp.equals(leftovers.get(path));
+  }
+
   /** Records a finished sync, and the files that it has placed. */
   void synced(Tree now, Collection<Known> placed) {
     isSaved &= placed.isEmpty() && now.id().equals(tree.id());
@@ -128,6 +138,7 @@ final class WorkingIndex {
     }
     outputs.stream().filter(path -> now.entry(path) == null).forEach(files::remove);
     outputs.clear();
+    leftovers = Map.of();
     tree = now;
     for (Known known : placed) {
       put(known);

@@ -84,7 +84,8 @@ final class Workspace {
     Tree with = trees.with(blocks);
     Set<String> shared = new HashSet<>();
     addShared(with, "", own, payload.directory(), shared);
-    return new Inputs(with.plus(own), shared, blocks, payload.out(), origin(payload));
+    return new Inputs(
+        with.plus(own), shared, blocks, payload.out(), payload.commonOut(), origin(payload));
   }
 
   private static Tree read(Blocks blocks, Optional<BlobId> id) throws IOException {
@@ -170,7 +171,8 @@ final class Workspace {
           tree.filter(path -> !isKept(path))
               .plus(CheckpointOrigin.remove(saved).filter(this::isKept));
     }
-    Inputs start = new Inputs(tree, sent.shared(), sent.blocks(), sent.out(), sent.origin());
+    Inputs start =
+        new Inputs(tree, sent.shared(), sent.blocks(), sent.out(), sent.commonOut(), sent.origin());
     if (payload.fresh()) {
       folders.removeSiblings(name);
     }

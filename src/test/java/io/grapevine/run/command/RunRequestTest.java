@@ -125,6 +125,13 @@ class RunRequestTest {
   }
 
   @Test
+  void outWithoutAPlaceholderIsCommonToTheItemsOfASweep() throws IOException {
+    assertThat(request("--each a,b --out o/{} --out *.o x {}").commonMembers())
+        .containsEntry("commonOut", List.of("*.o"));
+    assertThat(request("--out *.o x").commonMembers()).doesNotContainKey("commonOut");
+  }
+
+  @Test
   void itemInOutIsNoPattern() throws IOException {
     assertThat(request("--each a[1] --out o/{} x {}").out(0)).containsExactly("o/a\\[1]");
   }

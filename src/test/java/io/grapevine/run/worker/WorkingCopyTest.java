@@ -57,6 +57,7 @@ class WorkingCopyTest {
   private final List<WorkingCopy> copies = new ArrayList<>();
   private Set<String> shared = Set.of();
   private List<String> out = List.of();
+  private List<String> commonOut = List.of();
   private Tree sent = Tree.EMPTY;
   private WorkingCopy copy;
 
@@ -249,6 +250,27 @@ class WorkingCopyTest {
 
     assertThat(paths(changes.files())).containsExactly("build", "build/app", "other");
     assertThat(changes.unmatched()).containsExactly("*.csv");
+  }
+
+  @Test
+  void patternOfAllItemsBringsOnlyWhatThisCommandHasWrittenInACache() throws Exception {
+    here("echo dist > .grapevineignore");
+    send();
+    there("mkdir dist __pycache__; touch dist/old dist/again dist/own __pycache__/old.pyc");
+    collect();
+    commonOut = List.of("/dist", "*.pyc");
+    out = List.of("/dist", "*.pyc", "/dist/own");
+
+    send();
+    there("echo 1 > dist/again; touch -d @9 dist/new");
+    Changes changes = collect();
+
+    assertThat(paths(changes.files()))
+        .containsExactly("dist", "dist/again", "dist/new", "dist/own");
+    assertThat(changes.unmatched()).containsExactly("*.pyc");
+    commonOut = List.of();
+    send();
+    assertThat(paths(collect().files())).contains("dist/old", "__pycache__/old.pyc");
   }
 
   @Test
@@ -545,7 +567,7 @@ class WorkingCopyTest {
   }
 
   private Inputs inputs() {
-    return new Inputs(sent, shared, this::read, out, Path.of("/home/ada/shop"));
+    return new Inputs(sent, shared, this::read, out, commonOut, Path.of("/home/ada/shop"));
   }
 
   private void send() throws IOException {
