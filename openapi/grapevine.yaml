@@ -4060,6 +4060,9 @@ components:
           type: array
           description: Language models that it serves now.
           items: {type: string}
+        modelServer:
+          type: [string, "null"]
+          description: Name of its server for language models; null without one, and for any other than Ollama.
         freeMemoryMb:
           type: [integer, "null"]
           format: int64
@@ -4091,7 +4094,7 @@ components:
         reach:
           anyOf: [{$ref: "#/components/schemas/Reach"}, {type: "null"}]
           description: Null for a peer that was never dialled from here, and for this peer while it cannot tell.
-      required: [attributes, freeGpuMemoryMb, freeMemoryMb, lastSeen, load, models, name, peerId, reach, self, version, workTypes]
+      required: [attributes, freeGpuMemoryMb, freeMemoryMb, lastSeen, load, modelServer, models, name, peerId, reach, self, version, workTypes]
 
     Reach:
       type: object

@@ -50,7 +50,7 @@ record MachineReport(JsonNode worker, List<JsonNode> members) {
     return others().stream().filter(IS_ON).map(MemberCommands::name).toList();
   }
 
-  /** Such as "16 processors, 64 GB, RTX 4070, 3 language models". */
+  /** Such as "16 processors, 64 GB, RTX 4070, Ollama"; for another server, "3 language models". */
   String hardware() {
     JsonNode attributes = worker.path("attributes");
     List<String> parts = new ArrayList<>();
@@ -62,7 +62,9 @@ record MachineReport(JsonNode worker, List<JsonNode> members) {
           attributes.path("gpu-model").asString("GPU").replaceAll("NVIDIA |GeForce ", "");
       parts.add(gpus == 1 ? model : "%d GPUs (%s)".formatted(gpus, model));
     }
-    if (!worker.path("models").isEmpty()) {
+    if (worker.hasNonNull("modelServer")) {
+      parts.add(worker.path("modelServer").asString());
+    } else if (!worker.path("models").isEmpty()) {
       parts.add(Words.count(worker.path("models").size(), "language model"));
     }
     return String.join(", ", parts);

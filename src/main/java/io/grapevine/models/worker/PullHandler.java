@@ -14,7 +14,9 @@ import io.grapevine.work.http.Responses;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.ContentType;
@@ -73,7 +75,9 @@ public record PullHandler(
 
   @Override
   public List<Variant> variants() {
-    return List.of(new Variant(TYPE, "memory", freeMemory.get()));
+    Map<String, String> details = new HashMap<>(freeMemory.get().values());
+    models.ollama().ifPresent(_ -> details.put("server", "Ollama"));
+    return List.of(new Variant(TYPE, "memory", Attributes.of(details)));
   }
 
   @Override

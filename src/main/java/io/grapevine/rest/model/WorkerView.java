@@ -11,6 +11,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A known peer. */
@@ -19,6 +20,7 @@ public record WorkerView(
     @Nullable String name,
     List<String> workTypes,
     List<String> models,
+    @Nullable String modelServer,
     @Nullable Long freeMemoryMb,
     @Nullable Long freeGpuMemoryMb,
     Map<String, String> attributes,
@@ -43,9 +45,12 @@ public record WorkerView(
         .toList();
   }
 
+  private static Stream<String> details(Announcement said, String name) {
+    return said.variants().stream().flatMap(variant -> variant.details().find(name).stream());
+  }
+
   private static @Nullable Long free(Announcement said, String detail) {
-    return said.variants().stream()
-        .flatMap(variant -> variant.details().find(detail).stream())
+    return details(said, detail)
         .filter(number -> number.matches("[0-9]{1,12}"))
         .map(Long::valueOf)
         .findFirst()
@@ -60,6 +65,7 @@ public record WorkerView(
         Views.name(names, said.peer()),
         said.workTypes().stream().map(WorkType::name).toList(),
         loadable(said),
+        details(said, "server").findFirst().orElse(null),
         free(said, "free-memory-mb"),
         free(said, "free-gpu-memory-mb"),
         said.attributes().values(),

@@ -97,6 +97,13 @@ class PeerCommandsTest {
   }
 
   @Test
+  void statusNamesTheModelServerIfThePeerKnowsItsName() {
+    answers.put("workers", "{'items':[{'self':true,'models':['a'],'modelServer':'Ollama'}]}");
+
+    assertThat(run("status")).contains(" GB, Ollama.");
+  }
+
+  @Test
   void otherVersionOfAMemberIsNamed() {
     members(Version.CURRENT, "9.1.0");
 

@@ -53,7 +53,7 @@ class NetworkResourcesTest extends RestTest {
     assertThat(items).hasSize(2);
     assertThat(items.path(0).toString())
         .isEqualTo(
-            ("{\"peerId\":\"%s\",\"name\":\"gpu-box\",\"workTypes\":[\"echo\",\"http\"],\"models\":[\"llama3:8b\"],\"freeMemoryMb\":null,\"freeGpuMemoryMb\":null,\"attributes\":{\"cpus\":\"8\"},\"load\":{\"running\":1,"
+            ("{\"peerId\":\"%s\",\"name\":\"gpu-box\",\"workTypes\":[\"echo\",\"http\"],\"models\":[\"llama3:8b\"],\"modelServer\":\"Ollama\",\"freeMemoryMb\":null,\"freeGpuMemoryMb\":null,\"attributes\":{\"cpus\":\"8\"},\"load\":{\"running\":1,"
                  + "\"reserved\":0,\"slots\":4,\"cpu\":0.5,\"memory\":0.25},"
                  + "\"lastSeen\":\"2026-03-01T12:00:00Z\",\"version\":\"1.0\",\"self\":true,\"reach\":null}")
                 .formatted(Peers.numbered(1)));
@@ -212,7 +212,8 @@ class NetworkResourcesTest extends RestTest {
             List.of(
                 new Variant(
                     new WorkType("chat"), "llama3:8b", Attributes.of(Map.of("loaded", "false"))),
-                new Variant(new WorkType("print"), "no-model", Attributes.NONE)),
+                new Variant(
+                    new WorkType("print"), "no-model", Attributes.of(Map.of("server", "Ollama")))),
             Attributes.of(Map.of("cpus", "8"))),
         JobStories.NOW,
         self);
