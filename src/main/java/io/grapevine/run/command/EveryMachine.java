@@ -23,6 +23,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -60,8 +61,8 @@ final class EveryMachine {
   }
 
   /**
-   * Finds the trusted members, and this machine if it lends. Whether the others lend to this one
-   * shows only in their answers.
+   * Finds the trusted members, and this machine if it lends to itself. Whether the others lend to
+   * this one shows only in their answers.
    *
    * @return their names by their peer ids, in the order of the names
    */
@@ -80,14 +81,13 @@ final class EveryMachine {
     new TrustCommand(terminal, peer).askBefore(arguments);
     JsonNode lenders = peer.call("GET", "/api/v1/lenders");
     List<String> trusted = Json.strings(lenders.path("trusted"));
-    List<String> lending = Lender.all(peer).stream().map(Lender::peerId).toList();
     List<JsonNode> members = new ArrayList<>(MemberCommands.members(peer));
     members.sort(Comparator.comparing(MemberCommands::name));
     Map<String, String> machines = new LinkedHashMap<>();
     for (JsonNode member : members) {
       String id = MemberCommands.id(member);
       String name = member.path("name").asString(id);
-      if (member.path("self").asBoolean() ? lending.contains(id) : trusted.contains(id)) {
+      if (member.path("self").asBoolean() ? lendsToItself(id, peer) : trusted.contains(id)) {
         machines.put(id, name);
       } else if (Json.strings(lenders.path("undecided")).contains(id)) {
         terminal.say("%s is left out. To trust it, run: grapevine trust %<s".formatted(name));
@@ -98,6 +98,14 @@ final class EveryMachine {
           "No machine that you trust lends to you. See: grapevine members, grapevine trust");
     }
     return machines;
+  }
+
+  /** A key without the right to see the terms only learns whether this machine lends at all. */
+  private static boolean lendsToItself(String id, PeerClient peer) throws IOException {
+    Optional<JsonNode> terms = RunCommandSet.lending(peer);
+    return terms.isPresent()
+        ? Json.strings(terms.get().path("to")).contains(id)
+        : Lender.all(peer).stream().anyMatch(lender -> lender.peerId().equals(id));
   }
 
   /** The items for the machines that {@link #find} has returned. */

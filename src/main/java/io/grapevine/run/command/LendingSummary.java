@@ -23,7 +23,7 @@ final class LendingSummary {
       return invitationToLend(level, members);
     }
     String who =
-        borrowers.stream().allMatch(member -> member.path("mine").asBoolean(false))
+        borrowers.stream().allMatch(LendingSummary::isOwn)
             ? "your machines"
             : Words.some(borrowers.stream().map(MemberCommands::name).toList());
     return switch (level) {
@@ -34,6 +34,10 @@ final class LendingSummary {
       case "none" -> "Commands of %s run here, without a sandbox.".formatted(who);
       default -> "Commands of %s run here, %s.".formatted(who, level);
     };
+  }
+
+  private static boolean isOwn(JsonNode member) {
+    return member.path("mine").asBoolean(false) || member.path("self").asBoolean(false);
   }
 
   private static String invitationToLend(String level, List<JsonNode> members) {

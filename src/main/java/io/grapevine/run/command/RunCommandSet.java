@@ -54,7 +54,7 @@ public final class RunCommandSet implements CommandSet {
   }
 
   /** Empty if commands are switched off at the peer, or the key may not see the terms. */
-  private static Optional<JsonNode> lending(PeerClient peer) throws IOException {
+  static Optional<JsonNode> lending(PeerClient peer) throws IOException {
     try {
       return Optional.of(peer.call("GET", LENDING));
     } catch (PeerException refused) {

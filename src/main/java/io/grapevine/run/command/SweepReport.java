@@ -21,20 +21,22 @@ record SweepReport(RunRecord run, Collection<Row> rows, Summary files) {
    * The first line is like "1000 items on 4 machines; 996 done, 4 failed; see run-10/table.csv".
    */
   String text() throws IOException {
-    int count = run.items.count() - (int) rows.stream().filter(row -> !row.counts()).count();
+    int notLent = (int) rows.stream().filter(row -> !row.counts()).count();
+    int count = run.items.count() - notLent;
     List<Row> done = rows.stream().filter(Row::isDone).toList();
     List<Row> failed = rows.stream().filter(Row::hasFailed).toList();
     int left = count - done.size() - failed.size();
     long machines = rows.stream().map(Row::machine).filter(it -> !it.isEmpty()).distinct().count();
     List<String> lines = new ArrayList<>();
     lines.add(
-        run.countOfItems(count)
+        run.countOfItems(run.items.count())
             + (machines == 0 || !run.machines.isEmpty()
                 ? ""
                 : " on " + Words.count(machines, "machine"))
             + ("; " + done.size() + " done")
             + (failed.isEmpty() ? "" : ", " + failed.size() + " failed")
             + (left == 0 ? "" : ", " + left + " not run")
+            + (notLent == 0 ? "" : ", " + notLent + " " + SweepTable.NOT_LENT)
             + ("; see " + run.name() + "/" + SweepTable.FILE));
     lines.addAll(aboutFiles());
     lines.addAll(

@@ -4,12 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.cli.client.Json;
+import io.grapevine.run.command.SweepTable.Row;
+import io.grapevine.run.folder.FolderMerge.Outcome;
+import io.grapevine.run.folder.SweepMerge.Summary;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -46,6 +50,21 @@ class EveryMachineTest {
     assertThat(machines.toJson())
         .extracting(it -> "" + it.get("status"))
         .containsExactly(attic, box);
+  }
+
+  @Test
+  void reportCountsAllMachinesAndNamesThoseThatDoNotLend(@TempDir Path folder) throws IOException {
+    RunRecord run = new RunRecord(1, folder);
+    run.items = EveryMachine.items(new TreeMap<>(Map.of("1", "attic", "2", "box")));
+    run.machines = List.of("1", "2");
+    List<Row> rows =
+        List.of(
+            Row.withoutResult(0, "batch", SweepTable.NOT_LENT, ""),
+            Row.withoutResult(1, "batch", SweepTable.DONE, ""));
+    Summary files = new Summary(Outcome.NONE, List.of(), List.of(), List.of());
+
+    assertThat(new SweepReport(run, rows, files).text())
+        .isEqualTo("2 machines; 1 done, 1 not lent; see run-1/table.csv");
   }
 
   private static JsonNode json(String text) {

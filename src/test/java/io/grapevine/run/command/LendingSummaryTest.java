@@ -17,6 +17,7 @@ class LendingSummaryTest {
       textBlock =
           """
           ['2'] | 'isolated' | laptop | true  | Commands of your machines run here, isolated.
+          ['1','2'] | 'isolated' | laptop | true | Commands of your machines run here, isolated.
           ['2'] | 'none'     | laptop | false | Commands of laptop run here, without a sandbox.
           []    | 'isolated' | laptop | true  | To allow them: grapevine lend --to laptop
           []    | null       | laptop | true  | all your rights: grapevine lend --to laptop --no-sandbox

@@ -113,6 +113,20 @@ class TrustCommandTest extends RestTest {
     }
   }
 
+  @Test
+  void onAllLeavesThisMachineOutWhileItLendsOnlyToOthers() throws Exception {
+    var types = new TreeSet<>(Set.of(Lending.TYPE));
+    var own = new Announcement(Peers.SELF, "", types, null, "1.0", List.of(), Attributes.NONE);
+    service.know(new KnownPeer(own, Instant.EPOCH, true));
+    consent.trust(BOX);
+
+    Arguments arguments = Arguments.parse(List.of("run", "--on", "all", "true"));
+
+    assertThat(EveryMachine.find(arguments, terminal, terminal.peer(List.of())))
+        .containsKey(BOX.toString())
+        .doesNotContainKey(Peers.SELF.toString());
+  }
+
   private int run(String line) throws IOException {
     Arguments arguments = Arguments.parse(List.of(line.split(" ")));
     return arguments.command().run(arguments, terminal);
