@@ -254,7 +254,8 @@ class RunCommandIT {
     }
 
     Ended ended = end(command);
-    assertThat(ended.errors()).contains("starts again on box: The owner has paused this machine.");
+    assertThat(ended.errors())
+        .contains("starts again on box. On box it had ended: The owner has paused this machine.");
     assertThat(ended.exitCode()).isZero();
     awaitThatOnlyTheBoxAnnouncesRuns();
   }

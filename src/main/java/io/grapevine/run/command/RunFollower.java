@@ -38,6 +38,9 @@ final class RunFollower {
   /** For the last output of a run that has no result. */
   private static final long LAST_OUTPUT_MILLIS = 1000;
 
+  /** Between two questions whether the machine of the run is connected. */
+  private static final long CONTACT_NANOS = 5_000_000_000L;
+
   private final Terminal terminal;
   private final PeerClient peer;
   private final RunRecord run;
@@ -49,6 +52,8 @@ final class RunFollower {
   private @Nullable RunTerminal remote;
   private @Nullable EveryMachine machines;
   private int attempt;
+  private long contactCheckedAt = System.nanoTime();
+  private String absence = "";
 
   RunFollower(Terminal terminal, PeerClient peer, RunRecord run, Role role, StatusLine status) {
     this.terminal = terminal;
@@ -117,6 +122,7 @@ final class RunFollower {
     }
     if (!run.items.isSweep()) {
       showAttempt(watch.job());
+      showAbsence();
     } else if (!run.machines.isEmpty()) {
       machines = machines == null ? new EveryMachine(run) : machines;
       machines.printNews(terminal.out(), status);
@@ -146,7 +152,7 @@ final class RunFollower {
       if (number <= attempt || !one.hasNonNull("startedAt")) {
         continue;
       }
-      String machine = one.path("workerName").asString(one.path("worker").asString(""));
+      String machine = nameOfWorker(one);
       String worker = one.path("worker").asString("");
       Optional<Lender> lender = role == Role.SILENT ? Optional.empty() : lender(worker);
       String where = machine + lender.map(RunFollower::ifForeign).orElse("");
@@ -162,7 +168,8 @@ final class RunFollower {
         output.endLine();
         JsonNode before = job.path("attempts").path(attempt - 1);
         String why = before.path("detail").asString("");
-        status.say(run + " starts again on " + where + (why.isEmpty() ? "" : ": " + why));
+        String ended = ". On %s it had ended: %s".formatted(nameOfWorker(before), why);
+        status.say(run + " starts again on " + where + (why.isEmpty() ? "" : ended));
       }
       if (role == Role.OWNER && !run.arguments().has(RunOption.FRESH)) {
         new KnownWorkspaces(terminal, run.project).missingAt(worker, machine).forEach(status::say);
@@ -183,6 +190,27 @@ final class RunFollower {
         output.passInput(() -> remote == null || !remote.hasTyped());
       }
     }
+  }
+
+  /** Tells a user at a terminal why the output has stopped, once for each interruption. */
+  private void showAbsence() throws IOException {
+    if (output == null
+        || !terminal.isInteractive()
+        || System.nanoTime() - contactCheckedAt < CONTACT_NANOS) {
+      return;
+    }
+    contactCheckedAt = System.nanoTime();
+    String now = watch.absence();
+    if (!now.equals(absence) && !now.isEmpty()) {
+      output.endLine();
+      status.clear();
+      terminal.say(run + " " + now);
+    }
+    absence = now;
+  }
+
+  private static String nameOfWorker(JsonNode attempt) {
+    return attempt.path("workerName").asString(attempt.path("worker").asString(""));
   }
 
   private Optional<Lender> lender(String peerId) throws IOException {

@@ -8,17 +8,20 @@ import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Command;
+import io.grapevine.cli.commands.MemberCommands;
 import io.grapevine.job.StopSignal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 /**
  * Takes a run to its end, one look at a time: starts it when its turn has come, cancels it, brings
@@ -285,6 +288,44 @@ final class RunWatch {
     }
   }
 
+  /**
+   * Says that the machine of a running command is away, to follow "run 7"; else empty. The job
+   * itself does not show this, since it stays with that machine until another one has room.
+   */
+  String absence() throws IOException {
+    if (run.items.isSweep() || !job.path("status").asString("").equals("RUNNING")) {
+      return "";
+    }
+    try {
+      return absence(job, MemberCommands.members(peer));
+    } catch (PeerException unanswered) {
+      return ""; // The next look reports it if it matters.
+    }
+  }
+
+  static String absence(JsonNode job, List<JsonNode> members) {
+    JsonNode requester = member(job.path("requester"), members);
+    JsonNode worker = member(job.path("worker"), members);
+    // The connections of this peer say nothing about a run that it has handed over.
+    if (!requester.path("self").asBoolean(false)
+        || !job.hasNonNull("worker")
+        || worker.path("self").asBoolean(false)
+        || worker.path("connected").asBoolean(false)) {
+      return "";
+    }
+    String name = job.path("workerName").asString("another machine");
+    return worker.isMissingNode()
+        ? "waits, since %s has left the network".formatted(name)
+        : "is on %s, which is not connected now".formatted(name);
+  }
+
+  private static JsonNode member(JsonNode id, List<JsonNode> members) {
+    return members.stream()
+        .filter(member -> member.path("peerId").equals(id))
+        .findAny()
+        .orElse(MissingNode.getInstance());
+  }
+
   private void act() throws IOException {
     if (!run.home.isEmpty() && !isFinal() && !run.home.equals(job.path("requester").asString(""))) {
       new RunStarter(terminal, peer, status).handOver(run);
@@ -324,6 +365,8 @@ final class RunWatch {
     if (hasNoMachine()) {
       explain();
     }
+    String absence = absence();
+    state = absence.isEmpty() ? state : absence;
     String now = isFinal() ? "is over" : state.isEmpty() ? "starts" : state;
     if (run.problem.isEmpty()) {
       return isFinal() ? now + "; its files are on the way" : now;
