@@ -72,7 +72,9 @@ record PauseCommand(Terminal terminal, PeerClient peer) {
   /** Reads a time such as 90m, 2h, 1h30m or 3d. */
   static Duration length(String time) throws UsageException {
     if (!time.matches("([0-9]{1,6} ?[smhd] ?){1,4}")) {
-      throw new UsageException("Write the time with its unit, as in: grapevine pause 2h");
+      throw new UsageException(
+          "Write the time with its unit, as in: grapevine pause 2h. To end a pause: grapevine pause"
+              + " --off");
     }
     Duration length = Duration.ZERO;
     for (String part : time.replace(" ", "").split("(?<=[smhd])(?=[0-9])", -1)) {

@@ -115,7 +115,7 @@ record LendCommand(Terminal terminal, PeerClient peer) {
 
   private void takeAllBack() throws IOException {
     peer.call("DELETE", LENDING);
-    terminal.out().println("No machine may run commands here now.");
+    terminal.out().println("No machine may run commands here now. Any that still run are ended.");
   }
 
   private static void change(Set<String> all, String one, boolean isOff) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.cli.client.UsageException;
 import java.time.Duration;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -20,5 +21,10 @@ class PauseCommandTest {
   @ValueSource(strings = {"1 30m", "2", "h", "0s", "8d", "1.5h"})
   void otherTimeIsRefused(String time) {
     assertThatThrownBy(() -> PauseCommand.length(time)).isInstanceOf(UsageException.class);
+  }
+
+  @Test
+  void wordInsteadOfATimeIsAnsweredWithTheWayToEndAPause() {
+    assertThatThrownBy(() -> PauseCommand.length("off")).hasMessageEndingWith("pause --off");
   }
 }
