@@ -10,7 +10,7 @@ public enum DeclineReason {
   SHUTTING_DOWN,
   /** The attempt ran here before and its result is gone; it does not run twice. */
   ALREADY_ENDED,
-  /** The award does not match the offer, or the payload does not match the award. */
+  /** The award does not match the offer. */
   INVALID,
   /** It does no jobs of this submitter. */
   NOT_ALLOWED

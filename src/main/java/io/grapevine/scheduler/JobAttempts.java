@@ -510,7 +510,7 @@ final class JobAttempts extends ActiveJob {
 
   // News from the worker
 
-  /** The worker does not accept the award, or ends the stream before it has begun. */
+  /** The worker does not accept the award. */
   private void declined(Attempt attempt, DeclineReason reason, String detail) {
     pool.worker(attempt.worker).forgetSlots();
     if (reason == DeclineReason.NOT_ALLOWED) {

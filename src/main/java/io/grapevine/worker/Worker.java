@@ -262,9 +262,7 @@ public final class Worker {
       return;
     }
     if (payload.size() != award.payloadSize() || !payload.digest().equals(award.payloadDigest())) {
-      free(attempt);
-      context.decline(
-          attempt.assignment, DeclineReason.INVALID, "the payload is not the one that was awarded");
+      failBeforeStart(attempt, "the payload is not the one that was awarded");
       return;
     }
     attempt.awaited = null;
@@ -399,11 +397,7 @@ public final class Worker {
   /** Sends a heartbeat or check that is due, or ends an attempt whose time is over. */
   private void timeUp(LiveAttempt attempt) {
     if (!attempt.isRunning()) {
-      free(attempt);
-      context.decline(
-          attempt.assignment,
-          DeclineReason.NO_CAPACITY,
-          "the payload did not come within the lease");
+      failBeforeStart(attempt, "the payload did not come within the lease");
     } else if (context.isPast(attempt.endsAt)) {
       stop(attempt);
       Failure late =
@@ -415,6 +409,15 @@ public final class Worker {
       context.emit(new WorkerEffect.CheckAttempt(attempt.assignment));
       attempt.heard(context.now());
     }
+  }
+
+  /**
+   * Gives up a confirmed award, which can no longer be declined. The requester counts no start, so
+   * a late copy of the award must not start it.
+   */
+  private void failBeforeStart(LiveAttempt attempt, String detail) {
+    sendFailure(attempt, Failure.transientFailure(FailureCode.WORK_FAILED, detail), Duration.ZERO);
+    stop(attempt);
   }
 
   private void sendFailure(LiveAttempt attempt, Failure failure, Duration slotFor) {

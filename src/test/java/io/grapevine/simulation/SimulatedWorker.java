@@ -393,6 +393,7 @@ final class SimulatedWorker {
   private void send(Assignment assignment, AttemptEvent event) {
     WorkStream stream = streams.get(assignment);
     if (stream != null) {
+      stream.confirmed |= event instanceof AttemptEvent.AwardConfirmed;
       network.toRequester(stream, event);
     }
   }
@@ -400,6 +401,10 @@ final class SimulatedWorker {
   private void close(Assignment assignment, AttemptEvent event) {
     WorkStream stream = streams.remove(assignment);
     if (stream != null) {
+      Safety.require(
+          !(stream.confirmed && event instanceof AttemptEvent.AwardDeclined),
+          "no decline follows a confirmation on one stream",
+          event);
       network.closeWith(stream, event);
     }
   }

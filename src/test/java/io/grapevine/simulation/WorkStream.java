@@ -12,6 +12,7 @@ final class WorkStream {
   final End requester;
   final End worker;
   boolean broken;
+  boolean confirmed;
 
   /** One end. */
   static final class End {

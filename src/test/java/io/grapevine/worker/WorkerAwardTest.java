@@ -149,7 +149,7 @@ class WorkerAwardTest {
   void wrongPayloadFreesTheSlot() {
     WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1).award(1);
     assertThat(fixture.payload(1, 1, content("Payload")).lines())
-        .containsExactly("decline #1 INVALID");
+        .containsExactly("failure #1 WORK_FAILED, not started");
     assertThat(fixture.runs()).isZero();
     assertThat(fixture.payload(1, 1).lines()).isEmpty();
   }
@@ -157,8 +157,15 @@ class WorkerAwardTest {
   @Test
   void missingPayloadFreesTheSlot() {
     WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1).award(1).whenDue();
-    assertThat(fixture.lines()).containsExactly("decline #1 NO_CAPACITY");
+    assertThat(fixture.lines()).containsExactly("failure #1 WORK_FAILED, not started");
     assertThat(fixture.runs()).isZero();
+    assertThat(fixture.payload(1, 1).lines()).isEmpty();
+  }
+
+  @Test
+  void attemptThatWasReportedAsNotStartedNeverStarts() {
+    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1).award(1).whenDue();
+    assertThat(fixture.award(1).lines()).containsExactly("decline #1 ALREADY_ENDED");
     assertThat(fixture.payload(1, 1).lines()).isEmpty();
   }
 
