@@ -44,10 +44,10 @@ paths:
     get:
       operationId: listJobs
       tags: [jobs]
-      summary: List the jobs of this peer and its replicas
+      summary: List the jobs in this peer's store
       description: >-
-        The newest first, and only those that the client may use. All filters must match. A cursor works at every
-        replica.
+        The newest first, and only those that the client may use. All filters must match. Requesters that share a
+        PostgreSQL database have the same list.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/LabelFilter"
@@ -130,9 +130,6 @@ paths:
         "200":
           description: "It ended within the time of Prefer: wait."
           headers:
-            Idempotency-Warning:
-              description: Names the machines that may have the Idempotency-Key and could not be asked.
-              schema: {type: string}
             Preference-Applied:
               description: The longest wait.
               schema: {type: string}
@@ -145,9 +142,6 @@ paths:
         "202":
           description: It is accepted and stored.
           headers:
-            Idempotency-Warning:
-              description: Names the machines that may have the Idempotency-Key and could not be asked.
-              schema: {type: string}
             Location:
               description: Its address.
               schema: {type: string}
@@ -214,16 +208,12 @@ paths:
       tags: [jobs]
       summary: Follow all jobs
       description: >-
-        Each time a job of this peer or of a replica changes, an event named job has it as the list shows it; fast
-        changes are sent as one. Shares of batches are left out. The id of an event resumes the stream at every replica.
+        Each time a job in this peer's store changes, an event named job has it as the list shows it; fast changes are
+        sent as one. Shares of batches are left out. The id of an event resumes the stream at the same peer.
 
 
         An event named reload means that the stream lacks some changes: read the list. It is the first event of a new
-        stream, and also comes if a stream resumes too late, or if a replica joins, has restarted or is gone for good.
-
-
-        An event named partial has the members partial and missingReplicas, as a list has. It comes whenever they
-        change. Each connection begins with no replica missing.
+        stream, and also comes if a stream resumes too late or at another peer, or after an outage of a shared database.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/LabelFilter"
@@ -328,7 +318,8 @@ paths:
       summary: Cancel a job
       description: >-
         The answer is 202 when the cancellation is stored, and 503 if that takes more than eight seconds. The job gets no
-        further attempt. It is CANCELLED by then, unless it is long-running work that has begun; see signal.
+        further attempt. It is CANCELLED by then, unless it is long-running work that has begun; see signal. If another
+        requester on the same database runs the job and does not answer, the job ends when it is back or is taken over.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -434,30 +425,6 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
-  /api/v1/jobs/{id}/requester/{peerId}:
-    put:
-      operationId: handOverJob
-      tags: [jobs]
-      summary: Hand a job or batch over to another machine
-      description: >-
-        That machine continues it under the same id, so this one can be switched off. It sees the payload, and gives up
-        attempts that run already. Send the call to the peer that has the job. Readers may not call it.
-      security: [{key: [submit]}]
-      parameters:
-        - $ref: "#/components/parameters/Id"
-        - $ref: "#/components/parameters/Machine"
-      responses:
-        "204":
-          description: The other machine has stored the job.
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/JobNotFound"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "409": {$ref: "#/components/responses/NotHandedOver"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
   /api/v1/jobs/{id}/result:
     get:
       operationId: getJobResult
@@ -496,7 +463,7 @@ paths:
     get:
       operationId: listBatches
       tags: [batches]
-      summary: List the batches of this peer and its replicas
+      summary: List the batches in this peer's store
       description: The newest first.
       security: [{key: [read]}]
       parameters:
@@ -566,9 +533,6 @@ paths:
         "200":
           description: "It ended within the time of Prefer: wait."
           headers:
-            Idempotency-Warning:
-              description: Names the machines that may have the Idempotency-Key and could not be asked.
-              schema: {type: string}
             Preference-Applied:
               description: The longest wait.
               schema: {type: string}
@@ -581,9 +545,6 @@ paths:
         "202":
           description: It is accepted and stored.
           headers:
-            Idempotency-Warning:
-              description: Names the machines that may have the Idempotency-Key and could not be asked.
-              schema: {type: string}
             Location:
               description: Its address.
               schema: {type: string}
@@ -737,9 +698,6 @@ paths:
         "200":
           description: "It ended within the time of Prefer: wait."
           headers:
-            Idempotency-Warning:
-              description: Names the machines that may have the Idempotency-Key and could not be asked.
-              schema: {type: string}
             Preference-Applied:
               description: The longest wait.
               schema: {type: string}
@@ -752,9 +710,6 @@ paths:
         "202":
           description: It is accepted and stored.
           headers:
-            Idempotency-Warning:
-              description: Names the machines that may have the Idempotency-Key and could not be asked.
-              schema: {type: string}
             Location:
               description: Its address.
               schema: {type: string}
@@ -1297,7 +1252,7 @@ paths:
       operationId: makeLoginLink
       tags: [access]
       summary: Make a link that logs a browser in with your rights
-      description: It works once, within ten minutes, at this peer and at those that have the same key.
+      description: It works once, within ten minutes, at the peers that have this store and the same key.
       security: [{key: [read]}]
       responses:
         "200":
@@ -1318,8 +1273,9 @@ paths:
       tags: [access]
       summary: Exchange the code of a link, or a key, for a token
       description: >-
-        Send either as you send a key. The token works like the key until this peer stops. A key with the right `admin`
-        is refused, since it does not belong into a browser. A token, also one of an OIDC issuer, is returned unchanged.
+        Send either as you send a key. The token works like the key for 30 days, at the peers that have this store and
+        the same key. With SQLite it also ends when the peer stops. A key with the right `admin` is refused, since it does
+        not belong into a browser. A token, also one of an OIDC issuer, is returned unchanged.
       security: [{key: [read]}]
       responses:
         "200":
@@ -1336,7 +1292,8 @@ paths:
     delete:
       operationId: logOut
       tags: [access]
-      summary: End the token of this call, if this peer has issued it
+      summary: End the login of this call
+      description: All tokens and links that were derived from the same login end with it.
       security: [{key: [read]}]
       responses:
         "204":
@@ -1354,8 +1311,8 @@ paths:
       tags: [access]
       summary: Show the secret that signs your callbacks
       description: >-
-        Give it to the receiver of your callbacks. It is derived from your key and reveals nothing of it. All replicas
-        answer with the same secret, and it changes when the key does.
+        Give it to the receiver of your callbacks. It is derived from your key and reveals nothing of it. All peers that
+        have the key answer with the same secret, and it changes when the key does.
       security: [{key: [submit]}]
       responses:
         "200":
@@ -1375,7 +1332,7 @@ paths:
       operationId: getActivity
       tags: [network]
       summary: Show queue depth, throughput and waiting time of the last hour
-      description: For each minute, the sum of this peer and its replicas. Each counts from its own start.
+      description: For each minute, the jobs that this requester has run. It counts from its own start.
       security: [{key: [read]}]
       responses:
         "200":
@@ -1466,21 +1423,17 @@ paths:
       tags: [members]
       summary: Leave the network
       description: >-
-        This peer accepts no more jobs, waits for running work, hands its unfinished jobs to an administrator and has
-        itself removed from the members. That can take a minute. It refuses while a job is unfinished whose result may
-        name files, since only members can fetch them.
+        An administrator that is connected now removes this peer from the members. The call is refused while this peer
+        has unfinished jobs, and the problem names them.
       security: [{key: [admin]}]
       responses:
-        "200":
+        "204":
           description: It has left the network.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Departure"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
-        "409": {$ref: "#/components/responses/NotHandedOver"}
+        "409": {$ref: "#/components/responses/MembersFixed"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
@@ -1924,7 +1877,7 @@ paths:
       tags: [models]
       summary: Sum up the tokens of language models
       description: >-
-        What the clients of this peer and its replicas have used, by key, model and machine. An administrator gets the
+        What clients have used at the peers with this store, by key, model and machine. An administrator gets the
         sums of all keys, and another client its own.
       security: [{key: [read]}]
       parameters:
@@ -2136,7 +2089,7 @@ components:
       in: header
       description: >-
         The client's own name for this request, 1 to 255 printable ASCII characters: the same request with the same key
-        is submitted once, at whichever peer of a private network it arrives.
+        is submitted once to each store. Requesters that share a PostgreSQL database have one store.
       schema: {type: string, maxLength: 255, minLength: 1, pattern: "^[!-~][ -~]*$"}
     LabelFilter:
       name: label
@@ -2167,9 +2120,7 @@ components:
     Prefer:
       name: Prefer
       in: header
-      description: >-
-        wait=N: wait up to N seconds for the outcome. handling=strict: refuse a new Idempotency-Key while a machine that
-        may have it is off (RFC 7240).
+      description: "wait=N: wait up to N seconds for the outcome (RFC 7240)."
       schema: {type: string}
       example: wait=20
     PreferWait:
@@ -2355,16 +2306,6 @@ components:
             title: No result
             status: 409
             detail: The job is not over, or it ended without a result.
-    NotHandedOver:
-      description: "Jobs were not handed over: `not-handed-over`, `files-arriving`."
-      content:
-        application/problem+json:
-          schema: {$ref: "#/components/schemas/Problem"}
-          example:
-            type: /problems/not-handed-over
-            title: Jobs were not handed over
-            status: 409
-            detail: nas does not answer. Start it, or use another machine.
     MembersFixed:
       description: "Members cannot be changed here: `members-fixed`."
       content:
@@ -2469,15 +2410,9 @@ components:
             detail: A live job was not done within its timeout.
 
   schemas:
-    Departure:
-      type: object
-      description: What a machine did when it left its network.
-      required: [handedOver]
-      properties:
-        handedOver: {type: integer, format: int32, description: Unfinished jobs and batches that it handed over.}
     Activity:
       type: object
-      description: What happened to the jobs of this peer and its replicas in one minute.
+      description: What happened to the jobs of this requester in one minute.
       properties:
         minute:
           type: string
@@ -2486,7 +2421,7 @@ components:
         waiting:
           type: integer
           format: int32
-          description: Most jobs and items of batches that waited at once at a replica, summed over the replicas.
+          description: Most jobs and items of batches that waited at once.
         finished:
           type: integer
           format: int32
@@ -2506,9 +2441,7 @@ components:
       description: Minutes, the oldest first.
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/Activity"}}
-        partial: {$ref: "#/components/schemas/Partial"}
-        missingReplicas: {type: array, items: {$ref: "#/components/schemas/MissingReplica"}}
-      required: [items, missingReplicas, partial]
+      required: [items]
 
     Attempt:
       type: object
@@ -2659,9 +2592,7 @@ components:
         nextCursor:
           type: [string, "null"]
           description: The cursor for the next page; null on the last one.
-        partial: {$ref: "#/components/schemas/Partial"}
-        missingReplicas: {type: array, items: {$ref: "#/components/schemas/MissingReplica"}}
-      required: [items, missingReplicas, nextCursor, partial]
+      required: [items, nextCursor]
 
     BatchSubmission:
       type: object
@@ -3155,7 +3086,7 @@ components:
           pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$
         waitsFor:
           type: [string, "null"]
-          description: What a job without a worker waits for, in a sentence; null in lists.
+          description: What a job without a worker waits for, in a sentence; null in lists, and at a requester that does not run the job.
           example: gpu-box is busy until about 14:05 CET. 3 such jobs wait.
         progress:
           anyOf: [{$ref: "#/components/schemas/Progress"}, {type: "null"}]
@@ -3318,25 +3249,7 @@ components:
         nextCursor:
           type: [string, "null"]
           description: The cursor for the next page; null on the last one.
-        partial: {$ref: "#/components/schemas/Partial"}
-        missingReplicas: {type: array, items: {$ref: "#/components/schemas/MissingReplica"}}
-      required: [items, missingReplicas, nextCursor, partial]
-
-    Partial:
-      type: boolean
-      description: >-
-        Whether the answer lacks the data of a replica, which is another requester that knows the client's key.
-        missingReplicas names each one that is off or did not answer within 5 s. Repeat the call to get the rest.
-
-    MissingReplica:
-      type: object
-      description: A replica whose data an answer lacks.
-      properties:
-        peerId: {type: string}
-        name:
-          type: [string, "null"]
-          description: Its name; null if unknown.
-      required: [name, peerId]
+      required: [items, nextCursor]
 
     JobSubmission:
       type: object
@@ -3973,9 +3886,7 @@ components:
           type: [integer, "null"]
           format: int64
           description: The limit of the key that asks; null if it has none.
-        partial: {$ref: "#/components/schemas/Partial"}
-        missingReplicas: {type: array, items: {$ref: "#/components/schemas/MissingReplica"}}
-      required: [items, missingReplicas, partial, tokensPerDay]
+      required: [items, tokensPerDay]
 
     WorkTotal:
       type: object

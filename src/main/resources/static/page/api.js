@@ -3,7 +3,7 @@
 const ROOT = 'api/v1/';
 
 // Only this origin reads the storage. A cookie would go to every port of the host, and so to other users' servers.
-// The token ends with the peer, so it is of no use to a program that takes the port afterwards. No key is ever stored.
+// With SQLite the token ends with the peer, so it is of no use to a program that takes the port afterwards. No key is ever stored.
 const TOKEN = 'grapevine-token:' + new URL(ROOT, document.baseURI).pathname;
 
 /** Exchanges the code of a link, or a key, for the token of all further calls. */

@@ -98,12 +98,6 @@ function askForKey(failure) {
 function begin() {
   isAsking = false;
   // Where no key is needed, everyone is logged in.
-  live.addEventListener('partial', ({ detail }) => {
-    const names = detail.missingReplicas.map(replica => replica.name ?? replica.peerId);
-    const notice = document.getElementById('partial');
-    notice.textContent = names.length ? `Lists and counts may lack the jobs of ${names.join(', ')}, which cannot be reached.` : '';
-    notice.hidden = !names.length;
-  });
   document.getElementById('logout').hidden = session.name === 'everyone';
   network.start();
   live.start();

@@ -1,5 +1,5 @@
 // The event stream of all jobs. Views listen for "job", with the job as detail, and for "reload", after which they read
-// again what they show. "partial" names the replicas whose jobs are missing.
+// again what they show.
 // The stream is closed while the page is hidden: browsers open only few connections to a peer.
 
 import { follow, get } from './api.js';
@@ -38,7 +38,6 @@ class Live extends EventTarget {
     clearTimeout(this.#timer);
     const source = new AbortController();
     this.#source = source;
-    this.#tell('partial', { missingReplicas: [] });
     follow('jobs/events', source.signal, (name, data) => {
       if (name === 'reload') {
         this.#pause = RETRY_FIRST;

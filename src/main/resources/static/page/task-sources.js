@@ -1,4 +1,4 @@
-// Reads the jobs that a task stream shows and keeps them up to date: the recent jobs of all replicas, or the shares of a batch.
+// Reads the jobs that a task stream shows and keeps them up to date: the recent jobs, or the shares of a batch.
 
 import { get, now } from './api.js';
 import { h, render } from './dom.js';
@@ -68,7 +68,7 @@ class JobList {
     while (this.#isRead && page.nextCursor && !(page.items.at(-1)?.id <= until) && pagesLeft-- > 0) {
       page = await this.#read(PAGE_FURTHER, page.nextCursor);
     }
-    // An open job that the list no longer has went to another peer, or its replica is off. Its bar must not grow for ever.
+    // An open job that the list no longer has has ended and was deleted. Its bar must not grow for ever.
     open.filter(([id, one]) => this.#jobs.get(id) === one).forEach(([id]) => this.#jobs.delete(id));
     this.#cursor = this.#isRead ? this.#cursor : page.nextCursor;
     this.#isRead = true;

@@ -128,7 +128,7 @@ public final class WebhookClient implements AutoCloseable {
 
   private HttpUriRequestBase request(HttpUrl url, Job job)
       throws EmptyWebhookSecretException, WebhookSigningException {
-    // A job ends once, so its id identifies the message in all attempts and at all replicas.
+    // A job ends once, so its id identifies the message in all attempts and at all requesters.
     String id = job.id().toString();
     long timestamp = clock.instant().getEpochSecond();
     String body = message(job);

@@ -14,8 +14,6 @@ public final class JobRejectedException extends RuntimeException {
     INVALID,
     /** The idempotency key was used for a different request. */
     KEY_CONFLICT,
-    /** Another instance of the application has accepted this request, and has its job. */
-    ACCEPTED_ELSEWHERE,
     /** The queue is full, or the application has used up its quota. */
     OVERLOADED,
     /** The store does not work, or the peer is stopping, or it is only a worker. */

@@ -45,11 +45,6 @@ class EmbeddedConfiguration {
         SingletonSupplier.of(service::getObject), Client.isName(name) ? name : "application");
   }
 
-  @Bean
-  PeerClients grapevinePeerClients() {
-    return PeerClients.EMBEDDED;
-  }
-
   /** Logs the id and the addresses, which the operator needs to configure other peers. */
   @Bean
   SmartInitializingSingleton grapevineReadyMessage(Peer peer, PeerNames names) {

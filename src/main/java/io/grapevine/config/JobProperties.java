@@ -35,8 +35,6 @@ import org.springframework.util.unit.DataSize;
  * @param outcomesKept outcomes in the ledger, at most 10 000 in memory; the oldest are removed
  *     first
  * @param drainLimit longest wait for running work when the peer stops
- * @param handOver whether the peer hands its jobs to a replica when it stops: a peer with this
- *     setting and the same admin key
  */
 @ConfigurationProperties("grapevine.jobs")
 public record JobProperties(
@@ -52,8 +50,7 @@ public record JobProperties(
     @Min(1) @DefaultValue("10000") int clientOpenMax,
     @Min(1) @Max(1_000_000) @DefaultValue("10000") int clientRate,
     @Min(1) @DefaultValue("200000") int outcomesKept,
-    @DurationMin @DefaultValue("20s") Duration drainLimit,
-    @DefaultValue("false") boolean handOver) {
+    @DurationMin @DefaultValue("20s") Duration drainLimit) {
   /** Longest time to reach a worker and get its answer to an award. */
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(3);
 

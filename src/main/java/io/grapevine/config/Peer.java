@@ -14,7 +14,6 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.PeerNetwork;
 import io.grapevine.network.ledgersync.LedgerSync;
-import io.grapevine.network.requesters.Requesters;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -32,8 +31,6 @@ import org.jspecify.annotations.Nullable;
  * @param callbacks notifies clients that their jobs have ended; absent without the HTTP API
  * @param ledger the outcomes of all peers
  * @param ledgerSync reads missed outcomes from other peers
- * @param requesters shares keys and jobs with other requesters; absent in a network that is open,
- *     and on jvm-libp2p
  */
 public record Peer(
     PeerNetwork network,
@@ -45,8 +42,7 @@ public record Peer(
     JobJournal journal,
     @Nullable CallbackSender callbacks,
     OutcomeLedger ledger,
-    LedgerSync ledgerSync,
-    @Nullable Requesters requesters)
+    LedgerSync ledgerSync)
     implements AutoCloseable {
 
   public Swarm host() {
@@ -70,9 +66,6 @@ public record Peer(
   @Override
   public void close() {
     coordination.close();
-    if (requesters != null) {
-      requesters.close();
-    }
     if (callbacks != null) {
       callbacks.close();
     }

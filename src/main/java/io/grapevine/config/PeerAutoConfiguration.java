@@ -4,6 +4,7 @@ import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.JobChannels;
+import io.grapevine.coordination.LoginStore;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.PrivateFiles;
@@ -25,6 +26,7 @@ import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.network.membership.Membership;
+import io.grapevine.storage.jobs.SqlLoginStore;
 import io.grapevine.storage.jobs.SqlUsageStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.work.WorkHandler;
@@ -104,6 +106,11 @@ public class PeerAutoConfiguration {
   @Bean
   UsageStore grapevineUsageStore(Store store) {
     return new SqlUsageStore(store.database());
+  }
+
+  @Bean
+  LoginStore grapevineLoginStore(Store store) {
+    return SqlLoginStore.open(store.database());
   }
 
   @Bean

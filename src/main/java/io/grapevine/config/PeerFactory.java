@@ -30,6 +30,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.resources.AccessList;
 import io.grapevine.network.ChannelStreams;
@@ -41,9 +42,8 @@ import io.grapevine.network.Topics;
 import io.grapevine.network.blocks.BlockExchange;
 import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.network.membership.Membership;
-import io.grapevine.network.requesters.Requesters;
-import io.grapevine.network.requesters.RequestersConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.sql.StoreException;
 import io.grapevine.work.http.NameResolver;
 import io.grapevine.work.http.TargetPolicy;
 import io.grapevine.work.runner.Availability;
@@ -77,7 +77,7 @@ final class PeerFactory {
   private final PeerProperties peer;
   private final NetworkProperties network;
   private final AccessList access;
-  private final PeerClients clients;
+  private final @Nullable CallbackSecrets callbackSecrets;
   private final Membership membership;
   private final JobProperties jobs;
   private final CallbackProperties callbacks;
@@ -104,7 +104,7 @@ final class PeerFactory {
       PeerProperties peer,
       NetworkProperties network,
       NetworkAccessProperties access,
-      PeerClients clients,
+      @Nullable CallbackSecrets callbackSecrets,
       Membership membership,
       JobProperties jobs,
       CallbackProperties callbacks,
@@ -115,7 +115,7 @@ final class PeerFactory {
     this.peer = peer;
     this.network = network;
     this.access = access.toAccessList();
-    this.clients = clients;
+    this.callbackSecrets = callbackSecrets;
     this.membership = membership;
     this.jobs = jobs;
     this.callbacks = callbacks;
@@ -175,8 +175,7 @@ final class PeerFactory {
       PeerObservers observers) {
     WorkerConfig work =
         worker.toConfig(names.own(), workTypes(roles, location), catalog.longRunning());
-    SqlJobJournal journal = store.journal(identity.peerId());
-    journal.eraseSecrets(catalog);
+    SqlJobJournal journal = openJournal(store, identity.peerId());
     OutcomeLedger ledger = store.ledger(identity.peerId());
 
     PeerNetwork peers = listen(identity, location, observers);
@@ -185,7 +184,7 @@ final class PeerFactory {
     var limits = new NetworkConfig(spool, files, catalog::hasSecrets, jobs.allowedWorkers());
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
     HandlerRunner runner = runner(identity.peerId(), work, location, observers);
-    CallbackSender sender = clients.useHttp() ? callbackSender(journal, host, roles) : null;
+    CallbackSender sender = callbackSender(journal, host, roles);
     PeerCoordination coordination =
         PeerCoordination.start(
             new PeerComponents(
@@ -208,11 +207,9 @@ final class PeerFactory {
     spool.addPeer(coordination::usesSpoolFor);
     LedgerSync ledgerSync =
         LedgerSync.start(peers, ledger, new MonotonicClock(), observers.network());
-    Requesters requesters = null;
     if (host instanceof Host own) {
       membership.serve(own, names);
       Checkups.serve(own, InstantSource.system(), membership.isPrivate());
-      requesters = requesters(coordination, own, journal, names, config(work, location));
     } else {
       membership.useNames(names);
     }
@@ -227,12 +224,27 @@ final class PeerFactory {
         journal,
         sender,
         ledger,
-        ledgerSync,
-        requesters);
+        ledgerSync);
+  }
+
+  private SqlJobJournal openJournal(Store store, PeerId self) {
+    SqlJobJournal journal = store.journal(self);
+    try {
+      journal.requireOneNetwork(membership.keys().stream().map(PreSharedKey::fingerprint).toList());
+    } catch (StoreException foreign) {
+      journal.close(); // Its lease would keep the right peers from starting.
+      throw foreign;
+    }
+    journal.eraseSecrets(catalog);
+    return journal;
   }
 
   /** Only a requester with an HTTP API sends callbacks, since only that has the keys of clients. */
-  private CallbackSender callbackSender(SqlJobJournal journal, Swarm host, Set<Role> roles) {
+  private @Nullable CallbackSender callbackSender(
+      SqlJobJournal journal, Swarm host, Set<Role> roles) {
+    if (callbackSecrets == null) {
+      return null;
+    }
     SSLContext tls;
     try {
       tls = SSLContext.getDefault();
@@ -245,7 +257,7 @@ final class PeerFactory {
             callbacks.allowedNetworks(), () -> LocalMachine.addresses(host.addresses()));
     InstantSource clock = InstantSource.system();
     WebhookClient client =
-        new WebhookClient(policy, NameResolver.system(), tls, clients.callbackSecretOf(), clock);
+        new WebhookClient(policy, NameResolver.system(), tls, callbackSecrets::of, clock);
     CallbackSender sender = new CallbackSender(journal.callbacks(), client, clock);
     if (roles.contains(Role.REQUESTER)) {
       sender.start();
@@ -262,30 +274,6 @@ final class PeerFactory {
     if (network.portMapping() && membership.isPrivate() && location.announce().isEmpty()) {
       discovery.mapPort();
     }
-  }
-
-  /** Returns null in an open network, because keys and jobs must not be shared with strangers. */
-  private @Nullable Requesters requesters(
-      PeerCoordination own,
-      Host host,
-      SqlJobJournal journal,
-      PeerNames names,
-      RequestersConfig config) {
-    return network.open()
-        ? null
-        : own.join(
-            local -> Requesters.start(host, config, local, journal.handOvers(), membership, names));
-  }
-
-  private RequestersConfig config(WorkerConfig work, Location location) {
-    return new RequestersConfig(
-        clients.secretOf(),
-        clients.readerSecrets(),
-        jobs.handOver() ? clients.replicaSecrets() : List.of(),
-        client ->
-            clients.useHttp() && work.allows(Objects.requireNonNull(client.peer()), client.name()),
-        successor -> jobs.allowedWorkers().isEmpty() || jobs.allowedWorkers().contains(successor),
-        !location.discovery().bootstrap().isEmpty());
   }
 
   private SortedMap<WorkType, Integer> workTypes(Set<Role> roles, Location location) {

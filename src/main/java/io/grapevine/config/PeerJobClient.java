@@ -1,7 +1,5 @@
 package io.grapevine.config;
 
-import static java.util.Objects.requireNonNull;
-
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
 import io.grapevine.client.JobRejectedException;
@@ -115,14 +113,6 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     return switch (answer) {
       case Submission.Accepted(Job job) -> job.id();
       case Submission.Repeated(Job job) -> job.id();
-      // Only a strict request is refused for this, and this client makes none.
-      case Submission.KeyUnchecked unchecked -> requireNonNull(unchecked.accepted()).id();
-      case Submission.Elsewhere(JobId job) ->
-          throw new JobRejectedException(
-              Reason.ACCEPTED_ELSEWHERE,
-              "Another peer has accepted this request as job %s. Read its result there."
-                  .formatted(job),
-              null);
       case Submission.KeyConflict(JobId job) ->
           throw new JobRejectedException(
               Reason.KEY_CONFLICT,

@@ -18,8 +18,8 @@ import org.springframework.context.annotation.Import;
 public class ServiceConfiguration {
 
   @Bean
-  PeerClients peerClients(Access access) {
-    return PeerClients.of(access);
+  CallbackSecrets callbackSecrets(Access access) {
+    return access::callbackSecret;
   }
 
   @Bean

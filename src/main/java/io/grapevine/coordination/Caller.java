@@ -34,7 +34,7 @@ public record Caller(Set<Client> names, boolean isAdministrator) {
     return isAdministrator || !Collections.disjoint(names, clientsOf(job));
   }
 
-  /** Whether the client may also feed the job, and hand it over. Its readers may not. */
+  /** Whether the client may also send input to the job. Its readers may not. */
   public boolean mayDirect(JobSpec job) {
     return isAdministrator || names.contains(Client.local(job.client()));
   }

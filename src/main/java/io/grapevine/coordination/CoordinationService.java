@@ -56,16 +56,16 @@ public interface CoordinationService {
   Optional<Content> payload(JobId id);
 
   /**
-   * Calls the consumer for each later entry of the history, on the loop thread of this peer: it
-   * must not wait.
+   * Calls the consumer for each later entry of the history, on a thread that must not wait. If
+   * another requester on the same database runs the job, entries before the latest may be skipped.
    *
    * @return close it when no more entries are needed
    */
   Watch watch(JobId id, Consumer<JobEvent> consumer);
 
   /**
-   * Calls the consumer for each later entry in the history of any job, on the loop thread of this
-   * peer: it must not wait.
+   * Calls the consumer for each later entry in the history of any job that this peer runs, on the
+   * loop thread of this peer: it must not wait.
    *
    * @return close it when no more entries are needed
    */
@@ -75,7 +75,7 @@ public interface CoordinationService {
    * Waits until the job is over, also if another peer on the same database runs it.
    *
    * @param limit longest wait
-   * @return the state of the job then; empty if there is no such job, or it was handed over
+   * @return the state of the job then; empty if there is no such job
    * @throws InterruptedException if the caller is interrupted
    */
   Optional<Job> await(JobId id, Duration limit) throws InterruptedException;
@@ -99,9 +99,6 @@ public interface CoordinationService {
 
   /** The connections of this peer. */
   NetworkSnapshot network();
-
-  /** The other requesters of the private network. */
-  OtherRequesters others();
 
   /** The names of the peers. */
   PeerNames names();

@@ -4,6 +4,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.StopSignal;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -122,6 +123,9 @@ public interface JobJournal extends JournalReader, AutoCloseable {
     /** Another requester is dead; this unfinished job belongs to this requester now. */
     void takenOver(List<JobEvent> history);
 
+    /** Another requester has accepted a cancellation. It is repeated until the job is over. */
+    default void cancel(JobId job, String reason, @Nullable StopSignal signal) {}
+
     /**
      * The lease of this requester expired, so others may have its jobs. The journal accepts no more
      * entries of it.
@@ -154,12 +158,6 @@ public interface JobJournal extends JournalReader, AutoCloseable {
    * @param value the client and its key, so that another client cannot get the job
    * @param fingerprint digest of everything else in the request, which differs if another request
    *     has the same key
-   * @param claim what other peers may learn of it; absent without a private network
    */
-  record Key(String value, Digest fingerprint, @Nullable KeyClaim claim) {
-    /** A key that holds at this peer only. */
-    public Key(String value, Digest fingerprint) {
-      this(value, fingerprint, null);
-    }
-  }
+  record Key(String value, Digest fingerprint) {}
 }

@@ -16,9 +16,14 @@ public interface JournalReader {
    */
   Optional<Job> find(JobId id);
 
-  /** Whether a job is unfinished, and belongs to another requester that shares this store. */
-  default boolean isOfAnotherRequester(JobId id) {
-    return false;
+  /** The way to the jobs that other requesters run on this store. */
+  default SharedStore shared() {
+    return SharedStore.NONE;
+  }
+
+  /** The stored jobs and batches that this requester has not finished, the oldest first. */
+  default List<JobId> open() {
+    return List.of();
   }
 
   /** The bytes of a client's payloads and results that retention may not delete yet. */

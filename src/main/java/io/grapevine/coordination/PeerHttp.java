@@ -15,8 +15,7 @@ import java.util.regex.Pattern;
 
 /**
  * Port: HTTP between peers over their own network, so that any peer can answer for any job. Peers
- * serve only calls without a body: those about one job or batch, and lists for their replicas. Safe
- * for use by many threads.
+ * serve only calls about one job or batch that have no body. Safe for use by many threads.
  */
 public interface PeerHttp {
   /** Header that names the peer that made a call. The peer that serves the call sets it. */
@@ -71,14 +70,6 @@ public interface PeerHttp {
    * @param contextPath below which it is; empty for none
    */
   void serve(Supplier<SocketAddress> server, String contextPath);
-
-  /**
-   * Lets other peers also call {@code GET} on this path. Such a call needs the proof of a key with
-   * the right for it.
-   *
-   * @param path below the context path
-   */
-  default void serveList(String path) {}
 
   /**
    * The response to one call.

@@ -4,7 +4,6 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import java.time.Duration;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** The answer to a submission. */
 public sealed interface Submission {
@@ -14,17 +13,6 @@ public sealed interface Submission {
 
   /** The same request came before with the same idempotency key; this is its job. */
   record Repeated(Job job) implements Submission {}
-
-  /** The same request came before with the same idempotency key; another peer has its job. */
-  record Elsewhere(JobId job) implements Submission {}
-
-  /**
-   * Peers that may have the idempotency key could not be asked.
-   *
-   * @param peers their names
-   * @param accepted the job that is in the journal; absent if the request was strict
-   */
-  record KeyUnchecked(List<String> peers, @Nullable Job accepted) implements Submission {}
 
   /** The idempotency key was used for a different request. */
   record KeyConflict(JobId existing) implements Submission {}

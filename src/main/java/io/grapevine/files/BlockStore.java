@@ -383,11 +383,6 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     return shared.kept.isKept(tree);
   }
 
-  /** Whether a tree is kept for the peer with this id. */
-  public boolean isKeptFor(BlobId tree, String reader) {
-    return isKept(tree) && mayRead(tree, reader);
-  }
-
   /** Whether a tree is or was kept for the peer with this id. */
   public boolean mayRead(BlobId tree, String reader) {
     return shared.kept.mayRead(tree, reader);

@@ -1,9 +1,6 @@
 package io.grapevine.job;
 
 import io.grapevine.libp2p.peer.PeerId;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -28,26 +25,6 @@ public record Client(String name, @Nullable PeerId peer) {
   /** Whether a text has 1 to 128 printable ASCII characters, and no space at either end. */
   public static boolean isName(String text) {
     return NAME.matcher(text).matches();
-  }
-
-  /**
-   * The client of another peer behind a name. A successor names the client of a job {@code
-   * name@PEER-ID}, unless it is a replica of that peer.
-   */
-  public static Optional<Client> handedOverBy(String name) {
-    int at = name.lastIndexOf('@');
-    return at < 1
-        ? Optional.empty()
-        : PeerId.ofText(name.substring(at + 1))
-            .map(peer -> new Client(name.substring(0, at), peer));
-  }
-
-  /** The peer of this client and all peers that had its job before. Each needs the permission. */
-  public List<PeerId> peers() {
-    List<PeerId> peers = new ArrayList<>();
-    Optional.ofNullable(peer).ifPresent(peers::add);
-    handedOverBy(name).ifPresent(earlier -> peers.addAll(earlier.peers()));
-    return peers;
   }
 
   /** The name, and for a client of another peer {@code @} and the id of that peer. */

@@ -26,9 +26,6 @@ public interface NetworkMembers {
   /** The members, also those that are off. Without a list, the peers that this one knows. */
   Set<PeerId> members();
 
-  /** Whether a peer is a member, or was removed. Without a list, any peer may be one. */
-  boolean isOrWasMember(PeerId peer);
-
   /** How often each peer was removed, also one that is a member again. Empty without a list. */
   Map<PeerId, Integer> removalCounts();
 
@@ -73,4 +70,11 @@ public interface NetworkMembers {
    *     one
    */
   void remove(PeerId peer) throws MembershipException;
+
+  /**
+   * Has this peer removed by an administrator that is connected now, and waits for that.
+   *
+   * @throws MembershipException if this peer is still a member
+   */
+  void leave() throws MembershipException;
 }

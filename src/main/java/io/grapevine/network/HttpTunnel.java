@@ -20,9 +20,7 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -69,7 +67,6 @@ final class HttpTunnel implements PeerHttp {
 
   private final Swarm host;
   private final boolean serves;
-  private final Set<String> lists = ConcurrentHashMap.newKeySet();
 
   /**
    * @param serves whether other peers may call this one
@@ -148,19 +145,13 @@ final class HttpTunnel implements PeerHttp {
             Topics.HTTP_PROTOCOL,
             STREAMS_PER_PEER,
             stream -> {
-              String request =
-                  admitted(head(stream.input()), contextPath, lists, stream.remotePeer());
+              String request = admitted(head(stream.input()), contextPath, stream.remotePeer());
               try (SocketChannel socket = SocketChannel.open(server.get())) {
                 Channels.newOutputStream(socket).write(request.getBytes(ISO_8859_1));
                 copy(Channels.newInputStream(socket), stream.output());
               }
               stream.closeWrite();
             }));
-  }
-
-  @Override
-  public void serveList(String path) {
-    lists.add(path);
   }
 
   /** Reads until the empty line after the headers. */
@@ -179,18 +170,12 @@ final class HttpTunnel implements PeerHttp {
   /**
    * The request for the own web server, with the calling peer in a header.
    *
-   * @param lists the paths that may be read besides those of one job or batch
    * @throws MalformedException if the peer may not make this request
    */
-  static String admitted(String head, String contextPath, Set<String> lists, PeerId peer)
-      throws MalformedException {
+  static String admitted(String head, String contextPath, PeerId peer) throws MalformedException {
     List<String> lines = List.of(head.split("\r\n", -1));
     Matcher call = REQUEST_LINE.matcher(lines.getFirst());
-    boolean isServed =
-        call.matches()
-            && (PeerHttp.jobOf(call.group(1), call.group(2)).isPresent()
-                || (call.group(1).equals("GET") && lists.contains(call.group(2))));
-    if (!isServed) {
+    if (!call.matches() || PeerHttp.jobOf(call.group(1), call.group(2)).isEmpty()) {
       throw new MalformedException("this HTTP request may not be forwarded");
     }
     StringBuilder request =

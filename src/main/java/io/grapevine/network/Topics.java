@@ -29,12 +29,6 @@ public final class Topics {
   /** Stream that fetches the blocks of a tree of files. */
   public static final String BLOCKS_PROTOCOL = "/grapevine/1/blocks";
 
-  /** Stream that claims an idempotency key. */
-  public static final String KEYS_PROTOCOL = "/grapevine/1/keys";
-
-  /** Stream on which requesters greet each other and hand jobs over. */
-  public static final String REQUESTERS_PROTOCOL = "/grapevine/1/requesters";
-
   /** Stream of one channel of an attempt, see {@link ChannelStreams}. */
   public static final String CHANNEL_PROTOCOL = "/grapevine/1/channel";
 
@@ -50,8 +44,6 @@ public final class Topics {
           LEDGER_PROTOCOL,
           PACE_PROTOCOL,
           BLOCKS_PROTOCOL,
-          KEYS_PROTOCOL,
-          REQUESTERS_PROTOCOL,
           CHANNEL_PROTOCOL,
           HTTP_PROTOCOL);
 

@@ -129,8 +129,6 @@ public final class JobMeters implements CoordinationListener {
       case Submission.NotAccepting _ -> REQUESTS_REFUSED.increment(registry, "not_accepting");
       case Submission.Accepted _,
           Submission.Repeated _,
-          Submission.Elsewhere _,
-          Submission.KeyUnchecked _,
           Submission.KeyConflict _,
           Submission.InvalidPayload _,
           Submission.OutOfRange _ -> {}

@@ -30,7 +30,6 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
@@ -173,8 +172,6 @@ public final class Scheduler {
       case SchedulerEvent.EffectFailed(var job, var effect, var fault) -> fault(job, effect, fault);
       case SchedulerEvent.OwnershipLost() -> loseOwnership();
       case SchedulerEvent.OwnershipRegained() -> owned = true;
-      case SchedulerEvent.Suspend(var ids) ->
-          suspendAll(spec -> ids.contains(Objects.requireNonNullElse(spec.batch(), spec.id())));
       case SchedulerEvent.Drain() -> drain();
       case SchedulerEvent.CancelAll(var reason) ->
           List.copyOf(jobs.keySet()).forEach(id -> cancel(id, reason));
@@ -528,14 +525,9 @@ public final class Scheduler {
 
   private void loseOwnership() {
     owned = false;
-    suspendAll(_ -> true);
-  }
-
-  private void suspendAll(Predicate<JobSpec> wanted) {
     jobs.values().stream()
         .map(ActiveJob::spec)
         .filter(Scheduler::needsStore)
-        .filter(wanted)
         .toList()
         .forEach(this::suspend);
   }

@@ -123,9 +123,6 @@ public sealed interface SchedulerEvent {
   /** This requester has a lease again, and may continue the jobs that still belong to it. */
   record OwnershipRegained() implements SchedulerEvent {}
 
-  /** Jobs or batches are being handed over. They continue only if the journal gives them back. */
-  record Suspend(Set<JobId> jobs) implements SchedulerEvent {}
-
   /**
    * The peer is about to stop. New jobs are rejected. With a durable journal, jobs without a worker
    * stay there for the next start or another requester.

@@ -1,12 +1,9 @@
 package io.grapevine.worker;
 
 import io.grapevine.job.Attributes;
-import io.grapevine.job.Client;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -52,17 +49,10 @@ public record WorkerConfig(
         || allowedRequesters.stream().anyMatch(allowed -> allowed.peer().equals(requester));
   }
 
-  /**
-   * Whether this client may send work; the submitter is absent if the award names none. A job that
-   * was handed over needs the permission of each peer that had it.
-   */
+  /** Whether this client may send work; the submitter is absent if the award names none. */
   public boolean allows(PeerId requester, @Nullable String submitter) {
-    if (allowedRequesters.isEmpty()) {
-      return true;
-    }
-    Optional<Client> earlier = Optional.ofNullable(submitter).flatMap(Client::handedOverBy);
-    return (allowedRequesters.contains(new AllowedRequester(requester, null))
-            || allowedRequesters.contains(new AllowedRequester(requester, submitter)))
-        && earlier.map(one -> allows(Objects.requireNonNull(one.peer()), one.name())).orElse(true);
+    return allowedRequesters.isEmpty()
+        || allowedRequesters.contains(new AllowedRequester(requester, null))
+        || allowedRequesters.contains(new AllowedRequester(requester, submitter));
   }
 }

@@ -172,7 +172,7 @@ abstract class TakeOver {
 
   private long takeOvers() throws IOException {
     return log(second).stream()
-        .filter(line -> line.contains("is taken over from a dead requester"))
+        .filter(line -> line.contains("is taken over from another requester"))
         .count();
   }
 

@@ -45,7 +45,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** How clients learn that a job has ended, at two whole replicas with stores of their own. */
+/** How clients learn that a job has ended, at two whole peers with stores of their own. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class JobEndIT {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -61,7 +61,7 @@ class JobEndIT {
   @TempDir private static Path data;
 
   @BeforeAll
-  void startTwoReplicas() throws Exception {
+  void startTwoPeers() throws Exception {
     PrivateFiles.createDirectoryOf(keyFile("first"));
     PrivateFiles.createDirectoryOf(keyFile("second"));
     Membership.found(
@@ -163,64 +163,8 @@ class JobEndIT {
   }
 
   @Test
-  void readThatWaitsFollowsItsJobThroughAHandOver() throws Exception {
-    String id = id(post("second", "jobs", "{" + STUCK + "}"));
-    var waiting =
-        client.sendAsync(
-            to("second", "jobs/" + id, "ann").header("Prefer", "wait=25").build(),
-            BodyHandlers.ofString());
-    await().atMost(PATIENCE).until(() -> watches("second") == 1);
-
-    String successor = context("first").getBean(Peer.class).peerId().toString();
-    send(
-        to("second", "jobs/" + id + "/requester/" + successor, "ann").PUT(BodyPublishers.noBody()));
-    await().atMost(PATIENCE).until(() -> watches("first") == 1);
-    cancel("first", id);
-
-    assertThat(body(waiting.get()).path("status").asString()).isEqualTo("CANCELLED");
-  }
-
-  private int watches(String peer) {
-    return context(peer).getBean(Peer.class).coordination().snapshot().watches();
-  }
-
-  @Test
   void secretNeedsTheRightToSubmit() throws Exception {
     assertThat(send(to("first", "session/callback-secret", "viewer")).statusCode()).isEqualTo(403);
-  }
-
-  @Test
-  void replicaThatStopsHandsOverPendingCallbacksAndRepeatsNoDeliveredOne() throws Exception {
-    try (WebhookReceiver up = new WebhookReceiver();
-        WebhookReceiver down = new WebhookReceiver()) {
-      down.answer(503);
-      String delivered = cancel("second", submit("second", STUCK, up.url()));
-      String pending = cancel("second", submit("second", STUCK, down.url()));
-      String unfinished = submit("second", STUCK, up.url());
-      awaitCallback("second", "jobs/" + delivered, JobEndIT::isDelivered);
-      awaitCallback("second", "jobs/" + pending, status -> status.path("lastError").isString());
-
-      context("second").close();
-      try {
-        down.answer(200);
-        cancel("first", unfinished);
-
-        assertThat(
-                awaitCallback("first", "jobs/" + pending, JobEndIT::isDelivered)
-                    .path("attempts")
-                    .asInt())
-            .isGreaterThan(1);
-        awaitCallback("first", "jobs/" + unfinished, JobEndIT::isDelivered);
-        awaitCallback("first", "jobs/" + delivered, JobEndIT::isDelivered);
-        assertThat(up.requests())
-            .extracting(WebhookReceiver.Request::id)
-            .containsExactly(delivered, unfinished);
-        String secret = secret("first", "ann");
-        assertThat(down.requests()).allMatch(request -> request.isSignedWith(secret));
-      } finally {
-        start("second");
-      }
-    }
   }
 
   @Test
@@ -330,7 +274,6 @@ class JobEndIT {
                 "--grapevine.identity.key-file=" + keyFile(peer),
                 "--grapevine.access.key-file=" + keyFile(peer).resolveSibling("access.key"),
                 "--grapevine.callbacks.allowed-networks=127.0.0.1/32",
-                "--grapevine.jobs.hand-over=true",
                 "--grapevine.jobs.drain-limit=1s",
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
                 "--grapevine.network.mdns=false",

@@ -66,8 +66,7 @@ import org.springframework.context.support.GenericApplicationContext;
 
 /**
  * A real browser in front of four whole peers, new for each test class. The laptop only requests.
- * The studio, the garage-pc and the attic-nas also work. The garage-pc asks for a key, so it lists
- * only its own jobs. The other three are replicas of each other.
+ * The studio, the garage-pc and the attic-nas also work. The garage-pc asks for a key.
  */
 public abstract class PageFixture {
   protected static final Duration PATIENCE = Duration.ofSeconds(60);

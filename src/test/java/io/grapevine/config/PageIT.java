@@ -4,9 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.NetworkMembers;
@@ -15,6 +20,7 @@ import io.grapevine.network.membership.Newcomer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneId;
@@ -331,30 +337,17 @@ class PageIT extends PageFixture {
     await()
         .atMost(PATIENCE)
         .untilAsserted(() -> assertThat(browser.text()).doesNotContain("does not answer"));
-    JobId job = submit("after-the-restart");
+    CoordinationService nas = peer("attic-nas").getBean(Peer.class).coordination();
+    JobRequest request =
+        new JobRequest(
+            new WorkType("after-the-restart"),
+            Content.of(Content.JSON, "1".getBytes(UTF_8)),
+            JobOptions.builder().timeout(Duration.ofMinutes(10)).build(),
+            "ada",
+            null);
+    JobId job = ((Submission.Accepted) nas.submit(request)).job().id();
     browser.see("after-the-restart");
-    var _ = peer("laptop").getBean(Peer.class).coordination().cancel(job, "It was seen.");
-  }
-
-  @Test
-  void pageNamesAReplicaWhileItIsOff() {
-    browser.open(page("laptop"));
-    browser.see("this one");
-
-    peer("attic-nas").close();
-    try {
-      // Replicas that other tests have stopped may be named, too.
-      await().atMost(PATIENCE).until(PageIT::missingReplicas, it -> it.contains("attic-nas"));
-      browser.see("may lack the jobs of");
-    } finally {
-      start("attic-nas", 0, "requester,worker");
-    }
-
-    await().atMost(PATIENCE).until(PageIT::missingReplicas, it -> !it.contains("attic-nas"));
-  }
-
-  private static String missingReplicas() {
-    return browser.script("return document.getElementById('partial').textContent");
+    var _ = nas.cancel(job, "It was seen.");
   }
 
   @Test

@@ -157,15 +157,6 @@ class WhoMayIT {
     assertThat(attempts(action, user(column))).containsOnly(cell.startsWith("yes"));
   }
 
-  /** The successor would see the secret members of the payload, and get the files. */
-  @Test
-  void readerCannotHandAJobOver() {
-    String path = JOBS + "/" + named.job() + "/requester/" + id(nas);
-
-    assertThat(new User(laptop, key("ben")).send("PUT", path, "").statusCode()).isEqualTo(403);
-    assertThat(ada.send("PUT", path, "").body()).contains("The job is over");
-  }
-
   private User user(String column) {
     return switch (column) {
       case "Stranger" -> new User(laptop, "", "X-Forwarded-For", "203.0.113.9");

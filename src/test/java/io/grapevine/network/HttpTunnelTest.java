@@ -12,7 +12,6 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,19 +28,11 @@ class HttpTunnelTest {
           + TunnelSecret.line()
           + "\r\n";
 
-  private static final Set<String> LISTS = Set.of("/api/v1/jobs");
-
-  @Test
-  void listThatIsServedReachesTheServerWithItsQuery() throws MalformedException {
-    assertThat(HttpTunnel.admitted("GET /api/v1/jobs?limit=2" + END, "", LISTS, PEER))
-        .isEqualTo("GET /api/v1/jobs?limit=2" + ADMITTED);
-  }
-
   @Test
   void callAboutOneJobReachesTheServerBelowItsContextPath() throws MalformedException {
-    assertThat(HttpTunnel.admitted("GET " + JOB + "/events?x=1" + END, "/work", LISTS, PEER))
+    assertThat(HttpTunnel.admitted("GET " + JOB + "/events?x=1" + END, "/work", PEER))
         .isEqualTo("GET /work" + JOB + "/events?x=1" + ADMITTED);
-    assertThat(HttpTunnel.admitted("POST " + JOB + "/cancel" + END, "", LISTS, PEER))
+    assertThat(HttpTunnel.admitted("POST " + JOB + "/cancel" + END, "", PEER))
         .isEqualTo("POST " + JOB + "/cancel" + ADMITTED);
   }
 
@@ -58,15 +49,14 @@ class HttpTunnelTest {
         "Accept: a\n\nGET /api/v1/jobs HTTP/1.1"
       })
   void headerThatCouldPoseOrSmuggleIsDropped(String header) throws MalformedException {
-    assertThat(
-            HttpTunnel.admitted(
-                "GET " + JOB + " HTTP/1.1\r\n" + header + "\r\n\r\n", "", LISTS, PEER))
+    assertThat(HttpTunnel.admitted("GET " + JOB + " HTTP/1.1\r\n" + header + "\r\n\r\n", "", PEER))
         .isEqualTo("GET " + JOB + ADMITTED);
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "GET /api/v1/jobs",
         "GET /api/v1/jobs/",
         "GET /api/v1/jobs;x",
         "GET /api/v1/jobs/../network",
@@ -85,7 +75,7 @@ class HttpTunnelTest {
         " GET " + JOB
       })
   void everythingElseIsRefused(String request) {
-    assertThatThrownBy(() -> HttpTunnel.admitted(request + END, "", LISTS, PEER))
+    assertThatThrownBy(() -> HttpTunnel.admitted(request + END, "", PEER))
         .isInstanceOf(MalformedException.class);
   }
 

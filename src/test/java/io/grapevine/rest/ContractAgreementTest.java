@@ -12,7 +12,6 @@ import io.grapevine.rest.model.RawJson;
 import io.grapevine.rest.model.RequirementsView;
 import io.grapevine.rest.problem.CompatibleApi;
 import io.grapevine.rest.problem.Problem;
-import io.grapevine.rest.replicas.JobPages;
 import java.lang.reflect.Parameter;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -165,10 +164,6 @@ public class ContractAgreementTest extends RestTest {
     Class<?> raw = ClassUtils.resolvePrimitiveIfNecessary(type.toClass());
     if (raw == RawJson.class || raw == JsonNode.class) {
       return; // Its form is not in its type.
-    }
-    if (raw == JobPages.Serialized.class) {
-      compare(place, type.getGeneric(), described);
-      return;
     }
     String expected = JSON_TYPES.getOrDefault(raw, "string");
     if (raw.isRecord()) {

@@ -31,7 +31,7 @@ public final class FakeMembers implements NetworkMembers {
   private boolean fixed;
 
   public void reset(boolean isFixed) {
-    members.add(OTHER);
+    members.addAll(List.of(Peers.SELF, OTHER));
     administrators.remove(OTHER);
     fixed = isFixed;
   }
@@ -107,8 +107,8 @@ public final class FakeMembers implements NetworkMembers {
   }
 
   @Override
-  public boolean isOrWasMember(PeerId peer) {
-    return members().contains(peer);
+  public void leave() throws MembershipException {
+    remove(Peers.SELF);
   }
 
   @Override

@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.config.PeerAutoConfiguration;
 import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.LoginStore;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.Spool;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.storage.jobs.SqlLoginStore;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeFiles;
 import io.grapevine.testing.Settings;
@@ -153,6 +157,16 @@ public abstract class RestTest {
     @Bean
     Spool spool() {
       return Settings.spool();
+    }
+
+    @Bean
+    Database database() {
+      return Database.open(DatabaseConfig.of(Database.MEMORY));
+    }
+
+    @Bean
+    LoginStore loginStore(Database database) {
+      return SqlLoginStore.open(database);
     }
 
     /** No other peer can be reached. */

@@ -370,10 +370,6 @@ final class Simulation {
     if (peer.isAlive() && world.chance(world.faults().leaseLoss() / 10)) {
       store.takeOver(peer);
     }
-    if (peer.isAlive() && world.chance(world.faults().leaseLoss() / 10)) {
-      // A hand-over begins, and the heir refuses.
-      peer.requester().handle(new SchedulerEvent.Suspend(Set.copyOf(safety.jobs().keySet())));
-    }
     if (peer.isAlive() && world.chance(world.faults().crash() / 30)) {
       peer.requester().handle(new SchedulerEvent.Drain());
       int life = peer.life();

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.GrapevineApplication;
 import io.grapevine.coordination.CoordinationService;
-import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -56,26 +55,29 @@ public final class Deployment implements AutoCloseable {
     this.data = data;
   }
 
-  /** The URL of a SQLite database that only this peer uses. */
-  public String ownDatabase(String name) {
-    return "jdbc:sqlite:" + data.resolve(name).resolve("store.db");
-  }
-
-  /** Starts or restarts a peer, and waits until it is connected to all others. */
+  /**
+   * Starts or restarts a peer, and waits until it is connected to all others.
+   *
+   * @param settings win over the usual ones
+   */
   public void start(String name, String database, List<String> settings) {
-    List<String> arguments = new ArrayList<>(settings);
-    arguments.addAll(
-        List.of(
-            "--server.port=0",
-            "--grapevine.name=" + name,
-            "--grapevine.identity.key-file=" + data.resolve(name).resolve("peer.key"),
-            "--grapevine.access.key-file=" + data.resolve(name).resolve("access.key"),
-            "--grapevine.jobs.drain-limit=1s",
-            "--grapevine.network.key-file=" + data.resolve("swarm.key"),
-            "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
-            "--grapevine.network.mdns=false",
-            "--grapevine.network.port-mapping=false",
-            "--grapevine.storage.url=" + database));
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "--server.port=0",
+                "--grapevine.name=" + name,
+                "--grapevine.identity.key-file=" + data.resolve(name).resolve("peer.key"),
+                "--grapevine.access.key-file=" + data.resolve(name).resolve("access.key"),
+                "--grapevine.jobs.drain-limit=1s",
+                "--grapevine.network.key-file=" + data.resolve("swarm.key"),
+                "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+                "--grapevine.network.mdns=false",
+                "--grapevine.network.port-mapping=false",
+                "--grapevine.storage.url=" + database));
+    for (String setting : settings) {
+      arguments.removeIf(usual -> usual.startsWith(setting.substring(0, setting.indexOf('=') + 1)));
+      arguments.add(setting);
+    }
     for (String other : peers.keySet()) { // Spring joins the values of a repeated option.
       arguments.add(
           "--grapevine.network.bootstrap=" + service(other).network().addresses().getFirst());
@@ -111,28 +113,32 @@ public final class Deployment implements AutoCloseable {
 
   /** The JSON of a successful call below {@code /api/v1/}. */
   public JsonNode get(String peer, String path, String key) {
-    return JsonMapper.shared().readTree(send(to(peer, path, key)));
+    return json(send(to(peer, path, key)));
   }
 
-  /** The body of a successful call below {@code /api/v1/}. */
-  public String post(String peer, String path, String key, String json) {
-    return send(
+  /** The JSON of a successful call below {@code /api/v1/}. */
+  public JsonNode post(String peer, String path, String key, String json, String... headers) {
+    HttpRequest.Builder request =
         to(peer, path, key)
             .header("Content-Type", "application/json")
-            .POST(BodyPublishers.ofString(json)));
+            .POST(BodyPublishers.ofString(json));
+    return json(send(headers.length == 0 ? request : request.headers(headers)));
   }
 
-  /** Opens the stream of all jobs. An empty id begins a new one. */
-  public Events follow(String peer, String query, String key, String lastEventId)
-      throws IOException, InterruptedException {
-    HttpResponse<Stream<String>> response =
-        client.send(
-            to(peer, "jobs/events" + query, key).header("Last-Event-ID", lastEventId).build(),
-            BodyHandlers.ofLines());
-    assertThat(response.statusCode()).isEqualTo(200);
-    Events events = new Events(new ConcurrentLinkedQueue<>(), response.body());
+  /** Opens an event stream below {@code /api/v1/}. */
+  public Events follow(String peer, String path, String key) {
+    Stream<String> lines = lines(to(peer, path, key).header("Accept", "text/event-stream"));
+    Events events = new Events(new ConcurrentLinkedQueue<>(), lines);
     Thread.startVirtualThread(() -> read(events));
     return events;
+  }
+
+  /** The lines of a successful response, as they arrive. */
+  public Stream<String> lines(HttpRequest.Builder request) {
+    HttpResponse<Stream<String>> response =
+        client.sendAsync(request.build(), BodyHandlers.ofLines()).join();
+    assertThat(response.statusCode()).isEqualTo(200);
+    return response.body();
   }
 
   private static void read(Events events) {
@@ -155,17 +161,20 @@ public final class Deployment implements AutoCloseable {
     }
   }
 
-  private String send(HttpRequest.Builder request) {
-    HttpResponse<String> response =
-        client.sendAsync(request.timeout(PATIENCE).build(), BodyHandlers.ofString()).join();
-    assertThat(response.statusCode()).as(response.body()).isIn(200, 202);
-    return response.body();
+  public HttpResponse<String> send(HttpRequest.Builder request) {
+    return client.sendAsync(request.timeout(PATIENCE).build(), BodyHandlers.ofString()).join();
   }
 
-  private HttpRequest.Builder to(String peer, String path, String key) {
+  private static JsonNode json(HttpResponse<String> response) {
+    assertThat(response.statusCode()).as(response.body()).isIn(200, 202);
+    return JsonMapper.shared().readTree(response.body());
+  }
+
+  /** Begins a request. A path without a leading slash is below {@code /api/v1/}. */
+  public HttpRequest.Builder to(String peer, String path, String key) {
     String port =
         Objects.requireNonNull(peers.get(peer)).getEnvironment().getProperty("local.server.port");
-    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/api/v1/" + path))
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/api/v1/").resolve(path))
         .header("Authorization", "Bearer " + key);
   }
 

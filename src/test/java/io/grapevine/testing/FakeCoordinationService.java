@@ -15,7 +15,6 @@ import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.LiveJob.Step;
 import io.grapevine.coordination.NetworkSnapshot;
-import io.grapevine.coordination.OtherRequesters;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Submission;
@@ -74,7 +73,6 @@ public final class FakeCoordinationService
   /** Jobs whose cancellation is not stored yet; {@link #await} stores it. */
   private final Set<JobId> cancelled = new HashSet<>();
 
-  private volatile OtherRequesters others = OtherRequesters.NONE;
   private @Nullable Submission nextAnswer;
   private @Nullable RuntimeException fault;
   private @Nullable RuntimeException laterFault;
@@ -83,7 +81,6 @@ public final class FakeCoordinationService
 
   /** Forgets everything. */
   public synchronized void reset() {
-    others = OtherRequesters.NONE;
     jobs.clear();
     waitReasons.clear();
     histories.clear();
@@ -345,6 +342,11 @@ public final class FakeCoordinationService
   }
 
   @Override
+  public synchronized List<JobId> open() {
+    return jobs.values().stream().filter(job -> !job.status().isFinal()).map(Job::id).toList();
+  }
+
+  @Override
   public WorkCatalog catalog() {
     return this;
   }
@@ -372,16 +374,6 @@ public final class FakeCoordinationService
   @Override
   public List<Activity> activity() {
     return List.of(new Activity(Instant.EPOCH, 3, 5, 2, Duration.ofSeconds(1)));
-  }
-
-  @Override
-  public OtherRequesters others() {
-    return others;
-  }
-
-  /** Gives this peer other requesters, until the next reset. */
-  public void join(OtherRequesters requesters) {
-    others = requesters;
   }
 
   @Override

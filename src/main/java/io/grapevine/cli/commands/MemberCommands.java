@@ -116,12 +116,9 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
   }
 
   void leave() throws IOException {
-    int jobs = peer.call("POST", "/api/v1/network/leave").path("handedOver").asInt();
-    json.line("left").with("handedOver", jobs).print();
-    out.printf(
-        "This machine has left its network. Jobs that it handed over: %d. Now run: grapevine"
-            + " stop%n",
-        jobs);
+    peer.call("POST", "/api/v1/network/leave");
+    json.line("left").print();
+    out.println("This machine has left its network. Now run: grapevine stop");
   }
 
   public void remove(String wanted) throws IOException {

@@ -25,7 +25,7 @@ final class Opening {
     terminal.out().println(link);
     terminal.json().line("link").with("url", link).print();
     if (!fragment.isEmpty()) {
-      terminal.say("the link works once, for ten minutes; the login ends when the peer stops");
+      terminal.say("the link works once, for ten minutes");
     }
     boolean hasScreen =
         terminal.variable("DISPLAY").or(() -> terminal.variable("WAYLAND_DISPLAY")).isPresent();

@@ -23,7 +23,7 @@ public enum ServiceCommand implements Command {
   PAUSE("[TIME]", "Takes no work for a time such as 2h; what runs here moves to other machines"),
   APPOINT("MACHINE", "Makes a machine an administrator, which can invite and remove"),
   REMOVE("MACHINE", "Removes a machine from the network"),
-  LEAVE("", "Hands the jobs of this machine over, and removes it from the network"),
+  LEAVE("", "Removes this machine from its network, unless it has unfinished jobs"),
   OPEN("", "Opens the page of your peer, by a link that logs in once"),
   DOCTOR("", "Finds out what is wrong with the peer, and what to do"),
   FOLDER("", "Prints the folder of your peer, which has its data/"),

@@ -70,7 +70,7 @@ record Uninstalling(Terminal terminal, PeerCommands commands) {
         set.beforeUninstall(peer);
       }
     } else if (deletes && isAgreed) {
-      terminal.say("the peer is off, so it has handed no jobs over, and is still a member.");
+      terminal.say("the peer is off, so it is still a member of its network.");
     }
     service.stop();
     List<Path> others =
@@ -94,7 +94,7 @@ record Uninstalling(Terminal terminal, PeerCommands commands) {
   private boolean ask(Path data, boolean isRunning) {
     if (!isRunning && terminal.isInteractive()) {
       terminal.say(
-          "the peer is off, so it cannot hand over unfinished jobs or leave its network. For that,"
+          "the peer is off, so it cannot leave its network. For that,"
               + " press Ctrl+C and run grapevine start first.");
     }
     Optional<Boolean> answer =
@@ -106,24 +106,24 @@ record Uninstalling(Terminal terminal, PeerCommands commands) {
     return answer.orElse(false);
   }
 
-  /** Hands the jobs over and leaves the network, or says what is left undone. */
+  /** Leaves the network, or says what is left undone. */
   private void leave(PeerClient peer, boolean isAgreed) throws IOException {
     MachineReport machine = MachineReport.of(peer);
-    String obstacle = "No other machine can take them.";
+    String obstacle = "";
     try {
       if (!machine.isAlone()) {
         for (CommandSet set : CommandTable.sets()) {
           set.beforePeerLeaves(peer, terminal);
         }
-        int jobs = peer.call("POST", "/api/v1/network/leave").path("handedOver").asInt(0);
-        terminal.out().printf("This machine has left its network. Jobs handed over: %d.%n", jobs);
+        peer.call("POST", "/api/v1/network/leave");
+        terminal.out().println("This machine has left its network.");
         return;
       }
     } catch (CommandException refused) {
       obstacle = String.valueOf(refused.getMessage());
     }
     if (hasUnfinishedJobs(peer)) {
-      terminal.say("unfinished jobs will be lost. " + obstacle);
+      terminal.say(("unfinished jobs will be lost. " + obstacle).strip());
       if (!isAgreed && !terminal.agrees("Go on all the same?")) {
         throw new CommandException("Nothing was removed. To see the jobs: grapevine open");
       }

@@ -3,6 +3,7 @@ package io.grapevine.coordination.journal;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.SharedStore;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
@@ -119,8 +120,13 @@ public final class LiveJobJournal implements JobJournal {
   }
 
   @Override
-  public boolean isOfAnotherRequester(JobId id) {
-    return lasting.isOfAnotherRequester(id);
+  public SharedStore shared() {
+    return lasting.shared();
+  }
+
+  @Override
+  public List<JobId> open() {
+    return lasting.open();
   }
 
   @Override

@@ -54,6 +54,7 @@ final class BatchRegistry implements BatchService {
   void progressed(JobId batch, BatchProgress progress) {
     Active known = active.get(batch);
     active.put(batch, new Active(progress, known == null ? new FinishedShares() : known.shares()));
+    journal.shared().publishProgress(batch, progress);
     if (known != null) {
       BatchProgress before = known.progress();
       int ended = progress.succeeded() + progress.failed() - before.succeeded() - before.failed();
@@ -135,6 +136,7 @@ final class BatchRegistry implements BatchService {
         .result(batch.id())
         .filter(result -> !result.bytes().isDamaged())
         .flatMap(BatchProgress::of)
+        .or(() -> journal.shared().progress(batch.id()))
         .orElseGet(() -> new BatchProgress(items(batch), 0, 0, 0, 0, 0));
   }
 

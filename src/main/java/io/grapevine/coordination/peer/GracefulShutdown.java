@@ -15,10 +15,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Ends the work of a peer before it stops. The peer accepts no new jobs and makes no offers or
- * bids. Running jobs have time until the drain limit. After that, unfinished jobs go to a replica
- * or stay in the journal for the next start or another requester, and their workers continue. The
- * runs of this worker go back to their requesters. Without a durable journal, unfinished jobs are
- * cancelled.
+ * bids. Running jobs have time until the drain limit. After that, unfinished jobs stay in the
+ * journal for the next start or another requester, and their workers continue. The runs of this
+ * worker go back to their requesters. Without a durable journal, unfinished jobs are cancelled.
  */
 final class GracefulShutdown {
   private static final Logger LOG = LoggerFactory.getLogger(GracefulShutdown.class);
@@ -26,36 +25,27 @@ final class GracefulShutdown {
   /** Longest wait until the last entries are written and the last messages sent. */
   private static final Duration SENDING_LIMIT = Duration.ofSeconds(2);
 
-  /** Longer than that and the hand-over to a replica. */
-  private static final Duration LAST_STEPS_LIMIT = Duration.ofMinutes(3);
-
   private final PeerComponents components;
   private final EventLoop loop;
   private final SchedulerDriver scheduler;
   private final WorkerDriver worker;
-  private final Runnable handOver;
   private final AtomicBoolean started = new AtomicBoolean();
   private final CountDownLatch idle = new CountDownLatch(1);
   private final CountDownLatch finished = new CountDownLatch(1);
   private final Set<CountDownLatch> waits = ConcurrentHashMap.newKeySet();
 
   GracefulShutdown(
-      PeerComponents components,
-      EventLoop loop,
-      SchedulerDriver scheduler,
-      WorkerDriver worker,
-      Runnable handOver) {
+      PeerComponents components, EventLoop loop, SchedulerDriver scheduler, WorkerDriver worker) {
     this.components = components;
     this.loop = loop;
     this.scheduler = scheduler;
     this.worker = worker;
-    this.handOver = handOver;
   }
 
   /** Ends the work, once; further callers wait until that is done. */
   void drain() throws InterruptedException {
     if (!started.compareAndSet(false, true)) {
-      finished.await(limit().plus(LAST_STEPS_LIMIT).toNanos(), TimeUnit.NANOSECONDS);
+      finished.await(limit().plus(SENDING_LIMIT.multipliedBy(2)).toNanos(), TimeUnit.NANOSECONDS);
       return;
     }
     try {
@@ -68,7 +58,6 @@ final class GracefulShutdown {
       if (!idle.await(limit().toNanos(), TimeUnit.NANOSECONDS)) {
         stopWork();
       }
-      handOver.run();
     } finally {
       finished.countDown();
       waits.forEach(CountDownLatch::countDown);
@@ -99,7 +88,7 @@ final class GracefulShutdown {
 
   private void stopWork() throws InterruptedException {
     LOG.warn(
-        "peer {} stops with {} unfinished jobs and {} runs; they are handed over",
+        "peer {} stops with {} unfinished jobs and {} runs",
         components.network().self(),
         scheduler.load().unfinished(),
         worker.load().running());

@@ -3,7 +3,6 @@ package io.grapevine.coordination.peer;
 import static io.grapevine.limits.Comparables.min;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.FilesArrivingException;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
@@ -13,7 +12,6 @@ import io.grapevine.files.FileExchange;
 import io.grapevine.files.FileExchange.Listener;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
-import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
@@ -35,10 +33,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,16 +53,12 @@ public final class JobFiles {
 
   private static final Duration DISK_RETRY = Duration.ofSeconds(5);
   private static final int ERRORS_MAX = 20;
-  private static final int ARRIVING_MAX = 64;
-  private static final long HAND_OVER_WAIT_SECONDS = 2;
 
   private final PeerId self;
   private final FileExchange exchange;
   private final WorkCatalog catalog;
   private final Duration keptFor;
   private final Set<JobId> payloads = ConcurrentHashMap.newKeySet();
-  private final Map<List<JobId>, CompletableFuture<Optional<String>>> arriving =
-      new ConcurrentHashMap<>();
   private final Map<Assignment, Set<BlobId>> results = new ConcurrentHashMap<>();
 
   /**
@@ -128,60 +119,12 @@ public final class JobFiles {
     }
   }
 
-  /**
-   * Lets a worker or a successor fetch the trees of a job, or of the batch that it is a share of.
-   */
-  void allow(JobSpec job, PeerId reader) {
-    allow(Objects.requireNonNullElse(job.batch(), job.id()), reader);
-  }
-
-  /** Lets a peer fetch the trees of a job or a batch. It does not block. */
-  void allow(JobId job, PeerId reader) {
-    if (payloads.contains(job)) {
-      exchange.allow(job, reader);
+  /** Lets a worker fetch the trees of a job, or of the batch that it is a share of. */
+  void allow(JobSpec job, PeerId worker) {
+    JobId whole = Objects.requireNonNullElse(job.batch(), job.id());
+    if (payloads.contains(whole)) {
+      exchange.allow(whole, worker);
     }
-  }
-
-  /**
-   * Fetches the trees of jobs that another peer hands over. It waits less long than the sender
-   * does, and the transfer goes on until the sender asks again.
-   *
-   * @return why the jobs cannot be accepted now; empty if their trees are here
-   * @throws FilesArrivingException if they are still on their way
-   */
-  Optional<String> fetchForHandOver(List<JobSpec> jobs, PeerId sender)
-      throws FilesArrivingException {
-    List<JobSpec> named = jobs.stream().filter(job -> mayHaveTrees(job.type())).toList();
-    if (named.isEmpty()) {
-      return Optional.empty();
-    }
-    List<JobId> ids = named.stream().map(JobSpec::id).toList();
-    if (arriving.size() >= ARRIVING_MAX && !arriving.containsKey(ids)) {
-      return Optional.of("It fetches the files of too many other jobs.");
-    }
-    CompletableFuture<Optional<String>> transfer =
-        arriving.computeIfAbsent(
-            ids,
-            _ ->
-                CompletableFuture.supplyAsync(
-                    () ->
-                        fetchPayloads(
-                            named,
-                            (owner, tree) ->
-                                exchange.fetchChecked(owner, tree, List.of(sender), Listener.NONE)),
-                    Thread::startVirtualThread));
-    boolean isDone =
-        transfer
-            .thenApply(_ -> true)
-            .completeOnTimeout(false, HAND_OVER_WAIT_SECONDS, TimeUnit.SECONDS)
-            .join();
-    // A sender that does not ask again must not hold its place.
-    Executor later = CompletableFuture.delayedExecutor(isDone ? 0 : 1, TimeUnit.MINUTES);
-    var _ = transfer.whenCompleteAsync((_, _) -> arriving.remove(ids, transfer), later);
-    if (!isDone) {
-      throw new FilesArrivingException();
-    }
-    return transfer.join();
   }
 
   /**
@@ -196,27 +139,14 @@ public final class JobFiles {
         tickets.put(award.worker(), ticket(award.attempt(), award.reservation()));
       }
     }
-    fetchPayloads(
-            List.of(job.spec()), (owner, tree) -> exchange.fetchWithTickets(owner, tree, tickets))
-        .ifPresent(why -> LOG.warn("job {} continues without its files. {}", job.id(), why));
-  }
-
-  private interface Fetch {
-    void run(Object owner, BlobId tree) throws IOException, InterruptedException;
-  }
-
-  /** The store keeps the trees long enough for {@link #share}. Returns what went wrong. */
-  private Optional<String> fetchPayloads(List<JobSpec> jobs, Fetch fetch) {
+    // The store keeps the trees long enough for share().
     Object owner = new Object();
     try {
-      for (JobSpec job : jobs) {
-        for (BlobId tree : trees(job.type(), job.payload()).keySet()) {
-          fetch.run(owner, tree);
-        }
+      for (BlobId tree : trees(job.spec().type(), job.spec().payload()).keySet()) {
+        exchange.fetchWithTickets(owner, tree, tickets);
       }
-      return Optional.empty();
     } catch (IOException | InterruptedException failed) {
-      return Optional.of("It cannot fetch the files: " + failed.getMessage() + ".");
+      LOG.warn("job {} continues without its files: {}", job.id(), failed.getMessage());
     } finally {
       exchange.release(owner);
     }
@@ -235,12 +165,6 @@ public final class JobFiles {
     if (!mayHaveTrees(job.type())) {
       return;
     }
-    // The client of a job that was handed over reads the files at its own peer.
-    List<String> readers =
-        Client.handedOverBy(job.client()).stream()
-            .flatMap(client -> client.peers().stream())
-            .map(PeerId::toString)
-            .toList();
     Object owner = new Object();
     try {
       Set<BlobId> trees = trees(job.type(), result).keySet();
@@ -249,7 +173,7 @@ public final class JobFiles {
       }
       if (!trees.isEmpty()) {
         Instant until = Instant.now().plus(keptFor);
-        listener.during(0, () -> exchange.store().keep(trees, until, readers, worker));
+        listener.during(0, () -> exchange.store().keep(trees, until, List.of(), worker));
       }
     } catch (DiskException failed) {
       LOG.warn("the result of job {} stays at its worker. {}", job.id(), failed.getMessage());

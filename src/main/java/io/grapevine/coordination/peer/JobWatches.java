@@ -51,13 +51,25 @@ final class JobWatches {
     return () -> forAll.remove(entry);
   }
 
-  /** Notifies the watches of a job. A consumer that throws loses its watch. */
+  /** Whether this job has a watch of its own. */
+  boolean has(JobId job) {
+    return byJob.containsKey(job);
+  }
+
+  /**
+   * Notifies the watches of a job and those of all jobs. A consumer that throws loses its watch.
+   */
   void notify(JobEvent event) {
-    for (Entry entry : byJob.getOrDefault(event.job(), List.of())) {
-      notify(entry, event, () -> remove(event.job(), entry));
-    }
+    notifyOfJob(event);
     for (Entry entry : forAll) {
       notify(entry, event, () -> forAll.remove(entry));
+    }
+  }
+
+  /** Notifies only the watches of this job. */
+  void notifyOfJob(JobEvent event) {
+    for (Entry entry : byJob.getOrDefault(event.job(), List.of())) {
+      notify(entry, event, () -> remove(event.job(), entry));
     }
   }
 

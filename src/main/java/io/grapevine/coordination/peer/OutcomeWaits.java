@@ -28,13 +28,15 @@ import org.jspecify.annotations.Nullable;
 /** Lets clients wait until the outcome of a job is durable, also after they have cancelled it. */
 final class OutcomeWaits {
   /**
-   * How often a wait for an outcome reads the journal. This peer gets no event when another one on
-   * the same database ends the job, or when the job is handed over.
+   * How often a wait for an outcome reads the journal. If another requester on the same database
+   * ends the job, the notification may get lost.
    */
   private static final Duration RECHECK_INTERVAL = Duration.ofMillis(500);
 
   /** Longest wait of a client for the write of a cancelled job's outcome. */
   private static final Duration CANCEL_LIMIT = Duration.ofSeconds(8);
+
+  private static final Duration OTHER_REQUESTER_LIMIT = Duration.ofSeconds(2);
 
   private final JobJournal journal;
   private final SchedulerDriver scheduler;
@@ -63,6 +65,10 @@ final class OutcomeWaits {
     CancelRequested request = new CancelRequested(id, reason, signal);
     Optional<Job> job = journal.find(id);
     boolean isOpen = job.isPresent() && !job.get().status().isFinal();
+    if (isOpen && journal.shared().requesterOf(id).isPresent()) {
+      cancelElsewhere(request);
+      return job.map(found -> new Cancellation(found, false));
+    }
     StoreTrouble trouble = journal.health().trouble();
     if (isOpen && cancelling.add(request)) {
       loop.post(
@@ -79,6 +85,24 @@ final class OutcomeWaits {
   }
 
   /**
+   * The request itself is durable, so the wait only lets the client see the outcome in the usual
+   * case that the other requester is alive.
+   */
+  private void cancelElsewhere(CancelRequested request) {
+    journal.shared().requestCancellation(request.job(), request.reason(), request.signal());
+    try {
+      var _ =
+          await(request.job(), OTHER_REQUESTER_LIMIT, isStored(request.job(), request.signal()));
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private Predicate<Job> isStored(JobId id, @Nullable StopSignal signal) {
+    return job -> isOver(job) || (signal != null && hasHad(id, signal));
+  }
+
+  /**
    * Until the outcome or the signal is durable, a restart would run the job that its client has
    * cancelled.
    *
@@ -87,7 +111,7 @@ final class OutcomeWaits {
    */
   private void awaitCancellation(
       JobId id, @Nullable StopSignal signal, @Nullable StoreTrouble trouble) {
-    Predicate<Job> isStored = job -> isOver(job) || (signal != null && hasHad(id, signal));
+    Predicate<Job> isStored = isStored(id, signal);
     try {
       Duration limit = trouble == null ? CANCEL_LIMIT : RECHECK_INTERVAL;
       if (await(id, limit, isStored).filter(isStored.negate()).isEmpty()) {

@@ -5,7 +5,6 @@ import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationSnapshot;
-import io.grapevine.coordination.FilesArrivingException;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
@@ -14,7 +13,6 @@ import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.NetworkSnapshot;
-import io.grapevine.coordination.OtherRequesters;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Spool;
 import io.grapevine.coordination.Submission;
@@ -38,7 +36,6 @@ import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.RecentWork;
 import io.grapevine.ledger.WorkTotals;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerLoad;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
@@ -54,7 +51,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -96,7 +92,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private final AtomicBoolean closing = new AtomicBoolean();
   private volatile boolean isStopping;
   private volatile boolean hasStopped;
-  private volatile OtherRequesters others = OtherRequesters.NONE;
 
   private PeerCoordination(PeerComponents components) {
     this.components = components;
@@ -133,8 +128,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     this.admission = new RequestAdmission(bounds, components.catalog());
     this.worker = new WorkerDriver(components, listeners, loop);
     this.announcer = new Announcer(this::announcement, this::announce, clock.instant());
-    this.shutdown =
-        new GracefulShutdown(components, loop, scheduler, worker, () -> others.handOverToReplica());
+    this.shutdown = new GracefulShutdown(components, loop, scheduler, worker);
     this.outcomes = new OutcomeWaits(components.journal(), scheduler, loop, watches, shutdown);
   }
 
@@ -166,11 +160,18 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
               recentWork.count(entries);
               events.appended(entries);
             });
+    journal().shared().watch(this::changedElsewhere, () -> {});
     scheduler.recover();
     worker.recoverResults();
     components.network().start(ownTypes, events);
     loop.start();
     worker.recoverRunTimes(components.ledger());
+  }
+
+  private void changedElsewhere(JobId job) {
+    if (watches.has(job)) {
+      journal().history(job).reversed().stream().findFirst().ifPresent(watches::notifyOfJob);
+    }
   }
 
   private void afterEach() {
@@ -190,8 +191,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             .or(() -> key.flatMap(scheduler::recall))
             .or(() -> components.files().refusal(request))
             .or(() -> callbackRefusal(request))
-            .orElseGet(
-                () -> key.isEmpty() ? submitNew(request, ids.next(), null) : submitOnce(request));
+            .orElseGet(() -> submitNew(request, key.orElse(null)));
     listeners.notifyEach(each -> each.requestAnswered(answer));
     return answer;
   }
@@ -201,16 +201,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         .flatMap(url -> components.callbacks().refusal(url, request.client()));
   }
 
-  private Submission submitOnce(JobRequest request) {
+  private Submission submitNew(JobRequest request, JobJournal.@Nullable Key key) {
     JobId id = ids.next();
-    Submission answer = others.submit(request, id, key -> submitNew(request, id, key));
-    // The job may have been handed over to this peer.
-    return answer instanceof Submission.Elsewhere(JobId job)
-        ? journal().find(job).<Submission>map(Submission.Repeated::new).orElse(answer)
-        : answer;
-  }
-
-  private Submission submitNew(JobRequest request, JobId id, JobJournal.@Nullable Key key) {
     JobSpec spec = admission.spec(request, id);
     if (spec.payload().bytes().source() != null && !spec.isLive()) {
       // Before the time of the job begins, and before a worker waits for the payload.
@@ -324,18 +316,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   @Override
-  public OtherRequesters others() {
-    return others;
-  }
-
-  /** Works with the other requesters of a private network. Called once, before clients come. */
-  public <R extends OtherRequesters> R join(Function<OtherRequesters.Local, R> start) {
-    R started = start.apply(new LocalRequester());
-    others = started;
-    return started;
-  }
-
-  @Override
   public PeerNames names() {
     return components.names();
   }
@@ -406,11 +386,12 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   /**
-   * Accepts no new jobs, waits for the running ones up to the drain limit, and hands the rest over.
-   * Clients can still read their jobs. Draining twice is harmless.
+   * Accepts no new jobs, waits for the running ones up to the drain limit, and leaves the rest in
+   * the store. Clients can still read their jobs. Draining twice is harmless.
    */
   public void drain() throws InterruptedException {
     isStopping = true;
+    scheduler.stopTakingOver();
     live.drain();
     announce(announcement());
     shutdown.drain();
@@ -465,60 +446,5 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private void announce(Announcement announcement) {
     directory.heard(announcement, clock.instant());
     components.network().announce(announcement);
-  }
-
-  private final class LocalRequester implements OtherRequesters.Local {
-    @Override
-    public boolean isRequester() {
-      return scheduler.takesOver();
-    }
-
-    @Override
-    public Optional<String> refusal(List<JobSpec> jobs, PeerId sender, int ofSender)
-        throws FilesArrivingException {
-      if (isStopping) {
-        return Optional.of("It is about to stop.");
-      }
-      var refusal = admission.refusalOfOthers(jobs, scheduler.load().unfinished(), ofSender);
-      return refusal.isPresent() ? refusal : components.files().fetchForHandOver(jobs, sender);
-    }
-
-    @Override
-    public boolean hasFiles(JobId id) {
-      return journal()
-          .find(id)
-          .filter(job -> components.files().mayHaveTrees(job.spec().type()))
-          .isPresent();
-    }
-
-    @Override
-    public void handingOver(List<JobId> jobs, PeerId successor) {
-      jobs.forEach(job -> components.files().allow(job, successor));
-    }
-
-    @Override
-    public void handedOver(List<JobId> jobs) {
-      jobs.forEach(components.files()::release);
-    }
-
-    @Override
-    public void suspend(List<JobId> jobs) {
-      scheduler.post(new SchedulerEvent.Suspend(Set.copyOf(jobs)));
-    }
-
-    @Override
-    public void resume(List<JobEvent> history) {
-      scheduler.resume(history);
-    }
-
-    @Override
-    public void drain() throws InterruptedException {
-      PeerCoordination.this.drain();
-    }
-
-    @Override
-    public List<KnownPeer> announced() {
-      return workers();
-    }
   }
 }

@@ -87,34 +87,6 @@ final class RequestAdmission {
     return errors.isEmpty() ? Optional.empty() : Optional.of(new Submission.InvalidPayload(errors));
   }
 
-  /**
-   * Why this peer cannot continue unfinished jobs of another one; empty if it can.
-   *
-   * @param unfinished the jobs that it has already
-   * @param ofSender the jobs that it would have of this sender; 0 for a replica
-   */
-  Optional<String> refusalOfOthers(List<JobSpec> jobs, int unfinished, int ofSender) {
-    long jobsMax = (long) config.queue().activeMax() + config.queue().queueMax();
-    if (ofSender > jobsMax / 2) {
-      return Optional.of(
-          "It keeps %d unfinished jobs of one member at most.".formatted(jobsMax / 2));
-    }
-    // Twice its own limits, so that a busy replica can still accept a hand-over.
-    if (unfinished + jobs.size() > 2 * jobsMax) {
-      return Optional.of("Its queue is full.");
-    }
-    for (JobSpec job : jobs) {
-      if (job.batch() != null && !job.isBatch()) {
-        continue; // A share has items of its batch.
-      }
-      JobRequest request = new JobRequest(job.type(), job.payload(), job.options(), "", null);
-      if (job.isLive() || request.isBatch() != job.isBatch() || check(request).isPresent()) {
-        return Optional.of("Its limits or work types do not allow job %s.".formatted(job.id()));
-      }
-    }
-    return Optional.empty();
-  }
-
   /** The job for a valid request, with the defaults and with what its payload requires. */
   JobSpec spec(JobRequest request, JobId id) {
     JobOptions asked = request.options();

@@ -17,6 +17,7 @@ import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.job.DamagedDataException;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -121,6 +122,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private final Set<Long> firstAwards = new HashSet<>();
 
   private volatile SchedulerLoad load;
+  private volatile boolean isStopping;
 
   private record Pending(JobJournal.@Nullable Key key, CompletableFuture<Submission> answer) {}
 
@@ -183,7 +185,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   /**
    * Resumes a job whose files are in the local block store. May block, so not for the loop thread.
    */
-  void resume(List<JobEvent> history) {
+  private void resume(List<JobEvent> history) {
     try {
       files.share(JobEvent.submission(history).spec());
     } catch (RuntimeException unreadable) {
@@ -308,12 +310,22 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
 
   @Override
   public boolean takesOver() {
-    return config.queue().activeMax() > 0;
+    return config.queue().activeMax() > 0 && !isStopping;
+  }
+
+  /** Leaves the jobs of dead requesters to others. For any thread. */
+  void stopTakingOver() {
+    isStopping = true;
+  }
+
+  @Override
+  public void cancel(JobId job, String reason, @Nullable StopSignal signal) {
+    post(new SchedulerEvent.CancelRequested(job, reason, signal));
   }
 
   @Override
   public void takenOver(List<JobEvent> history) {
-    LOG.info("job {} is taken over from a dead requester", history.getFirst().job());
+    LOG.info("job {} is taken over from another requester", history.getFirst().job());
 
     if (files.mayHaveTrees(JobEvent.submission(history).spec().type())) {
       // One after the other, so that a batch comes before its shares.

@@ -2,7 +2,6 @@ package io.grapevine.models.api;
 
 import static java.util.Objects.requireNonNull;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.UsageStore;
 import io.grapevine.coordination.UsageStore.Use;
@@ -17,21 +16,13 @@ import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.Right;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.rest.replicas.Coverage;
-import io.grapevine.rest.replicas.Replicas;
 import jakarta.servlet.http.HttpServletRequest;
-import jakarta.servlet.http.HttpServletResponse;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
 import org.springframework.security.core.Authentication;
@@ -43,81 +34,46 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class UsageController {
   private static final String PATH = "/api/v1/usage";
-  private static final int ITEMS_MAX = 1_000;
 
   private final CoordinationService service;
-  private final Replicas replicas;
   private final ModelDirectory models;
   private final UsageStore store;
   private final Access access;
   private final UsageMeters meters;
 
-  record UsageView(
-      List<Item> items, @Nullable Long tokensPerDay, @JsonUnwrapped Coverage coverage) {}
+  record UsageView(List<Item> items, @Nullable Long tokensPerDay) {}
 
   record Item(String key, String model, String machine, long requests, long input, long output) {
     static Item of(Use it) {
       return new Item(
           it.client(), it.variant(), it.machine(), it.requests(), it.input(), it.output());
     }
-
-    private boolean isSound() {
-      return Stream.of(key, model, machine).allMatch(Objects::nonNull)
-          && Math.min(requests, Math.min(input, output)) >= 0;
-    }
-
-    private Item plus(Item other) {
-      return new Item(
-          key,
-          model,
-          machine,
-          requests + other.requests,
-          input + other.input,
-          output + other.output);
-    }
   }
 
   UsageController(
       CoordinationService service,
-      Replicas replicas,
       ModelDirectory models,
       UsageStore store,
       Access access,
       UsageMeters meters) {
     this.service = service;
-    this.replicas = replicas;
     this.models = models;
     this.store = store;
     this.access = access;
     this.meters = meters;
 
-    replicas.serve(PATH);
     var _ = service.watchAll(this::changed);
   }
 
-  /** An administrator sees all keys, and another client its own, over all replicas. */
+  /** An administrator sees all keys, and another client its own. */
   @GetMapping(path = PATH, produces = MediaType.APPLICATION_JSON_VALUE)
   UsageView usage(
-      @RequestParam @Nullable String days,
-      Authentication caller,
-      HttpServletRequest request,
-      HttpServletResponse response) {
+      @RequestParam @Nullable String days, Authentication caller, HttpServletRequest request) {
     LocalDate from =
         today().minusDays(Parameters.number("days", days, 1, UsageStore.DAYS_KEPT) - 1);
     String client = Parameters.client(request, "");
     List<Use> uses = store.since(from, Right.ADMIN.isHeldBy(caller) ? null : client);
-    Replicas.Gathered<Item> others =
-        replicas.ofDatabases(request, response, Item.class, Item::isSound);
-    Map<List<String>, Item> sums = new LinkedHashMap<>();
-    Stream.concat(uses.stream().map(Item::of), others.items().stream())
-        .forEach(
-            one -> sums.merge(List.of(one.key(), one.model(), one.machine()), one, Item::plus));
-    List<Item> largest =
-        sums.values().stream()
-            .sorted(Comparator.comparingLong((Item one) -> one.input() + one.output()).reversed())
-            .limit(ITEMS_MAX)
-            .toList();
-    return new UsageView(largest, access.tokensPerDay(client), others.coverage());
+    return new UsageView(uses.stream().map(Item::of).toList(), access.tokensPerDay(client));
   }
 
   /** Throws a {@link ProblemException} if the client has used up its tokens of today. */

@@ -154,6 +154,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
         });
     if (state.isListed()) {
       exchange.register();
+      host.register(Departure.binding(this));
     }
   }
 
@@ -182,12 +183,6 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   public boolean isMember(PeerId peer) {
     MemberList list = state.list();
     return list == null || list.members().contains(peer) || isOwn(peer);
-  }
-
-  @Override
-  public boolean isOrWasMember(PeerId peer) {
-    MemberList list = state.list();
-    return list == null || isMember(peer) || list.isRemoved(peer);
   }
 
   private boolean isOwn(PeerId peer) {
@@ -369,6 +364,32 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     requireAmong(administrators, "Only an administrator can remove a machine.");
     // The removed machine may have a further invitation.
     commit(state.withList(list.remove(identity, peer, random())).withInvitations(Map.of()));
+  }
+
+  @Override
+  public void leave() throws MembershipException {
+    if (!state.isListed()) {
+      throw new MembershipException(
+          "This network has no list of members, so there is none to leave. Stop the peer instead.");
+    }
+    List<PeerId> senior =
+        administrators().stream().takeWhile(peer -> !peer.equals(identity.peerId())).toList();
+    if (senior.isEmpty()) {
+      throw new MembershipException("The first machine cannot leave its network. Stop it instead.");
+    }
+    Host host = exchanges.getFirst().host();
+    PeerId administrator = senior.stream().filter(host::isConnected).findFirst().orElse(null);
+    if (administrator == null) {
+      throw new MembershipException(
+          "No administrator that can remove this machine is on. Start %s, and leave again."
+              .formatted(senior.stream().map(this::label).collect(Collectors.joining(" or "))));
+    }
+    // The removal itself may end the connection before the confirmation has come.
+    if (!Departure.request(host, administrator) && !isRemoved()) {
+      throw new MembershipException(
+          "%s did not confirm the removal. Look at its log, and leave again."
+              .formatted(label(administrator)));
+    }
   }
 
   private void requireAmong(List<PeerId> allowed, String rule) throws MembershipException {

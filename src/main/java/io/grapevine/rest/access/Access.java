@@ -19,11 +19,9 @@ import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -114,23 +112,9 @@ public final class Access {
         : "address " + request.getRemoteAddr();
   }
 
-  /** Whether another peer asks for this peer's part of a list, on behalf of its client. */
-  public static boolean isFromReplica(HttpServletRequest request) {
-    return isForwarded(request)
-        && PeerHttp.jobOf(request.getMethod(), request.getServletPath()).isEmpty();
-  }
-
   /** The key that this peer made; null if clients need no key. */
   public @Nullable String ownKey() {
     return ownKey;
-  }
-
-  /** The digest of a client's key; empty if the client is known by a token or by its name only. */
-  public Optional<Digest> secretOf(String client) {
-    return keys.stream()
-        .filter(key -> key.name().equals(client))
-        .map(HashedKey::digest)
-        .findFirst();
   }
 
   /** The most tokens of language models that a client may use in a day; null for any number. */
@@ -173,33 +157,9 @@ public final class Access {
         .orElseGet(() -> ownKey != null ? ownKey : readOrMake(keyFile));
   }
 
-  /** The digests of the keys of administrators. */
-  public List<Digest> administratorSecrets() {
-    return keys.stream().filter(key -> key.right() == Right.ADMIN).map(HashedKey::digest).toList();
-  }
-
-  /**
-   * The digests of the keys that may read lists, those with the most rights first. Peers that need
-   * no key have the empty key in common.
-   */
-  public List<Digest> readerSecrets() {
-    return isOpen()
-        ? List.of(Digest.of(new byte[0]))
-        : keys.stream()
-            .filter(key -> key.right().compareTo(Right.READ) >= 0)
-            .sorted(Comparator.comparing(HashedKey::right).reversed())
-            .map(HashedKey::digest)
-            .toList();
-  }
-
   /** The key that this peer made; only if clients need keys. */
   HashedKey own() {
     return keys.getLast();
-  }
-
-  /** Whether the settings have keys, which other peers may have too. */
-  boolean hasConfiguredKeys() {
-    return !configured.isEmpty();
   }
 
   List<HashedKey> keys() {
@@ -215,7 +175,9 @@ public final class Access {
         found = key;
       }
     }
-    return found == null ? null : new KeyAuthentication(found, KeyAuthentication.Evidence.KEY);
+    return found == null
+        ? null
+        : new KeyAuthentication(found, KeyAuthentication.Evidence.KEY, null);
   }
 
   static Authentication everyone() {

@@ -1,6 +1,6 @@
 package io.grapevine.rest.access;
 
-import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.LoginStore;
 import io.grapevine.coordination.PeerHttp;
 import java.net.InetAddress;
 import java.time.InstantSource;
@@ -41,14 +41,8 @@ class AccessConfiguration {
   }
 
   @Bean
-  Tokens tokens(Access access, CoordinationService service) {
-    return new Tokens(access, service.names().self(), InstantSource.system());
-  }
-
-  @Bean
-  ReplicaTokens replicaTokens(
-      Access access, Tokens tokens, PeerHttp peers, CoordinationService service) {
-    return new ReplicaTokens(access, tokens, peers, service.names().self(), InstantSource.system());
+  Tokens tokens(Access access, LoginStore logins) {
+    return new Tokens(access, logins, InstantSource.system());
   }
 
   @Bean
@@ -77,9 +71,8 @@ class AccessConfiguration {
       Access access,
       AccessRules rules,
       AuthenticationManager keyCheck,
-      ReplicaTokens tokens,
-      UnknownKeys unknownKeys,
-      CoordinationService service) {
+      Tokens tokens,
+      UnknownKeys unknownKeys) {
     AccessProblems problems = new AccessProblems(rules);
     http
         // Browsers send no key by themselves, and ForeignRequestFilter refuses other sites.
@@ -116,7 +109,6 @@ class AccessConfiguration {
     http.addFilterBefore(
         new KeyFilter(
             access,
-            service.names().self(),
             keyCheck,
             tokens,
             new GuessLimit(InstantSource.system()),

@@ -18,8 +18,6 @@ public final class AccessRules {
   private static final Pattern SUBMISSION =
       Pattern.compile("/api/v1/(jobs(/live)?|(jobs|batches)(/[^/]+/cancel)?)");
 
-  private static final Pattern HAND_OVER = Pattern.compile("/api/v1/jobs/[^/]+/requester/[^/]+");
-
   private static final String CALLBACK_SECRET = "/api/v1/session/callback-secret";
 
   /** A client that can make a tree can name any block of this peer in it. */
@@ -81,10 +79,7 @@ public final class AccessRules {
     if (method.equals("POST") && FOR_FILES.matcher(path).matches()) {
       return RUN;
     }
-    boolean isSubmission =
-        (method.equals("POST") && SUBMISSION.matcher(path).matches())
-            || (method.equals("PUT") && HAND_OVER.matcher(path).matches());
-    return isSubmission ? SUBMIT : ADMIN;
+    return method.equals("POST") && SUBMISSION.matcher(path).matches() ? SUBMIT : ADMIN;
   }
 
   /** The page and the contract are the same at every peer, so they need no key. */

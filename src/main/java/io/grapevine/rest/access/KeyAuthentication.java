@@ -1,6 +1,8 @@
 package io.grapevine.rest.access;
 
+import io.grapevine.job.Digest;
 import io.grapevine.rest.access.Access.HashedKey;
+import org.jspecify.annotations.Nullable;
 import org.springframework.security.web.authentication.preauth.PreAuthenticatedAuthenticationToken;
 
 /** A client that acts with one of this peer's keys. The credentials are the digest of that key. */
@@ -20,9 +22,13 @@ final class KeyAuthentication extends PreAuthenticatedAuthenticationToken {
   final transient HashedKey key;
   final Evidence evidence;
 
-  KeyAuthentication(HashedKey key, Evidence evidence) {
+  /** The login that the token or link belongs to; null if there is none. */
+  final transient @Nullable Digest login;
+
+  KeyAuthentication(HashedKey key, Evidence evidence, @Nullable Digest login) {
     super(key.name(), key.digest(), key.right().authorities());
     this.key = key;
     this.evidence = evidence;
+    this.login = login;
   }
 }

@@ -1,8 +1,7 @@
 package io.grapevine.rest.access;
 
-import io.grapevine.coordination.PeerHttp;
+import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.TunnelSecret;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -48,23 +47,20 @@ final class KeyFilter extends OncePerRequestFilter {
 
   private final BearerTokenResolver header = new DefaultBearerTokenResolver();
   private final Access access;
-  private final PeerId self;
   private final AuthenticationManager keyCheck;
-  private final ReplicaTokens tokens;
+  private final Tokens tokens;
   private final GuessLimit guesses;
   private final UnknownKeys unknownKeys;
   private final AccessProblems problems;
 
   KeyFilter(
       Access access,
-      PeerId self,
       AuthenticationManager keyCheck,
-      ReplicaTokens tokens,
+      Tokens tokens,
       GuessLimit guesses,
       UnknownKeys unknownKeys,
       AccessProblems problems) {
     this.access = access;
-    this.self = self;
     this.keyCheck = keyCheck;
     this.tokens = tokens;
     this.guesses = guesses;
@@ -81,15 +77,16 @@ final class KeyFilter extends OncePerRequestFilter {
       response.setStatus(HttpServletResponse.SC_FORBIDDEN);
       return;
     }
-    if (Access.isForwarded(request) && request.getServletPath().equals(ReplicaTokens.PATH)) {
-      tokens.answer(request, response);
-      return;
-    }
     String key = null;
     Authentication client;
     try {
       key = access.isOpen() || Access.isForwarded(request) ? null : keyOf(request);
       client = key == null ? withoutKeyHeader(request) : byKey(key, request);
+    } catch (JournalException unavailable) {
+      String detail = unavailable.trouble().sentence() + " Retry later, or use a key.";
+      ProblemWriter.write(
+          request, response, ProblemException.temporary(ProblemType.STORAGE_UNAVAILABLE, detail));
+      return;
     } catch (AuthenticationException refused) {
       // Some clients of compatible APIs insist on a key, so their users give them any text.
       client = withoutKey(request);
@@ -119,22 +116,12 @@ final class KeyFilter extends OncePerRequestFilter {
     return key == null || key.isBlank() ? null : key;
   }
 
-  private @Nullable Authentication withoutKeyHeader(HttpServletRequest request) throws IOException {
-    if (access.isOpen()) {
-      return Access.everyone();
-    }
-    if (Access.isFromReplica(request)) {
-      PeerId replica = PeerId.parse(request.getHeader(PeerHttp.CALLER));
-      return new KeyProofs(self, replica, request.getServletPath())
-          .check(access, request)
-          .orElse(null);
-    }
-    return withoutKey(request);
+  private @Nullable Authentication withoutKeyHeader(HttpServletRequest request) {
+    return access.isOpen() ? Access.everyone() : withoutKey(request);
   }
 
   private Authentication byKey(String key, HttpServletRequest request) {
-    PeerId issuer = Tokens.issuerOf(key).orElse(null);
-    if (issuer == null) {
+    if (!Tokens.isToken(key)) {
       return keyCheck.authenticate(new BearerTokenAuthenticationToken(key));
     }
     boolean isLogin =
@@ -145,14 +132,14 @@ final class KeyFilter extends OncePerRequestFilter {
           "The code of a link is for logging in only. Open the link in a browser.");
     }
     return tokens
-        .redeem(issuer, key)
+        .redeem(key)
         .orElseThrow(
             () ->
                 new CredentialsExpiredException(
                     Tokens.isLink(key)
                         ? "This link was used already, or is too old. Get another one: grapevine"
                             + " open"
-                        : "This token has ended, as it does when the peer stops. Log in again."));
+                        : "This token has ended. Log in again."));
   }
 
   /** A key is out of reach of guesses if it is as long as the one that the peer makes. */

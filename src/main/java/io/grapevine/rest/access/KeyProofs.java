@@ -18,19 +18,12 @@ import org.springframework.security.web.authentication.preauth.PreAuthenticatedA
 
 /**
  * Shows a requester that the peer which forwards a call has one of the requester's keys, without
- * sending the key. A proof is an HMAC of both peers and the resource, so it is of no use to any
- * other peer, at any other peer, or for any other job or list.
- *
- * @param resource the id of a job, or the path of a list
+ * sending the key. A proof is an HMAC of both peers and the job, so it is of no use to any other
+ * peer, at any other peer, or for any other job.
  */
-public record KeyProofs(PeerId requester, PeerId forwarder, String resource) {
+public record KeyProofs(PeerId requester, PeerId forwarder, JobId job) {
   /** Most proofs of one call. */
   public static final int COUNT_MAX = 16;
-
-  /** The proofs for all calls about one job or batch. */
-  public KeyProofs(PeerId requester, PeerId forwarder, JobId job) {
-    this(requester, forwarder, job.toString());
-  }
 
   /** The proof of the key that a client sent. This peer need not know the key. */
   public String ofKey(String key) {
@@ -40,10 +33,6 @@ public record KeyProofs(PeerId requester, PeerId forwarder, String resource) {
   /** The proof of the key with this digest. */
   public String ofDigest(Digest key) {
     return proof(key, "");
-  }
-
-  boolean isOf(Digest key, String proof) {
-    return contains(List.of(proof), ofDigest(key));
   }
 
   /**
@@ -91,8 +80,7 @@ public record KeyProofs(PeerId requester, PeerId forwarder, String resource) {
   }
 
   private String proof(Digest key, String client) {
-    String statement =
-        "grapevine-proof %s %s %s %s".formatted(requester, forwarder, resource, client);
+    String statement = "grapevine-proof %s %s %s %s".formatted(requester, forwarder, job, client);
     KeyedDigest proof = new KeyedDigest(Bytes.wrap(key.toBytes()));
     proof.add(Bytes.wrap(statement.getBytes(UTF_8)));
     return proof.finish().hex();

@@ -39,7 +39,7 @@ final class SessionController {
   @PostMapping(path = LINKS, produces = MediaType.APPLICATION_JSON_VALUE)
   LoginLink link(Authentication client) {
     if (client instanceof KeyAuthentication holder) {
-      return new LoginLink(tokens.link(holder.key));
+      return new LoginLink(tokens.link(holder));
     }
     if (access.isOpen()) {
       return new LoginLink("");
@@ -61,14 +61,14 @@ final class SessionController {
           "The key of an administrator does not belong into a browser. Get a link instead:"
               + " grapevine open");
     }
-    return new PageToken(tokens.token(holder.key));
+    return new PageToken(tokens.token(holder));
   }
 
   @DeleteMapping(TOKENS)
   @ResponseStatus(HttpStatus.NO_CONTENT)
-  void logOut(HttpServletRequest request) {
-    if (!access.isOpen()) {
-      tokens.revoke(bearer(request));
+  void logOut(Authentication client) {
+    if (client instanceof KeyAuthentication holder) {
+      tokens.logOut(holder);
     }
   }
 

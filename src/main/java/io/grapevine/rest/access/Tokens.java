@@ -1,58 +1,53 @@
 package io.grapevine.rest.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
 
+import io.grapevine.coordination.LoginStore;
 import io.grapevine.job.Digest;
-import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.limits.BoundedMap;
 import io.grapevine.rest.access.Access.HashedKey;
 import io.grapevine.rest.access.KeyAuthentication.Evidence;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.HashMap;
 import java.util.HexFormat;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stand-ins for keys, which exist in the memory of this process only.
+ * Issues and checks the tokens that stand in for keys.
  *
  * <p>A client on loopback cannot tell who listens on the port: while the peer restarts, any program
  * of the machine can take it. So the page and the commands never send a key, but a token that has
- * the rights of one. Whoever gets the port gets only a token that has died with the peer.
+ * the rights of one. The commands read theirs from a file, and it ends with this process. A browser
+ * gets one for the code of a login link, which works once, so that the browser's history holds
+ * nothing of value.
  *
- * <p>The commands read their token from a file of the peer. A browser gets one for the code of a
- * login link, which works once, so that the browser's history holds nothing of value. Tokens and
- * codes have the form {@code token~ISSUER~SECRET} and {@code link~ISSUER~SECRET}; {@link
- * ReplicaTokens} uses the id of the issuer. Safe for use by many threads.
+ * <p>The tokens of browsers are in the {@link LoginStore}, so they work at every requester that has
+ * the same store and the same key. A browser can make a link for another device. All tokens that
+ * come about in this way belong to one <em>login</em>, and end together when any of them logs out.
+ * Safe for use by many threads.
  */
 public final class Tokens {
-  /** Most tokens and links of one key. A further one ends the one that was used longest ago. */
-  static final int PER_KEY_MAX = 256;
-
   static final Duration LINK_LIFE = Duration.ofMinutes(10);
+  static final Duration TOKEN_LIFE = Duration.ofDays(30);
 
   private static final String TOKEN = "token~";
   private static final String LINK = "link~";
+  private static final Pattern FORM = Pattern.compile("(token|link)~[0-9a-f]{32}");
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private final Access access;
-  private final PeerId self;
+  private final LoginStore store;
   private final InstantSource clock;
-  private final String forCommands;
+  private final String forCommands = generate(TOKEN);
 
-  /** For each key, the ends of its tokens and links by their digests. */
-  private final Map<HashedKey, BoundedMap<Digest, Instant>> issued = new HashMap<>();
-
-  Tokens(Access access, PeerId self, InstantSource clock) {
+  Tokens(Access access, LoginStore store, InstantSource clock) {
     this.access = access;
-    this.self = self;
+    this.store = store;
     this.clock = clock;
-    forCommands = generate(TOKEN);
   }
 
   /** The token of the commands and of the Python package; null if clients need no key. */
@@ -62,58 +57,64 @@ public final class Tokens {
 
   /** What follows the address of the page in a login link for the peer's own key; may be empty. */
   public String ownLink() {
-    return access.isOpen() ? "" : link(access.own());
+    return access.isOpen() ? "" : link(new KeyAuthentication(access.own(), Evidence.KEY, null));
   }
 
   /** What follows the address of the page in a link that logs in once, within ten minutes. */
-  String link(HashedKey key) {
-    return "#login=" + issue(LINK, key, clock.instant().plus(LINK_LIFE));
+  String link(KeyAuthentication client) {
+    return "#login=" + issue(LINK, client, LINK_LIFE);
   }
 
-  /** A token that works until the peer stops, or until it is {@linkplain #revoke revoked}. */
-  String token(HashedKey key) {
-    return issue(TOKEN, key, Instant.MAX);
+  /** A token for a browser. */
+  String token(KeyAuthentication client) {
+    return issue(TOKEN, client, TOKEN_LIFE);
   }
 
-  private synchronized String issue(String kind, HashedKey key, Instant end) {
+  private String issue(String kind, KeyAuthentication client, Duration life) {
     String secret = generate(kind);
-    issued.computeIfAbsent(key, _ -> new BoundedMap<>(PER_KEY_MAX)).put(digest(secret), end);
+    HashedKey key = client.key;
+    Instant end = clock.instant().plus(life);
+    store.add(
+        new LoginStore.Token(digest(secret), seal(secret, key), key.name(), client.login, end));
     return secret;
   }
 
-  private String generate(String kind) {
+  private static String generate(String kind) {
     byte[] secret = new byte[16];
     RANDOM.nextBytes(secret);
-    return kind + self + "~" + HexFormat.of().formatHex(secret);
+    return kind + HexFormat.of().formatHex(secret);
   }
 
-  synchronized void revoke(String token) {
-    issued.values().forEach(all -> all.remove(digest(token)));
-  }
-
-  /** The client of a token or link with this digest. A link is used up by this call. */
-  synchronized Optional<KeyAuthentication> redeem(Digest digest) {
-    if (!access.isOpen() && digest.equals(digest(forCommands))) {
-      return Optional.of(new KeyAuthentication(access.own(), Evidence.TOKEN));
+  /** Ends the login of a browser. It has no effect on a key, or on the token of the commands. */
+  void logOut(KeyAuthentication client) {
+    if (client.login != null) {
+      var _ = store.remove(client.login);
     }
-    for (var ofKey : issued.entrySet()) {
-      Instant end = ofKey.getValue().remove(digest);
-      if (Objects.equals(end, Instant.MAX)) {
-        ofKey.getValue().put(digest, Instant.MAX);
-        return Optional.of(new KeyAuthentication(ofKey.getKey(), Evidence.TOKEN));
-      } else if (end != null && clock.instant().isBefore(end)) {
-        return Optional.of(new KeyAuthentication(ofKey.getKey(), Evidence.LINK));
-      }
-    }
-    return Optional.empty();
   }
 
-  /** The peer that a token or a link names as its issuer; empty for any other text. */
-  static Optional<PeerId> issuerOf(String text) {
-    String[] parts = text.split("~", -1);
-    return parts.length == 3 && (isLink(text) || text.startsWith(TOKEN))
-        ? PeerId.ofText(parts[1])
-        : Optional.empty();
+  /** The client of a token or link; empty if it has ended. A link is used up by this call. */
+  Optional<KeyAuthentication> redeem(String secret) {
+    Digest id = digest(secret);
+    if (id.equals(digest(forCommands))) {
+      return Optional.of(new KeyAuthentication(access.own(), Evidence.TOKEN, null));
+    }
+    LoginStore.Token token = store.find(id).orElse(null);
+    if (token == null || !clock.instant().isBefore(token.expiresAt())) {
+      return Optional.empty();
+    }
+    Optional<HashedKey> key =
+        access.keys().stream().filter(one -> seal(secret, one).equals(token.seal())).findFirst();
+    return isLink(secret)
+        ? key.filter(_ -> store.remove(id))
+            .map(one -> new KeyAuthentication(one, Evidence.LINK, token.login()))
+        : key.map(
+            one ->
+                new KeyAuthentication(one, Evidence.TOKEN, requireNonNullElse(token.login(), id)));
+  }
+
+  /** Whether a text has the form of a token or link, and so is no key. */
+  static boolean isToken(String text) {
+    return FORM.matcher(text).matches();
   }
 
   static boolean isLink(String text) {
@@ -122,5 +123,9 @@ public final class Tokens {
 
   static Digest digest(String secret) {
     return Digest.of(secret.getBytes(UTF_8));
+  }
+
+  private static Digest seal(String secret, HashedKey key) {
+    return digest(secret + " " + key.name() + " " + key.digest().hex());
   }
 }

@@ -9,8 +9,6 @@ import io.grapevine.files.Node;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Bytes;
-import io.grapevine.job.Client;
-import io.grapevine.job.Job;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -76,17 +74,6 @@ public final class Trees {
     } catch (IOException absent) {
       return Optional.empty();
     }
-  }
-
-  /**
-   * Whether a job may show a tree. Another peer can hand over a finished job with any result, so of
-   * its jobs only those count whose files this peer has fetched itself.
-   */
-  public boolean isResultOf(Job job, BlobId tree) {
-    return Optional.ofNullable(job.spec().client())
-        .flatMap(Client::handedOverBy)
-        .map(client -> store.isKeptFor(tree, String.valueOf(client.peer())))
-        .orElse(true);
   }
 
   /**

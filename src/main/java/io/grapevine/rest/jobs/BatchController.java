@@ -16,9 +16,9 @@ import io.grapevine.job.WorkType;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.BatchView;
 import io.grapevine.rest.model.LeftOutView;
+import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.WaitText;
 import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.rest.replicas.JobPages;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +65,6 @@ public final class BatchController {
     this.submissions = submissions;
     this.reader = reader;
     this.pages = pages;
-    pages.serve(PATH);
     this.kinds = kinds;
   }
 
@@ -97,7 +96,7 @@ public final class BatchController {
   }
 
   @GetMapping(PATH)
-  JobPages.Page<BatchView> list(
+  PageView<BatchView> list(
       @RequestParam @Nullable String type,
       @RequestParam @Nullable String limit,
       @RequestParam @Nullable String cursor,
@@ -114,7 +113,7 @@ public final class BatchController {
             Parameters.limit(limit),
             new JobQuery.Scope.Batches(),
             Callers.local(request));
-    return pages.page(request, query, () -> service.journal().list(query), this::view);
+    return pages.read(query, _ -> true, this::view);
   }
 
   /** Cancels a batch, and shows it. */

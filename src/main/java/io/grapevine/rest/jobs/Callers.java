@@ -3,21 +3,24 @@ package io.grapevine.rest.jobs;
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.job.Client;
+import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.AccessRules;
 import io.grapevine.rest.access.KeyProofs;
 import io.grapevine.rest.access.Right;
-import io.grapevine.rest.replicas.ClientProofs;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.springframework.http.HttpHeaders;
 import org.springframework.security.core.Authentication;
 
 /**
@@ -26,6 +29,8 @@ import org.springframework.security.core.Authentication;
  * that of a client of the forwarder, and checks the proof against its own keys.
  */
 final class Callers {
+  private static final String BEARER = "Bearer ";
+
   private final Access access;
   private final AccessRules rules;
   private final PeerId self;
@@ -36,20 +41,41 @@ final class Callers {
     this.self = self;
   }
 
-  /** The client that made a call at this peer, or for which a replica asks for a list. */
+  /** The client that made a call at this peer. */
   static Caller local(HttpServletRequest request) {
-    boolean isAboutOneJob = Access.isForwarded(request) && !Access.isFromReplica(request);
-    if (isAboutOneJob || !(request.getUserPrincipal() instanceof Authentication by)) {
+    if (Access.isForwarded(request) || !(request.getUserPrincipal() instanceof Authentication by)) {
       return new Caller(Set.of(), false);
     }
-    return Right.ADMIN.isHeldBy(by)
-        ? Caller.ADMINISTRATOR
-        : Caller.local(ClientProofs.name(request));
+    return Right.ADMIN.isHeldBy(by) ? Caller.ADMINISTRATOR : Caller.local(name(request));
   }
 
-  /** The headers that tell a requester of the client. They contain neither its key nor a token. */
+  private static String name(HttpServletRequest request) {
+    String proven = request.getRemoteUser();
+    return Access.EVERYONE.equals(proven) ? proven : Parameters.client(request, "");
+  }
+
+  /**
+   * The headers that tell a requester of the client. They contain neither its key nor a token. The
+   * token of an OIDC issuer is not a shared secret, so this peer's administrators vouch for it.
+   */
   Map<String, String> headers(PeerId requester, JobId job, HttpServletRequest request) {
-    return ClientProofs.headers(access, new KeyProofs(requester, self, job), request);
+    KeyProofs proofs = new KeyProofs(requester, self, job);
+    Map<String, String> headers = new HashMap<>();
+    Optional.ofNullable(request.getHeader(HttpHeaders.AUTHORIZATION))
+        .filter(header -> header.regionMatches(true, 0, BEARER, 0, BEARER.length()))
+        .map(header -> header.substring(BEARER.length()).strip())
+        .ifPresent(key -> headers.put(PeerHttp.PROOF, proofs.ofKey(key)));
+    if (request.getUserPrincipal() instanceof Authentication client) {
+      headers.put(PeerHttp.CLIENT, name(request));
+      if (client.getCredentials() instanceof Digest key) {
+        // The bearer may be a token that stands for the key.
+        headers.put(PeerHttp.PROOF, proofs.ofDigest(key));
+      } else if (client.getName().startsWith(Client.SUBJECT)) {
+        String subject = Right.ADMIN.isHeldBy(client) ? "" : name(request);
+        headers.put(PeerHttp.PROOF, String.join(",", proofs.ofAdministrators(access, subject)));
+      }
+    }
+    return headers;
   }
 
   /** The client of a call about a job. Tells a forwarder in the response if its proof holds. */

@@ -17,9 +17,6 @@ import io.grapevine.rest.model.JobTimeline;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.rest.replicas.Coverage;
-import io.grapevine.rest.replicas.ReplicaStreams;
-import io.grapevine.rest.replicas.Replicas;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -29,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -58,7 +54,6 @@ final class EventStreams implements SmartLifecycle {
 
   private final CoordinationService service;
   private final JobChanges changes;
-  private final Replicas replicas;
   private final JsonMapper json;
   private final Duration heartbeat;
   private final Semaphore permits;
@@ -71,14 +66,9 @@ final class EventStreams implements SmartLifecycle {
   private volatile boolean isRunning;
 
   EventStreams(
-      CoordinationService service,
-      JobChanges changes,
-      Replicas replicas,
-      JsonMapper json,
-      RestProperties properties) {
+      CoordinationService service, JobChanges changes, JsonMapper json, RestProperties properties) {
     this.service = service;
     this.changes = changes;
-    this.replicas = replicas;
     this.json = json;
     this.heartbeat = properties.eventStreamHeartbeat();
     this.permits = new Semaphore(properties.eventStreamsMax());
@@ -100,10 +90,10 @@ final class EventStreams implements SmartLifecycle {
   }
 
   /**
-   * Sends each job that changes here or at a replica, until the client disconnects.
+   * Sends each job of this peer's store that changes, until the client disconnects.
    *
    * @param wanted only jobs that meet these conditions
-   * @param lastEventId of the last event that the client has, from any replica; null if it has none
+   * @param lastEventId of the last event that the client has; null if it has none
    * @throws ProblemException if too many streams are open
    */
   void sendChanges(
@@ -111,10 +101,11 @@ final class EventStreams implements SmartLifecycle {
       @Nullable String lastEventId,
       HttpServletRequest request,
       HttpServletResponse response) {
-    Changes all = new Changes(wanted, lastEventId, request, response);
-    try (ReplicaStreams _ = all.others) {
-      admit(request, all, stream -> changes.listen(stream::wakeUp), response);
-    }
+    admit(
+        request,
+        new Changes(wanted, changes.changeOf(lastEventId), request),
+        stream -> changes.listen(stream::wakeUp),
+        response);
   }
 
   private void admit(
@@ -228,84 +219,38 @@ final class EventStreams implements SmartLifecycle {
     }
   }
 
-  /** The jobs of this peer and of its replicas, as they change. */
+  /** All jobs, as they change. A client that has missed changes is told to reload its list. */
   private final class Changes extends Stream {
     private final JobQuery wanted;
-    private final ReplicaStreams others;
-    private long sent;
-    private boolean hasStarted;
 
-    Changes(
-        JobQuery wanted,
-        @Nullable String lastEventId,
-        HttpServletRequest request,
-        HttpServletResponse response) {
+    /** The last change that the client has; negative if it has none of this process. */
+    private long sent;
+
+    Changes(JobQuery wanted, long sent, HttpServletRequest request) {
       super(request);
       this.wanted = wanted;
-      this.sent = changes.changeOf(lastEventId);
-      this.others =
-          new ReplicaStreams(
-              replicas,
-              request,
-              ReplicaStreams.positionsIn(lastEventId).stream()
-                  .filter(position -> !changes.isOwn(position))
-                  .toList(),
-              sent < 0,
-              this::wakeUp,
-              job -> write(response.getOutputStream(), eventId(), ReplicaStreams.JOB, job));
-    }
-
-    @Override
-    Duration pauseMax() {
-      return ReplicaStreams.TICK;
+      this.sent = sent;
     }
 
     @Override
     boolean sendNews(OutputStream out) throws IOException, InterruptedException {
-      if (!hasStarted) {
-        hasStarted = true;
-        others.start();
-        if (isForwarded && sent >= 0) {
-          send(out, ReplicaStreams.RESUMED, Map.of());
-        }
-      }
-      others.update();
-      others.relay();
-      Map<JobId, Long> changed = others.takeReload() ? null : changes.after(sent);
+      Map<JobId, Long> changed = sent < 0 ? null : changes.after(sent);
       if (changed == null) {
         sent = changes.count();
-        send(out, ReplicaStreams.RELOAD, Map.of());
-      }
-      Optional<Coverage> coverage = others.takeCoverage();
-      if (coverage.isPresent()) {
-        send(out, "partial", coverage.get());
-      }
-      if (changed != null && !changed.isEmpty()) {
-        sendJobs(out, changed);
+        write(out, changes.eventId(sent), "reload", "{}");
+      } else if (!changed.isEmpty()) {
+        for (Map.Entry<JobId, Long> change : changed.entrySet()) {
+          sent = change.getValue();
+          Optional<Job> job = service.journal().find(change.getKey()).filter(wanted::matches);
+          if (job.isPresent()) {
+            JobView view = JobView.summary(job.get(), service.names());
+            write(out, changes.eventId(sent), "job", json.writeValueAsString(view));
+          }
+        }
         out.flush();
-        others.relayFor(COALESCING);
+        Thread.sleep(COALESCING);
       }
       return false;
-    }
-
-    private void sendJobs(OutputStream out, Map<JobId, Long> changed) throws IOException {
-      for (Map.Entry<JobId, Long> change : changed.entrySet()) {
-        sent = change.getValue();
-        Optional<Job> job = service.journal().find(change.getKey()).filter(wanted::matches);
-        if (job.isPresent()) {
-          send(out, ReplicaStreams.JOB, JobView.summary(job.get(), service.names()));
-        }
-      }
-    }
-
-    private void send(OutputStream out, String name, Object data) throws IOException {
-      write(out, eventId(), name, json.writeValueAsString(data));
-    }
-
-    private String eventId() {
-      StringJoiner id = new StringJoiner(".").add(changes.eventId(sent));
-      others.positions().forEach(id::add);
-      return id.toString();
     }
   }
 
@@ -318,11 +263,6 @@ final class EventStreams implements SmartLifecycle {
 
     Stream(HttpServletRequest request) {
       this.isForwarded = Access.isForwarded(request);
-    }
-
-    /** The longest time between two calls of {@link #sendNews}, if less than the heartbeat. */
-    Duration pauseMax() {
-      return heartbeat;
     }
 
     /** Sends what the client does not have yet; true if that was the end. */
@@ -342,13 +282,11 @@ final class EventStreams implements SmartLifecycle {
     void run(HttpServletResponse response) throws IOException, InterruptedException {
       setHeaders(response);
       OutputStream out = response.getOutputStream();
-      long pause = Math.min(heartbeat.toNanos(), pauseMax().toNanos());
-      // A replica judges by the heartbeats whether this peer still works.
-      long silenceMax = isForwarded ? pause : heartbeat.toNanos();
+      long pause = heartbeat.toNanos();
       // After the close, one more round sends the last changes.
       boolean isLast = !isRunning;
       while (!sendNews(out) && !isLast) {
-        if (System.nanoTime() - writtenAt >= silenceMax) {
+        if (System.nanoTime() - writtenAt >= pause) {
           write(out, ":\n\n");
         }
         out.flush();

@@ -3,7 +3,6 @@ package io.grapevine.rest.jobs;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Watch;
 import io.grapevine.job.JobId;
-import io.grapevine.rest.replicas.ReplicaStreams;
 import jakarta.annotation.PreDestroy;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
@@ -14,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
 /**
- * The latest changes of this peer's jobs, in order. It keeps only ids; a job is read when it is
- * sent. Safe for use by many threads.
+ * The latest changes of the jobs in this peer's store, in order, whichever requester made them. It
+ * keeps only ids; a job is read when it is sent. Safe for use by many threads.
  */
 @Component
 final class JobChanges {
@@ -27,11 +26,16 @@ final class JobChanges {
 
   private final JobId[] ring = new JobId[KEPT];
   private long count;
+
+  /** The change that stands for those of other requesters which this process has missed. */
+  private long gapEnd;
+
   private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
   private final Watch watch;
 
   JobChanges(CoordinationService service) {
     watch = service.watchAll(event -> add(event.job()));
+    service.journal().shared().watch(this::add, this::missed);
   }
 
   @PreDestroy
@@ -53,22 +57,13 @@ final class JobChanges {
     return run + "-" + change;
   }
 
-  /**
-   * The last change of this process in an event id, which may have positions of replicas too; -1 if
-   * the id has none of this run, or is malformed.
-   */
+  /** The change that an event id names; -1 if the id is malformed or of another process. */
   long changeOf(@Nullable String eventId) {
-    return ReplicaStreams.positionsIn(eventId).stream()
-        .filter(this::isOwn)
-        .map(position -> Long.parseLong(position.substring(run.length() + 1)))
-        .filter(change -> change <= count())
-        .findFirst()
-        .orElse(-1L);
-  }
-
-  /** Whether a position is one of this run. */
-  boolean isOwn(String position) {
-    return position.startsWith(run);
+    if (eventId == null || !eventId.matches(run + "-[0-9]{1,18}")) {
+      return -1;
+    }
+    long change = Long.parseLong(eventId.substring(run.length() + 1));
+    return change <= count() ? change : -1;
   }
 
   /**
@@ -78,7 +73,7 @@ final class JobChanges {
    * @param change at least 0
    */
   synchronized @Nullable SequencedMap<JobId, Long> after(long change) {
-    if (count - change > KEPT) {
+    if (change < gapEnd || count - change > KEPT) {
       return null;
     }
     SequencedMap<JobId, Long> changed = new LinkedHashMap<>();
@@ -92,6 +87,14 @@ final class JobChanges {
     synchronized (this) {
       count++;
       ring[(int) (count % KEPT)] = job;
+    }
+    listeners.forEach(Runnable::run);
+  }
+
+  /** Makes every client reload its list. */
+  private void missed() {
+    synchronized (this) {
+      gapEnd = ++count;
     }
     listeners.forEach(Runnable::run);
   }

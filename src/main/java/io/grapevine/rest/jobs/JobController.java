@@ -2,8 +2,6 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.HandOverException;
-import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Spool;
@@ -16,17 +14,14 @@ import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobView;
+import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.ResultView;
 import io.grapevine.rest.model.WaitText;
-import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.rest.replicas.JobPages;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
@@ -34,14 +29,13 @@ import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
-import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestAttribute;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Jobs: submit, list, look up, hand over, cancel. */
+/** Jobs: submit, list, look up, cancel. */
 @RestController
 @RequestMapping(path = JobController.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
 final class JobController {
@@ -61,7 +55,6 @@ final class JobController {
     this.reader = reader;
     this.submissions = submissions;
     this.pages = pages;
-    pages.serve(PATH);
   }
 
   @PostMapping(consumes = MediaType.APPLICATION_JSON_VALUE)
@@ -77,7 +70,7 @@ final class JobController {
   }
 
   @GetMapping
-  JobPages.Page<JobView> list(
+  PageView<JobView> list(
       JobFilter filter,
       @RequestParam @Nullable String batch,
       @RequestParam @Nullable String submittedAfter,
@@ -97,14 +90,7 @@ final class JobController {
             Parameters.limit(limit),
             shares == null ? new JobQuery.Scope.Jobs() : new JobQuery.Scope.SharesOf(shares));
     Predicate<Job> isFound = search == null ? _ -> true : new JobSearch(service, search);
-    return pages.page(
-        request,
-        query,
-        () -> {
-          JobPage page = service.journal().list(query);
-          return new JobPage(page.jobs().stream().filter(isFound).toList(), page.next());
-        },
-        job -> JobView.summary(job, service.names()));
+    return pages.read(query, isFound, job -> JobView.summary(job, service.names()));
   }
 
   /** Other clients get the outcome, which is public. */
@@ -118,23 +104,6 @@ final class JobController {
         .map(this::view)
         .or(() -> broadcastOutcome(service, job).map(entry -> JobView.of(entry, service.names())))
         .orElseThrow(() -> Parameters.jobNotFound(id));
-  }
-
-  /** Hands a job or batch over to another member, so that this peer can be switched off. */
-  @PutMapping(path = "/{id}/requester/{peerId}", produces = MediaType.ALL_VALUE)
-  @ResponseStatus(HttpStatus.NO_CONTENT)
-  void handOver(
-      @PathVariable String id,
-      @PathVariable String peerId,
-      @RequestAttribute(JobGate.CALLER) Caller caller)
-      throws HandOverException {
-    JobId job = Parameters.jobId(id);
-    // The successor gets the secrets and files that readers do not see.
-    if (service.journal().find(job).filter(found -> !caller.mayDirect(found.spec())).isPresent()) {
-      throw ProblemException.of(
-          ProblemType.RIGHT_MISSING, "Only the client that submitted a job may hand it over.");
-    }
-    submissions.handOver(job, Parameters.peerId(peerId));
   }
 
   @PostMapping("/{id}/cancel")
@@ -162,9 +131,8 @@ final class JobController {
 
   /** The outcome that the requester of the job has broadcast. */
   static Optional<LedgerEntry> broadcastOutcome(CoordinationService service, JobId id) {
-    return Stream.concat(
-            service.names().peers().stream().filter(id::mayBelongTo),
-            service.others().successors(id).stream())
+    return service.names().peers().stream()
+        .filter(id::mayBelongTo)
         .flatMap(requester -> service.ledger().find(requester, id).stream())
         .findFirst();
   }

@@ -8,7 +8,6 @@ import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobEventView;
 import io.grapevine.rest.model.JobTimeline;
 import io.grapevine.rest.model.PageView;
-import io.grapevine.rest.replicas.Replicas;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.util.ArrayList;
@@ -30,10 +29,9 @@ final class JobEventsController {
   private final CoordinationService service;
   private final EventStreams streams;
 
-  JobEventsController(CoordinationService service, EventStreams streams, Replicas replicas) {
+  JobEventsController(CoordinationService service, EventStreams streams) {
     this.service = service;
     this.streams = streams;
-    replicas.serve(JobController.PATH + "/events");
   }
 
   /** One method for both forms, since a client that accepts anything would match two. */

@@ -4,6 +4,7 @@ import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.problem.ProblemException;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.regex.Pattern;
 import org.springframework.web.servlet.HandlerInterceptor;
 import org.springframework.web.servlet.HandlerMapping;
 
@@ -21,7 +23,8 @@ import org.springframework.web.servlet.HandlerMapping;
  * Stands before every call about one job or batch, so that no controller can forget the rule of
  * {@link Caller}. For a client that may not use a job, the job does not exist. If this peer's
  * journal has the job, this peer answers, even if another peer accepted the job, since peers may
- * share a database. Otherwise the requester does.
+ * share a database. Otherwise the requester does. So it does for the live streams of an unfinished
+ * job, which are in its memory only.
  *
  * <p>A read with {@code Prefer: wait} is held here until the job has ended, so the controllers need
  * not know that preference.
@@ -32,6 +35,10 @@ public final class JobGate implements HandlerInterceptor {
 
   /** Reads that may wait at once. Each holds a connection. Further ones are answered at once. */
   private static final int WAITS_MAX = 2_000;
+
+  /** The calls about an unfinished job that need more than the store has. */
+  private static final Pattern LIVE_CALLS =
+      Pattern.compile(".*/(results|output|stdout|stderr|obstacles)");
 
   private final Semaphore waits = new Semaphore(WAITS_MAX);
   private final Duration waitMax;
@@ -63,58 +70,51 @@ public final class JobGate implements HandlerInterceptor {
     request.setAttribute(CALLER, caller);
     // That call falls back on the public outcome.
     boolean hasFallback = request.getServletPath().equals(JobController.PATH + "/" + text);
-    Optional<Job> job = service.journal().find(id);
-    if (job.filter(found -> caller.mayUse(found.spec())).isPresent()) {
-      if (isCancellation(request)
-          && !Access.isForwarded(request)
-          && !job.orElseThrow().requester().equals(service.names().self())
-          && service.journal().isOfAnotherRequester(id)) {
-        forwarding.forwardToRequester(job.orElseThrow(), request, response);
+    Job job = service.journal().find(id).orElse(null);
+    if (job != null && caller.mayUse(job.spec())) {
+      Optional<PeerId> other =
+          canForward(request) && LIVE_CALLS.matcher(request.getServletPath()).matches()
+              ? service.journal().shared().requesterOf(id)
+              : Optional.empty();
+      if (other.isPresent()) {
+        forwarding.forwardTo(other.get(), id, request, response);
         return false;
       }
-      job = awaitIfPreferred(job.orElseThrow(), request, response);
+      awaitIfPreferred(id, request, response);
+      return true;
     }
-    if (job.isEmpty() && Access.isForwarded(request)) {
-      // The forwarder goes on to the successors, which may know more than the outcome.
-      hasFallback &= service.others().successors(id).isEmpty();
-    } else if (job.isEmpty() && canForward(request)) {
-      if (forwarding.forwardKnown(id, hasFallback, request, response)) {
-        return false;
-      }
-      job = service.journal().find(id); // It may have been handed over to this peer meanwhile.
+    if (job == null
+        && canForward(request)
+        && forwarding.forwardKnown(id, hasFallback, request, response)) {
+      return false;
     }
-    if (hasFallback || job.filter(found -> caller.mayUse(found.spec())).isPresent()) {
+    if (hasFallback) {
       return true;
     }
     throw notFound(text, request);
   }
 
-  /** The job after the wait; empty if it was handed over to another peer meanwhile. */
-  private Optional<Job> awaitIfPreferred(
-      Job job, HttpServletRequest request, HttpServletResponse response) {
+  private void awaitIfPreferred(
+      JobId id, HttpServletRequest request, HttpServletResponse response) {
     Duration wait = WaitPreference.remaining(request, waitMax).orElse(null);
     if (wait == null || !waits.tryAcquire()) {
-      return Optional.of(job);
+      return;
     }
     try {
       response.setHeader("Preference-Applied", WaitPreference.format(wait));
-      return service.await(job.id(), wait);
+      var _ = service.await(id, wait);
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
-      return Optional.of(job);
     } finally {
       waits.release();
     }
   }
 
-  /** Peers forward no hand-over, and no call with a body. */
+  /** A call is forwarded once at most, and only if it has no body. */
   private static boolean canForward(HttpServletRequest request) {
-    return !request.getMethod().matches("PUT|POST") || isCancellation(request);
-  }
-
-  /** Peers that share a database can all read a job, but only its requester can end it. */
-  private static boolean isCancellation(HttpServletRequest request) {
-    return request.getMethod().equals("POST") && request.getServletPath().endsWith("/cancel");
+    return !Access.isForwarded(request)
+        && (!request.getMethod().matches("PUT|POST")
+            || request.getServletPath().endsWith("/cancel"));
   }
 
   private static ProblemException notFound(String id, HttpServletRequest request) {

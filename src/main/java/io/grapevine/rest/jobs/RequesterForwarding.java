@@ -2,7 +2,6 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerHttp;
-import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.NetworkMembers;
@@ -16,9 +15,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -26,15 +22,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
 
 /**
- * Forwards calls for a job or batch to its requester, which the id tells, or to a successor of that
- * one, so that clients can ask any peer. The requester decides what the client may see.
+ * Forwards calls for a job or batch to its requester, which the id names, so that clients can ask
+ * any peer. The requester decides what the client may see.
  */
 final class RequesterForwarding implements UnknownKeys {
   private static final Logger LOG = LoggerFactory.getLogger(RequesterForwarding.class);
@@ -44,9 +39,6 @@ final class RequesterForwarding implements UnknownKeys {
 
   /** Calls with unknown keys that may wait for a requester at once. Strangers can send them. */
   private static final int UNKNOWN_KEYS_MAX = 8;
-
-  /** More than the JSON of a job has. */
-  private static final int VIEW_BYTES_MAX = 4 << 20;
 
   /** Headers of the requester that the client gets: no cookies, no redirects. */
   private static final Set<String> ANSWER_HEADERS =
@@ -102,18 +94,22 @@ final class RequesterForwarding implements UnknownKeys {
   boolean forwardKnown(
       JobId id, boolean hasFallback, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
-    if (origins(id).size() > 1) {
+    List<PeerId> origins = origins(id);
+    if (origins.isEmpty()) {
+      return false;
+    }
+    if (origins.size() > 1) {
       throw ProblemException.temporary(
           ProblemType.REQUESTER_UNREACHABLE,
           "The id matches several machines: %s. Ask the one that accepted the job."
-              .formatted(origins(id)));
+              .formatted(origins));
     }
+    PeerId requester = origins.getFirst();
     if (!permits.tryAcquire()) {
       throw overloaded();
     }
-    try (PeerHttp.Response answer =
-        search(id, peer -> call(peer, id, request, canSpare(permits, permitsMax)))) {
-      if (answer == null || answer.status() == HttpServletResponse.SC_NOT_FOUND) {
+    try (PeerHttp.Response answer = call(requester, id, request, canSpare(permits, permitsMax))) {
+      if (answer.status() == HttpServletResponse.SC_NOT_FOUND) {
         return false;
       }
       relay(answer, response);
@@ -122,31 +118,31 @@ final class RequesterForwarding implements UnknownKeys {
       if (isOverAfter(gone, response)) {
         return true;
       }
-      if (service.journal().find(id).isPresent()
-          || (hasFallback && JobController.broadcastOutcome(service, id).isPresent())) {
+      if (hasFallback && JobController.broadcastOutcome(service, id).isPresent()) {
         return false;
       }
-      throw unreachable(id);
+      throw unreachable(requester, id);
     } finally {
       permits.release();
     }
   }
 
   /**
-   * Forwards a call about a job that this peer only reads from a shared database.
+   * Forwards a call about a job that another requester on this peer's database runs.
    *
    * @throws ProblemException if its requester cannot be reached, or too many calls are forwarded
    */
-  void forwardToRequester(Job job, HttpServletRequest request, HttpServletResponse response)
+  void forwardTo(
+      PeerId requester, JobId id, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
     if (!permits.tryAcquire()) {
       throw overloaded();
     }
-    try (PeerHttp.Response answer = call(job.requester(), job.id(), request, false)) {
+    try (PeerHttp.Response answer = call(requester, id, request, false)) {
       relay(answer, response);
     } catch (IOException gone) {
       if (!isOverAfter(gone, response)) {
-        throw unreachable(job.id());
+        throw unreachable(requester, id);
       }
     } finally {
       permits.release();
@@ -163,11 +159,12 @@ final class RequesterForwarding implements UnknownKeys {
   public boolean forward(HttpServletRequest request, HttpServletResponse response)
       throws IOException {
     JobId id = PeerHttp.jobOf(request.getMethod(), path(request)).orElse(null);
-    if (id == null || origins(id).size() > 1 || !permits.tryAcquire()) {
+    List<PeerId> origins = id == null ? List.of() : origins(id);
+    if (id == null || origins.size() != 1 || !permits.tryAcquire()) {
       return false;
     }
-    try (PeerHttp.Response answer = search(id, peer -> callForStranger(peer, id, request))) {
-      if (answer == null || !answer.headers().containsKey(PeerHttp.PROOF)) {
+    try (PeerHttp.Response answer = callForStranger(origins.getFirst(), id, request)) {
+      if (!answer.headers().containsKey(PeerHttp.PROOF)) {
         return false;
       }
       relay(answer, response);
@@ -177,70 +174,6 @@ final class RequesterForwarding implements UnknownKeys {
     } finally {
       permits.release();
     }
-  }
-
-  /**
-   * The JSON of a job or batch of another peer, for a client that has repeated its request here.
-   *
-   * @return empty if no peer that is on shows it to this client
-   */
-  Optional<byte[]> view(JobId id, HttpServletRequest request) {
-    String target = path(request) + "/" + id;
-    try (PeerHttp.Response answer =
-        search(
-            id,
-            peer ->
-                peers.call(
-                    peer, "GET", target, callers.headers(peer, id, request), RESPONSE_LIMIT))) {
-      return answer == null || answer.status() != HttpServletResponse.SC_OK
-          ? Optional.empty()
-          : Optional.of(answer.body().readNBytes(VIEW_BYTES_MAX));
-    } catch (IOException gone) {
-      LOG.debug("The requester of a job does not answer", gone);
-      return Optional.empty();
-    }
-  }
-
-  private interface Call {
-    PeerHttp.Response at(PeerId peer) throws IOException;
-  }
-
-  /**
-   * Asks the peer that accepted a job and its successors, until one has the job. Peers that are not
-   * connected come last, since a dial takes time.
-   *
-   * @return the last response; null if there is no peer to ask
-   * @throws IOException if none has it, and one cannot be reached
-   */
-  private PeerHttp.@Nullable Response search(JobId id, Call call) throws IOException {
-    List<PeerId> all = new ArrayList<>(origins(id));
-    Set<PeerId> present = members.members();
-    service.others().successors(id).stream().filter(present::contains).forEach(all::add);
-    all.remove(service.names().self());
-    if (all.size() > 1) {
-      Set<PeerId> connected = new HashSet<>();
-      service.network().connections().forEach(one -> connected.add(one.peerId()));
-      all.sort(Comparator.comparing(peer -> !connected.contains(peer)));
-      // A job can move to a peer that was asked a moment ago.
-      all.addAll(all.stream().filter(connected::contains).toList());
-    }
-    IOException unreachable = null;
-    for (int next = 0; next < all.size(); next++) {
-      try {
-        PeerHttp.Response answer = call.at(all.get(next));
-        if (answer.status() != HttpServletResponse.SC_NOT_FOUND
-            || (next == all.size() - 1 && unreachable == null)) {
-          return answer;
-        }
-        answer.close();
-      } catch (IOException gone) {
-        unreachable = gone;
-      }
-    }
-    if (unreachable != null) {
-      throw unreachable;
-    }
-    return null;
   }
 
   /**
@@ -354,12 +287,8 @@ final class RequesterForwarding implements UnknownKeys {
     }
   }
 
-  private ProblemException unreachable(JobId id) {
-    String name =
-        origins(id).stream()
-            .findFirst()
-            .map(service.names()::label)
-            .orElse("The machine that took over from this peer");
+  private ProblemException unreachable(PeerId requester, JobId id) {
+    String name = service.names().label(requester);
     return ProblemException.temporary(
         ProblemType.REQUESTER_UNREACHABLE,
         JobController.broadcastOutcome(service, id)

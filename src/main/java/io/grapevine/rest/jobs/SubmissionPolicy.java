@@ -2,7 +2,6 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.WorkType;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.problem.ProblemException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.core.Authentication;
@@ -23,11 +22,4 @@ public interface SubmissionPolicy {
    * @throws ProblemException if the client may not submit it
    */
   JobRequest admit(JobRequest request, @Nullable Authentication client);
-
-  /**
-   * Admits that a client hands such a job over to another peer, which then sees all of it.
-   *
-   * @throws ProblemException if that peer may not have it
-   */
-  default void admitHandOver(PeerId successor) {}
 }

@@ -1,9 +1,9 @@
 package io.grapevine.rest.network;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
+import io.grapevine.job.JobId;
 import io.grapevine.job.Version;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.MembershipException;
@@ -36,6 +36,8 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 @RequestMapping(path = "/api/v1/network", produces = MediaType.APPLICATION_JSON_VALUE)
 final class MemberController {
+  private static final int JOBS_NAMED = 10;
+
   private final CoordinationService service;
   private final NetworkMembers members;
 
@@ -122,9 +124,24 @@ final class MemberController {
     members.remove(peer);
   }
 
+  /** A job never moves to another store, so this machine must finish its jobs before it leaves. */
   @PostMapping("/leave")
-  Departure leave() throws HandOverException, InterruptedException {
-    return new Departure(service.others().leave());
+  @ResponseStatus(HttpStatus.NO_CONTENT)
+  void leave() throws MembershipException {
+    List<JobId> open = service.journal().open();
+    if (!open.isEmpty()) {
+      throw new MembershipException(
+          "This machine has unfinished jobs: %s%s. Wait for them or cancel them, and leave again."
+              .formatted(
+                  open.stream()
+                      .limit(JOBS_NAMED)
+                      .map(JobId::toString)
+                      .collect(Collectors.joining(", ")),
+                  open.size() > JOBS_NAMED
+                      ? " and %d more".formatted(open.size() - JOBS_NAMED)
+                      : ""));
+    }
+    members.leave();
   }
 
   @PutMapping("/administrators/{peerId}")
@@ -148,8 +165,6 @@ final class MemberController {
         .map(NetworkSnapshot.Connection::peerId)
         .collect(Collectors.toSet());
   }
-
-  record Departure(int handedOver) {}
 
   record Members(List<MemberView> items, List<RemovedView> removed, boolean privateNetwork) {}
 

@@ -2,8 +2,6 @@ package io.grapevine.rest.problem;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.FilesArrivingException;
-import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Spool;
 import io.grapevine.files.DiskException;
@@ -52,7 +50,6 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
     Spool.FullException.class,
     JournalException.class,
     DiskException.class,
-    HandOverException.class,
     MembershipException.class
   })
   void refused(Exception cause, HttpServletRequest request, HttpServletResponse response)
@@ -72,8 +69,6 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
       case JournalException failed ->
           ProblemException.temporary(
               ProblemType.STORAGE_UNAVAILABLE, failed.trouble().sentence() + " Retry later.");
-      case FilesArrivingException _ -> ProblemException.of(ProblemType.FILES_ARRIVING, detail);
-      case HandOverException _ -> ProblemException.of(ProblemType.NOT_HANDED_OVER, detail);
       case MembershipException _ -> ProblemException.of(ProblemType.MEMBERS_FIXED, detail);
       case DiskFullException _ -> ProblemException.of(ProblemType.DISK_FULL, detail);
       default -> ProblemException.temporary(ProblemType.STORAGE_UNAVAILABLE, detail);

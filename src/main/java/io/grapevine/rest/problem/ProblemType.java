@@ -75,8 +75,8 @@ public enum ProblemType {
   MEMBERS_FIXED(
       409,
       "Members cannot be changed here",
-      "This peer is not an administrator, or its network has no member list. The detail says what"
-          + " to do."),
+      "This peer is not an administrator, its network has no member list, or it cannot leave yet."
+          + " The detail says what to do."),
   NOT_TRUSTED(
       403,
       "Machine is not trusted",
@@ -91,14 +91,6 @@ public enum ProblemType {
       409,
       "Run was not retried",
       "This peer could not start the retry. The detail says what to do."),
-  NOT_HANDED_OVER(
-      409,
-      "Jobs were not handed over",
-      "The other machine is off, or refuses the jobs. The detail says what to do."),
-  FILES_ARRIVING(
-      409,
-      "Files are still arriving",
-      "The other machine accepts the jobs once it has their files. Send the request again."),
   CONTENT_TOO_LARGE(413, "Content too large", "The body is too large for this peer."),
   UNSUPPORTED_MEDIA_TYPE(
       415, "Unsupported media type", "This call does not accept the media type of the body."),

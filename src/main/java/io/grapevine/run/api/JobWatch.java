@@ -6,6 +6,7 @@ import io.grapevine.coordination.JobChannels;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.rest.Parameters;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.run.worker.Lending;
@@ -112,13 +113,7 @@ final class JobWatch implements AutoCloseable {
       throw stopping();
     }
     changes.drainPermits();
-    return service
-        .journal()
-        .find(id)
-        .orElseThrow(
-            () ->
-                ProblemException.temporary(
-                    ProblemType.REQUESTER_UNREACHABLE, "The job has left this peer. Ask again."));
+    return service.journal().find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
   }
 
   /** Whether the job has changed since {@link #get}. */

@@ -209,8 +209,6 @@ final class OutputResponse {
     BlobId outputs = BlobId.ofText(result.path("outputs").stringValue("")).orElse(null);
     if (outputs == null) {
       return true;
-    } else if (!trees.isResultOf(job, outputs)) {
-      throw Trees.notFound();
     }
     Tree tree = trees.find(outputs).orElse(null);
     Map<String, BlobId> files = tree == null ? Map.of() : unsentFiles(tree);

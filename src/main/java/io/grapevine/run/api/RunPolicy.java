@@ -39,13 +39,8 @@ record RunPolicy(CoordinationService service, Access access, Consent consent)
       // The job would wait in vain, since it keeps the machines that are trusted now.
       consent.undecidedAmong(service.workers()).forEach(this::requireTrusted);
     }
-    // The workers are part of the job, so they also bind a peer to which it is handed over.
+    // The workers are part of the job, so they also bind a requester that takes it over.
     return request.withDefault(consent.workers());
-  }
-
-  @Override
-  public void admitHandOver(PeerId successor) {
-    requireTrusted(successor);
   }
 
   private void requireTrusted(PeerId machine) {

@@ -70,11 +70,10 @@ final class EveryMachine {
       throws IOException {
     if (arguments.all(RunOption.ON).size() > 1
         || arguments.operands().equals(RunCommands.SHELL)
-        || List.of(RunOption.EACH, RunOption.HOME, RunOption.PORT, RunOption.LIVE, RunOption.TTY)
-            .stream()
+        || List.of(RunOption.EACH, RunOption.PORT, RunOption.LIVE, RunOption.TTY).stream()
             .anyMatch(arguments::has)) {
       throw new UsageException(
-          "--on all runs one command on each machine, without a terminal. Leave out --each, --home,"
+          "--on all runs one command on each machine, without a terminal. Leave out --each,"
               + " --port, --live, -t and any other --on.");
     }
     peer.requireRunning();

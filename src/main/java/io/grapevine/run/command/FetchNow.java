@@ -22,10 +22,7 @@ record FetchNow(Terminal terminal, PeerClient peer, RunRecord run, StatusLine st
    *     waits for its end
    */
   OptionalInt bring() throws IOException {
-    if (run.isClosed()
-        || run.id.isEmpty()
-        || run.items.isSweep()
-        || run.arguments().has(RunOption.HOME)) {
+    if (run.isClosed() || run.id.isEmpty() || run.items.isSweep()) {
       return OptionalInt.empty();
     }
     Optional<Brought> brought = Optional.empty();

@@ -7,7 +7,6 @@ import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
-import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.client.Words;
 import io.grapevine.cli.launcher.ClassArchive;
 import io.grapevine.files.Blocks;
@@ -65,16 +64,10 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     return tree;
   }
 
-  /**
-   * The requester has the files of each result. It is another peer after {@code --home}. If it has
-   * lost them, the machine that made them may still have them.
-   */
-  static List<String> sources(RunRecord run, JsonNode job, String worker) throws UsageException {
-    Optional<String> home = run.arguments().value(RunOption.HOME);
-    String requester = home.orElse(job.path("requester").asString(""));
-    return home.isEmpty() && PeerId.ofText(worker).isPresent()
-        ? List.of(requester, worker)
-        : List.of(requester);
+  /** The requester has the files of each result. If it has lost them, the worker may have them. */
+  static List<String> sources(JsonNode job, String worker) {
+    String requester = job.path("requester").asString("");
+    return PeerId.ofText(worker).isPresent() ? List.of(requester, worker) : List.of(requester);
   }
 
   /**
@@ -194,8 +187,7 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     String worker = result.path("peerId").asString("");
     Tree all = Tree.EMPTY;
     for (BlobId outputs : outputs(result).stream().toList()) {
-      client.fetch(
-          outputs, sources(run, job, worker), new ProgressBar(run + " fetches", status::show));
+      client.fetch(outputs, sources(job, worker), new ProgressBar(run + " fetches", status::show));
       all = client.tree(outputs);
     }
     MergeLock lock = new MergeLock(run);

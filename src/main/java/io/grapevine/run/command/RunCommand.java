@@ -41,7 +41,6 @@ enum RunCommand implements Command {
       RunOption.TIMEOUT,
       RunOption.AFTER,
       RunOption.ONCE,
-      RunOption.HOME,
       RunOption.TTY,
       RunOption.NO_TTY,
       RunOption.YES),

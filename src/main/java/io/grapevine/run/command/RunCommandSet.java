@@ -83,9 +83,7 @@ public final class RunCommandSet implements CommandSet {
     return runs;
   }
 
-  /**
-   * The peer does not know of runs that it has handed over, whose files only a member can fetch.
-   */
+  /** The files of a run that has ended may not have been brought back yet. */
   @Override
   public void beforePeerLeaves(PeerClient peer, Terminal terminal) throws IOException {
     List<String> open = new Runs(terminal).open(peer).stream().map(RunRecord::toString).toList();

@@ -269,7 +269,7 @@ final class RunCommands {
 
   /** Gives the peer some time to confirm a detached run. Returns false if it did not start. */
   private boolean awaitAnswer(RunRecord run) throws IOException {
-    for (int tries = 0; run.submission != null || !run.home.isEmpty(); tries++) {
+    for (int tries = 0; run.submission != null; tries++) {
       if (tries == CONFIRM_TRIES || run.isCancelRequested()) {
         status.say(run + " is not confirmed yet; keep this machine on. See: grapevine jobs");
         break;

@@ -27,7 +27,6 @@ enum RunOption implements Option {
   TIMEOUT("--timeout", "TIME", "Gives up after this time, such as 90s, 5m, 2h or 3d"),
   AFTER("--after", "RUN", "Starts when that run has succeeded and its files are here"),
   ONCE("--once", "NAME", "Starts no second run of this name"),
-  HOME("--home", "MACHINE", "Hands the run over to a machine that stays on"),
   YES("-y --yes", "", "Sends a large project without asking, and accepts unusual paths and braces"),
   TTY("-t -tt --tty", "", "Gives the command a terminal, although input or output is none here"),
   NO_TTY("-T --no-tty", "", "Gives the command no terminal"),

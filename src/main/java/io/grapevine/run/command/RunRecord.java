@@ -107,9 +107,6 @@ final class RunRecord {
   /** The id of its job or batch; empty until the peer has answered. */
   String id = "";
 
-  /** The peer id of the machine of {@code --home}, until that machine has accepted the job. */
-  String home = "";
-
   /** What was sent and left out, for people. */
   String sent = "";
 
@@ -334,7 +331,6 @@ final class RunRecord {
     exitCode = code;
     report = text;
     problem = "";
-    home = "";
     submission = null;
     variables = Map.of();
     save();
@@ -445,7 +441,6 @@ final class RunRecord {
     withSize = json.path("withSize").asLong(0);
     startedAt = Instant.ofEpochSecond(json.path("startedAt").asLong(0));
     submission = json.has("submission") ? RunSubmission.of(json.path("submission")) : null;
-    home = json.path("home").asString("");
     exitCode = json.path("exitCode").asInt();
     report = json.path("report").asString("");
     problem = json.path("problem").asString("");
@@ -474,7 +469,6 @@ final class RunRecord {
     json.put("exitCode", exitCode);
     json.put("report", report);
     json.put("problem", problem);
-    json.put("home", home);
     json.put("hasBegun", hasBegun);
     json.put("isRetry", isRetry);
     if (submission != null) {

@@ -103,10 +103,8 @@ final class RunRequest {
 
   private void putPorts() throws IOException {
     for (RunOption option : List.of(RunOption.PORT, RunOption.LIVE)) {
-      if (arguments.has(option) && (items.isSweep() || arguments.has(RunOption.HOME))) {
-        throw new UsageException(
-            option.word()
-                + " needs a single run that stays with this machine. Drop --each and --home.");
+      if (arguments.has(option) && items.isSweep()) {
+        throw new UsageException(option.word() + " needs a single run. Drop --each.");
       }
     }
     if (arguments.has(RunOption.PORT)) {

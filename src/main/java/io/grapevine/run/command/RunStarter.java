@@ -8,10 +8,8 @@ import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
-import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.MemberCommands;
-import io.grapevine.job.StopSignal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,12 +33,6 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
         run.machines.isEmpty()
             ? machines(arguments.all(RunOption.ON))
             : run.pending.stream().map(run.machines::get).toList();
-    List<String> homes = machines(arguments.all(RunOption.HOME));
-    String self =
-        homes.isEmpty() ? "" : peer.call("GET", "/api/v1/network").path("peerId").asString();
-    if (homes.contains(self)) {
-      throw new UsageException("That is this machine. Name another one, or leave --home out.");
-    }
     RunFiles files = new RunFiles(terminal, peer, run);
     RunSources sources = files.list();
     RunRequest request = new RunRequest(arguments, run.items, run.project);
@@ -59,12 +51,9 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     if (!headStarts.isEmpty()) {
       options.put("headStarts", headStarts);
     }
-    // It must not start before the home has it, since the home would start it again.
-    Object other = Map.of("attribute", "requester", "is", "DIFFERS", "value", self);
-    List<Object> hard = homes.isEmpty() ? List.of() : List.of(other);
     // A sweep wants all machines, and a preference would keep the others idle towards its end.
     List<?> soft = run.items.isSweep() ? List.of() : portability.preferences();
-    options.put("requirements", Map.of("hard", hard, "soft", soft));
+    options.put("requirements", Map.of("soft", soft));
     if (!run.machines.isEmpty()) {
       options.put("delivery", "AT_MOST_ONCE");
     }
@@ -73,11 +62,9 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
         run.close(RunRecord.CANCELLED, run + " is cancelled");
         return;
       }
-      run.home = homes.isEmpty() ? "" : homes.getLast();
       run.prepare(submission(run, body, options, workers));
     }
     send(run, true);
-    handOver(run);
   }
 
   /** Restricts the request to the platforms that suit it, and notes what the user has to know. */
@@ -238,44 +225,5 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
       }
     }
     return Json.read(new byte[0]);
-  }
-
-  /** The home accepts a run only once it has the files. Until then, each call waits a while. */
-  private boolean isTaken(RunRecord run, String home) throws IOException {
-    try {
-      peer.call("PUT", "/api/v1/jobs/" + run.id + "/requester/" + home);
-      return true;
-    } catch (PeerException refused) {
-      if (refused.is("files-arriving")) {
-        return false;
-      }
-      throw refused;
-    }
-  }
-
-  /** Gives the job to the machine of {@code --home}, if that is due. The caller has the lock. */
-  void handOver(RunRecord run) throws IOException {
-    if (run.home.isEmpty() || run.isCancelRequested()) {
-      return;
-    }
-    String name = run.arguments().value(RunOption.HOME).orElse("");
-    try {
-      while (!isTaken(run, run.home)) {
-        status.show(name + " fetches the files of " + run + "; keep this machine on");
-        if (run.isCancelRequested()) {
-          return;
-        }
-      }
-    } catch (PeerException failed) {
-      if (failed.status() == PeerException.NO_ANSWER) {
-        throw failed;
-      }
-      run.requestCancel(StopSignal.TERMINATE);
-      throw new CommandException(
-          "%s did not accept %s. It is cancelled. %s".formatted(name, run, failed.getMessage()));
-    }
-    run.home = "";
-    run.save();
-    status.say(run + " is handed over to " + name + "; you can switch this machine off");
   }
 }

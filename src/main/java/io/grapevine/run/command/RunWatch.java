@@ -6,7 +6,6 @@ import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
-import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.cli.commands.MemberCommands;
 import io.grapevine.job.StopSignal;
@@ -122,7 +121,7 @@ final class RunWatch {
       try {
         advance(lock != null);
       } catch (IOException failed) {
-        if (failed instanceof PeerException lost && mayPass(lost)) {
+        if (failed instanceof PeerException lost && lost.isTemporary()) {
           throw lost;
         }
         fail(CommandException.explain(failed));
@@ -203,7 +202,7 @@ final class RunWatch {
       job = peer.call("GET", run.path());
       return true;
     } catch (PeerException refused) {
-      if (refused.status() != 404 || mayPass(refused)) {
+      if (refused.status() != 404) {
         throw refused;
       }
       if (hasLock && !run.isClosed()) {
@@ -212,12 +211,6 @@ final class RunWatch {
       }
       return false;
     }
-  }
-
-  /** A run that was handed over to a machine is unknown while that one cannot be reached. */
-  private boolean mayPass(PeerException lost) throws UsageException {
-    return lost.isTemporary()
-        || (lost.status() == 404 && job.isMissingNode() && run.arguments().has(RunOption.HOME));
   }
 
   /** No request is stored yet, so an error here means that the run did not start. */
@@ -304,11 +297,8 @@ final class RunWatch {
   }
 
   static String absence(JsonNode job, List<JsonNode> members) {
-    JsonNode requester = member(job.path("requester"), members);
     JsonNode worker = member(job.path("worker"), members);
-    // The connections of this peer say nothing about a run that it has handed over.
-    if (!requester.path("self").asBoolean(false)
-        || !job.hasNonNull("worker")
+    if (!job.hasNonNull("worker")
         || worker.path("self").asBoolean(false)
         || worker.path("connected").asBoolean(false)) {
       return "";
@@ -327,11 +317,6 @@ final class RunWatch {
   }
 
   private void act() throws IOException {
-    if (!run.home.isEmpty() && !isFinal() && !run.home.equals(job.path("requester").asString(""))) {
-      new RunStarter(terminal, peer, status).handOver(run);
-      return;
-    }
-    run.home = "";
     if (run.items.isSweep()) {
       if (sweep == null || !sweep.isOf(run.id)) {
         sweep = new SweepResults(terminal, peer, run);
@@ -418,11 +403,6 @@ final class RunWatch {
   }
 
   private void closeAsHopeless(JsonNode obstacles) throws IOException {
-    String home =
-        run.arguments()
-            .value(RunOption.HOME)
-            .map("\nA machine must lend both to this one and to "::concat)
-            .orElse("");
     String text = obstacles.path("text").asString() + "\n" + obstacles.path("remedy").asString();
     boolean lacksProgram = obstacles.path("lacksProgram").asBoolean();
     boolean isUnsuitable =
@@ -437,7 +417,7 @@ final class RunWatch {
     }
     run.close(
         lacksProgram ? RunRecord.NOT_FOUND : RunRecord.FAILED,
-        run + " cannot start: " + text + (advice.isEmpty() ? "" : "\n" + advice) + home);
+        run + " cannot start: " + text + (advice.isEmpty() ? "" : "\n" + advice));
   }
 
   private void cancel(StopSignal signal) throws IOException {

@@ -417,7 +417,7 @@ final class SweepResults implements SweepMerge.Contents {
     state = state == null ? peer.call("GET", run.path()) : state;
     List<String> known = sources.get(worker);
     if (known == null) {
-      known = JobResult.sources(run, state, worker);
+      known = JobResult.sources(state, worker);
       sources.put(worker, known);
     }
     return known;

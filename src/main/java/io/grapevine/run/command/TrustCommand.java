@@ -56,12 +56,9 @@ record TrustCommand(Terminal terminal, PeerClient peer, Function<String, Optiona
     JsonNode lenders = peer.call("GET", LENDERS);
     List<String> trusted = new ArrayList<>(Json.strings(lenders.path("trusted")));
     boolean isOnAll = EveryMachine.isAskedBy(run);
-    for (RunOption option :
-        isOnAll ? List.<RunOption>of() : List.of(RunOption.ON, RunOption.HOME)) {
-      for (String names : run.all(option)) {
-        for (String name : names.split(",", -1)) {
-          requireTrusted(name, trusted);
-        }
+    for (String names : isOnAll ? List.<String>of() : run.all(RunOption.ON)) {
+      for (String name : names.split(",", -1)) {
+        requireTrusted(name, trusted);
       }
     }
     if (isOnAll || !run.has(RunOption.ON)) {

@@ -1,7 +1,6 @@
 package io.grapevine.run.worker;
 
 import io.grapevine.coordination.Finding;
-import io.grapevine.job.Client;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.SecretFile;
 import io.grapevine.libp2p.peer.PeerId;
@@ -379,12 +378,8 @@ public final class Lending {
     return terms.to().contains(peer);
   }
 
-  /** A job can be handed over, so each peer that had it needs the consent as well. */
+  /** Whether the machine is lent to the requester of a job, and the job names its client. */
   boolean allows(JobContext job) {
-    return isLentTo(job.requester())
-        && job.submitter()
-            .map(Client::peers)
-            .filter(all -> !all.isEmpty() && all.stream().allMatch(this::isLentTo))
-            .isPresent();
+    return isLentTo(job.requester()) && job.submitter().isPresent();
   }
 }

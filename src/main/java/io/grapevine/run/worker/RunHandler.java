@@ -286,9 +286,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     if (valueOf(Cleanup.ATTRIBUTE, wanted).isPresent()) {
       return new Readiness(null, Attributes.of(Map.of(Cleanup.ATTRIBUTE, "true")));
     }
-    return lack(wanted)
-        .or(this::obstacle)
-        .orElseGet(() -> new Readiness(null, attributes(wanted, requester)));
+    return lack(wanted).or(this::obstacle).orElseGet(() -> new Readiness(null, attributes(wanted)));
   }
 
   private Optional<Readiness> obstacle() {
@@ -300,10 +298,8 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
         : Optional.empty();
   }
 
-  /** By {@code requester}, a job that is handed over can wait until its new peer has it. */
-  private Attributes attributes(Requirements wanted, PeerId requester) {
+  private Attributes attributes(Requirements wanted) {
     Map<String, String> values = new HashMap<>();
-    values.put("requester", requester.toString());
     values.put("gpus", Integer.toString(machine.gpus().count()));
     values.put(RunPayload.CONTAINERS, Boolean.toString(machine.lending().engine().isPresent()));
     valueOf(RunPayload.PROGRAM, wanted).ifPresent(name -> values.put(RunPayload.PROGRAM, name));

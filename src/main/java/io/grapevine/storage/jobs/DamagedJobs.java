@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Ends unfinished jobs whose history is damaged. Such a job must not continue from the events that
  * are left, because a lost one may have been an award. It must not stay unfinished either, because
- * clients, hand-overs and the retention would wait for it for ever.
+ * clients and the retention would wait for it for ever.
  */
 final class DamagedJobs {
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);

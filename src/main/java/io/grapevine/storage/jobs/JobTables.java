@@ -7,7 +7,6 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQuery.Scope;
 import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.KeyClaim;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
@@ -46,10 +45,6 @@ final class JobTables {
   static final int PAYLOAD = 0;
   static final int RESULT = 1;
 
-  private static final String INSERT_KEY =
-      "INSERT INTO job_keys (name, fingerprint, job, tag, seal) VALUES (?, ?, ?, ?, ?)"
-          + " ON CONFLICT (name)";
-
   private static final List<String> DELETES =
       List.of(
           "DELETE FROM jobs WHERE id = ?",
@@ -58,6 +53,7 @@ final class JobTables {
           "DELETE FROM job_events WHERE job = ?",
           "DELETE FROM job_contents WHERE job = ?",
           "DELETE FROM job_keys WHERE job = ?",
+          "DELETE FROM job_cancellations WHERE job = ?",
           "DELETE FROM callbacks WHERE job = ?");
 
   private final PeerId self;
@@ -85,9 +81,12 @@ final class JobTables {
     byte[] id = Columns.id(event.job());
     if (key != null) {
       batch.addRequired(
-          INSERT_KEY + " DO UPDATE SET job = excluded.job WHERE job_keys.job = excluded.job",
+          "INSERT INTO job_keys (name, fingerprint, job) VALUES (?, ?, ?) ON CONFLICT (name)"
+              + " DO UPDATE SET job = excluded.job WHERE job_keys.job = excluded.job",
           KeyTakenException::new,
-          row(key, id));
+          key.value(),
+          key.fingerprint().toBytes(),
+          id);
     }
 
     JobId parent = event.spec().batch();
@@ -123,22 +122,6 @@ final class JobTables {
     }
     insertEvent(batch, event.job(), 0, encoded);
     insertContent(batch, event.job(), PAYLOAD, payload);
-  }
-
-  /** Adds the key of a job that another requester accepted, unless a job has it here. */
-  static void insertKeyIfFree(WriteBatch batch, JobId job, JobJournal.Key key) throws SQLException {
-    batch.add(INSERT_KEY + " DO NOTHING", row(key, Columns.id(job)));
-  }
-
-  private static @Nullable Object[] row(JobJournal.Key key, byte[] job) {
-    KeyClaim claim = key.claim();
-    return new @Nullable Object[] {
-      key.value(),
-      key.fingerprint().toBytes(),
-      job,
-      claim == null ? null : claim.tag().toBytes(),
-      claim == null ? null : claim.seal().toBytes()
-    };
   }
 
   /** Adds an entry to a history; fails if another one has its place. */
@@ -381,6 +364,11 @@ final class JobTables {
   /** Unfinished jobs of this requester, the oldest first. */
   List<JobId> unfinished() {
     return ids(unfinishedOfSelf(), "ORDER BY id");
+  }
+
+  /** Those of them that are not shares of a batch. */
+  List<JobId> open() {
+    return ids(unfinishedOfSelf().and("coalesce(batch, id) = id"), "ORDER BY id");
   }
 
   /** Whether this is an unfinished job of this requester. */

@@ -5,7 +5,10 @@ import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.storage.jobs.JobTables.KeyTakenException;
 import io.grapevine.storage.sql.StoreException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.springframework.dao.DataAccessException;
@@ -41,6 +44,19 @@ final class JournalFailures {
       throw new JournalException(
           "the store cannot be read: " + unreachable.getMostSpecificCause().getMessage(),
           unreachable);
+    }
+  }
+
+  /**
+   * Waits for a write. After the limit the write goes on, but the caller no longer waits.
+   *
+   * @throws JournalException if it has failed, or is not durable in time
+   */
+  static void await(CompletableFuture<Void> write, Duration limit) {
+    try {
+      write.copy().orTimeout(limit.toNanos(), TimeUnit.NANOSECONDS).join();
+    } catch (CompletionException failed) {
+      throw journalException(failed);
     }
   }
 }

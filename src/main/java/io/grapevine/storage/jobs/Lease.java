@@ -7,6 +7,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.jobs.Owners.Gone;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
+import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.SQLException;
@@ -18,7 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -44,13 +45,19 @@ import org.slf4j.LoggerFactory;
  * jobs, registers with a new epoch, and continues those that no other requester has claimed.
  *
  * <p>B waits for a second look because after an outage of the database <em>all</em> leases have
- * expired. A living requester renews its lease between the two looks, and keeps its jobs.
+ * expired. A living requester renews its lease between the two looks, and keeps its jobs. A
+ * requester that stops in order ends its epoch itself and sends a {@link #HINT}, so the others need
+ * no second look and do not wait for their next tick.
  *
  * <p>One platform thread does the renewals and the take-overs, and calls the {@link Ownership}.
  * {@link Owners} has the SQL.
  */
 final class Lease implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Lease.class);
+
+  /** The notification that makes the other requesters look for jobs and cancellations at once. */
+  static final String HINT = "owners";
+
   private static final int TICKS_PER_LEASE = 3;
 
   /** Without other requesters, a renewal only shows that the store works, and costs an fsync. */
@@ -63,6 +70,7 @@ final class Lease implements AutoCloseable {
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(60);
 
   private final PeerId self;
+  private final Database database;
   private final GroupWriter writer;
   private final Owners owners;
   private final JobTables tables;
@@ -71,13 +79,18 @@ final class Lease implements AutoCloseable {
   private final Duration tick;
   private final boolean mayBeShared;
   private final AtomicBoolean lost = new AtomicBoolean();
-  private final CountDownLatch closed = new CountDownLatch(1);
-  private final Map<String, Gone> suspects = new HashMap<>();
+  private final Semaphore wakeUps = new Semaphore(0);
+
+  /**
+   * The expired leases of others, with the {@link System#nanoTime} at which each was first seen.
+   */
+  private final Map<Gone, Long> suspects = new HashMap<>();
 
   /** Jobs whose claim was written, though perhaps not committed, and that are not resumed yet. */
   private final Set<JobId> candidates = ConcurrentHashMap.newKeySet();
 
   private volatile long epoch;
+  private volatile boolean isClosed;
 
   /** Whether no other requester can take over jobs of this one, or has left any to it. */
   private volatile boolean isAlone;
@@ -96,6 +109,7 @@ final class Lease implements AutoCloseable {
       Function<JobId, List<JobEvent>> loader,
       Runnable onLoss) {
     this.self = self;
+    this.database = database;
     this.writer = database.writer();
     this.owners = new Owners(self, database.dialect(), config.lease());
     this.mayBeShared = config.mayBeShared();
@@ -110,8 +124,29 @@ final class Lease implements AutoCloseable {
     write(batch -> epoch = owners.register(batch, false));
   }
 
+  /** See {@link SqlJobJournal#requireOneNetwork}. */
+  void requireOneNetwork(List<String> networkKeys) {
+    write(batch -> owners.recordNetwork(batch, networkKeys));
+    List<String> strangers = owners.inOtherNetworks(database.reads(), networkKeys);
+    if (!strangers.isEmpty()) {
+      throw new StoreException(
+          ("The store %s is in use by peer %s, which is in another network and could not continue"
+                  + " the jobs of this peer. Let both join one network, or give this peer a"
+                  + " database of its own.")
+              .formatted(database.name(), strangers.getFirst()));
+    }
+  }
+
   /** Renews the lease and notifies its owner of changes, until this is closed. */
   void keep(Ownership ownership) {
+    database
+        .notifications()
+        .subscribe(
+            hint -> {
+              if (hint.equals(HINT)) {
+                wakeUps.release();
+              }
+            });
     thread = Thread.ofPlatform().name("store-lease").daemon().start(() -> run(ownership));
   }
 
@@ -143,7 +178,6 @@ final class Lease implements AutoCloseable {
 
   private void run(Ownership ownership) {
     boolean notified = false;
-    boolean isClosed = false;
     while (!isClosed) {
       boolean more = false;
       try {
@@ -167,11 +201,18 @@ final class Lease implements AutoCloseable {
         if (!lost.get() && ownership.takesOver()) {
           more = takeOver(ownership);
         }
+        if (mayBeShared) {
+          Cancellations.pendingAt(self, database.reads())
+              .forEach(
+                  request -> ownership.cancel(request.job(), request.reason(), request.signal()));
+        }
       } catch (RuntimeException failed) {
         LOG.debug("The lease could not be renewed", failed);
       }
       try {
-        isClosed = more ? closed.getCount() == 0 : awaitTick();
+        if (!more) {
+          awaitTick();
+        }
       } catch (InterruptedException stopped) {
         Thread.currentThread().interrupt();
         return;
@@ -179,14 +220,18 @@ final class Lease implements AutoCloseable {
     }
   }
 
-  /** Waits until the next renewal is due; true if this was closed meanwhile. */
-  private boolean awaitTick() throws InterruptedException {
-    for (int ticks = 1; !closed.await(tick.toNanos(), TimeUnit.NANOSECONDS); ticks++) {
-      if (!isAlone || lost.get() || !writer.health().works() || ticks == TICKS_PER_RENEWAL_ALONE) {
-        return false;
+  /** Waits until the next renewal is due, a hint has come, or this is closed. */
+  private void awaitTick() throws InterruptedException {
+    int ticks = 0;
+    while (!wakeUps.tryAcquire(tick.toNanos(), TimeUnit.NANOSECONDS)) {
+      if (!isAlone
+          || lost.get()
+          || !writer.health().works()
+          || ++ticks == TICKS_PER_RENEWAL_ALONE) {
+        break;
       }
     }
-    return true;
+    wakeUps.drainPermits();
   }
 
   private void renew() {
@@ -226,13 +271,12 @@ final class Lease implements AutoCloseable {
           gone.clear();
           gone.addAll(owners.gone(batch));
         });
-    Map<String, Gone> earlier = new HashMap<>(suspects);
-    suspects.clear();
+    suspects.keySet().retainAll(gone);
     boolean more = false;
     for (Gone other : gone) {
-      suspects.put(other.peer(), other);
       if (!other.isFenced()) {
-        if (!other.equals(earlier.get(other.peer()))) {
+        long since = suspects.computeIfAbsent(other, _ -> System.nanoTime());
+        if (System.nanoTime() - since < tick.toNanos()) {
           continue;
         }
         LOG.info(
@@ -248,10 +292,7 @@ final class Lease implements AutoCloseable {
   private boolean takeOver(String peer, Ownership ownership, long end) {
     int claims = 0;
     boolean more = true;
-    while (more
-        && claims < CLAIMS_PER_TICK
-        && closed.getCount() > 0
-        && System.nanoTime() - end < 0) {
+    while (more && claims < CLAIMS_PER_TICK && !isClosed && System.nanoTime() - end < 0) {
       more = claim(peer, ownership);
       claims += more ? 1 : 0;
     }
@@ -303,7 +344,8 @@ final class Lease implements AutoCloseable {
   /** Releases the lease, so that others can take over the unfinished jobs at once. */
   @Override
   public void close() {
-    closed.countDown();
+    isClosed = true;
+    wakeUps.release();
     try {
       Thread running = thread;
       if (running != null) {
@@ -314,6 +356,7 @@ final class Lease implements AutoCloseable {
           .submit(batch -> owners.release(batch, current))
           .orTimeout(CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
           .join();
+      database.notifications().publish(HINT);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     } catch (CompletionException unreachable) {

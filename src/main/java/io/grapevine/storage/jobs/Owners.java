@@ -7,8 +7,11 @@ import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
  * The table of requesters and their leases. A requester that registers gets a new epoch. Its writes
@@ -89,10 +92,32 @@ final class Owners {
         epoch);
   }
 
-  /** Ends the lease, so that others can claim the unfinished jobs at once. */
+  /** Ends the epoch and the lease, so that others can claim the unfinished jobs at once. */
   void release(WriteBatch batch, long epoch) throws SQLException {
     batch.add(
-        "UPDATE owners SET lease_until = 0 WHERE peer = ? AND epoch = ?", self.toString(), epoch);
+        "UPDATE owners SET lease_until = 0, fenced = 1 WHERE peer = ? AND epoch = ?",
+        self.toString(),
+        epoch);
+  }
+
+  void recordNetwork(WriteBatch batch, List<String> keys) throws SQLException {
+    batch.add(
+        "UPDATE owners SET network = ? WHERE peer = ?", String.join(" ", keys), self.toString());
+  }
+
+  /** The living peers that have none of these network keys. Peers without any key fit together. */
+  List<String> inOtherNetworks(JdbcClient reads, List<String> keys) {
+    List<String> own = keys.isEmpty() ? List.of("") : keys;
+    return reads
+        .sql(
+            "SELECT peer, network FROM owners WHERE network IS NOT NULL AND lease_until > "
+                + dialect.nowMillis())
+        .query((row, _) -> Map.entry(row.getString(1), List.of(row.getString(2).split(" ", -1))))
+        .list()
+        .stream()
+        .filter(peer -> Collections.disjoint(own, peer.getValue()))
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
   /** Ends the epoch of another requester, unless it renewed its lease since. */

@@ -1,7 +1,6 @@
 package io.grapevine.storage.jobs;
 
 import io.grapevine.job.Bytes;
-import io.grapevine.job.Client;
 import io.grapevine.job.JobId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
@@ -12,9 +11,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -31,8 +28,8 @@ import org.springframework.jdbc.core.simple.JdbcClient;
  * writes do not wait long. The shares of a batch count as jobs, but are deleted only with their
  * batch, since its results are read from them. A job stays as long as its callback is pending.
  * Above a limit, the oldest jobs of the client that has the most go first, so that one client
- * cannot push out the results of the others. All clients of one other member count as one.
- * Requesters that share a database each apply their own limits to all jobs.
+ * cannot push out the results of the others. Requesters that share a database each apply their own
+ * limits to all jobs.
  */
 final class Retention implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
@@ -105,13 +102,6 @@ final class Retention implements AutoCloseable {
     do {
       deleted = deleteWhole(oldest("finished_at < ?", Long.MAX_VALUE, oldest, JOBS_PER_WRITE));
     } while (deleted.jobs() > 0 && !thread.isShutdown());
-    // A hand-over sends shares before their batch. If it broke off, they are orphans.
-    delete(
-        finished(
-            "finished_at < ? AND batch IS NOT NULL"
-                + " AND NOT EXISTS (SELECT 1 FROM jobs whole WHERE whole.id = jobs.batch) LIMIT ?",
-            oldest,
-            JOBS_PER_WRITE));
     deleteSurplus();
     database.contents().deleteUnused(() -> !thread.isShutdown());
     shrinkFile();
@@ -143,8 +133,9 @@ final class Retention implements AutoCloseable {
     while ((kept.jobs() > config.keptMax() || kept.bytes() > config.keptBytesMax())
         && !accounts.isEmpty()
         && !thread.isShutdown()) {
+      ToLongFunction<Size> measure = kept.jobs() > config.keptMax() ? Size::jobs : Size::bytes;
       Account account =
-          largest(accounts, kept.jobs() > config.keptMax() ? Size::jobs : Size::bytes);
+          Collections.max(accounts, Comparator.comparingLong(one -> measure.applyAsLong(one.size)));
       long most = Math.clamp(kept.jobs() - config.keptMax(), 1, JOBS_PER_WRITE);
       List<Finished> jobs =
           oldest("client = ? AND finished_at >= ?", spared, account.client, account.oldest, most);
@@ -173,16 +164,6 @@ final class Retention implements AutoCloseable {
                 (row, number) ->
                     new Account(row.getString(1), new Size(row.getLong(2), row.getLong(3))))
             .list());
-  }
-
-  /** The largest account of the largest holder. */
-  private static Account largest(List<Account> accounts, ToLongFunction<Size> measure) {
-    Map<String, Long> ofHolders = new HashMap<>();
-    accounts.forEach(one -> ofHolders.merge(one.holder, measure.applyAsLong(one.size), Long::sum));
-    return Collections.max(
-        accounts,
-        Comparator.<Account>comparingLong(one -> ofHolders.getOrDefault(one.holder, 0L))
-            .thenComparingLong(one -> measure.applyAsLong(one.size)));
   }
 
   /**
@@ -299,11 +280,6 @@ final class Retention implements AutoCloseable {
   private static final class Account {
     final String client;
 
-    /**
-     * The client, or the member that has handed its jobs over, since that one chooses the names.
-     */
-    final String holder;
-
     Size size;
 
     /** Earlier jobs are deleted, so the next query need not pass those of other clients again. */
@@ -311,7 +287,6 @@ final class Retention implements AutoCloseable {
 
     Account(String client, Size size) {
       this.client = client;
-      this.holder = Client.handedOverBy(client).map(other -> "@" + other.peer()).orElse(client);
       this.size = size;
     }
   }

@@ -1,72 +1,156 @@
 package io.grapevine.storage.jobs;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.Content;
+import io.grapevine.job.DamagedDataException;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.GroupWriter;
+import io.grapevine.storage.sql.Write;
+import io.grapevine.storage.sql.WriteBatch;
+import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Replaces the payloads of finished jobs by their form without secrets. */
-final class SecretEraser {
+/**
+ * Replaces the payloads of finished jobs by their form without secrets.
+ *
+ * <p>A job that may have secrets is marked in the transaction that stores it, and the mark changes
+ * only together with the payload. So if a crash or an outage of the database prevents an erasure, a
+ * later pass makes up for it, also at another requester on the same store.
+ */
+final class SecretEraser implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SecretEraser.class);
-
-  /** Payloads whose writes wait for one commit. */
-  private static final int AT_ONCE = 100;
+  private static final Duration INTERVAL = Duration.ofSeconds(30);
+  private static final int JOBS_PER_PASS = 100;
 
   private final Database database;
   private final JobTables tables;
   private final WorkCatalog catalog;
+  private final Semaphore wakeUps = new Semaphore(0);
+  private volatile boolean isClosed;
 
-  SecretEraser(Database database, JobTables tables, WorkCatalog catalog) {
+  private SecretEraser(Database database, JobTables tables, WorkCatalog catalog) {
     this.database = database;
     this.tables = tables;
     this.catalog = catalog;
   }
 
-  /** Does not block. A share waits for its batch, which may run its items again. */
+  /** Starts an eraser, which first does what an earlier process has left undone. */
+  static SecretEraser start(Database database, JobTables tables, WorkCatalog catalog) {
+    SecretEraser eraser = new SecretEraser(database, tables, catalog);
+    // The last process may have died before it truncated SQLite's write-ahead log.
+    var _ = database.writer().submitErasure(_ -> {}, 0);
+    Thread.ofPlatform().name("store-eraser").daemon().start(eraser::run);
+    return eraser;
+  }
+
+  /** Marks a job that is being inserted. */
+  void submitted(WriteBatch batch, JobSpec job) throws SQLException {
+    if (catalog.hasSecrets(job.type())) {
+      batch.add("UPDATE jobs SET secrets = 'STORED' WHERE id = ?", (Object) Columns.id(job.id()));
+    }
+  }
+
+  /** Does not block. */
   void finished(JobSpec job) {
-    if (catalog.hasSecrets(job.type()) && (job.batch() == null || job.isBatch())) {
-      Thread.ofPlatform().name("store-eraser").daemon().start(() -> erase(job.id(), job.type()));
+    if (catalog.hasSecrets(job.type())) {
+      wakeUps.release();
     }
   }
 
-  private void erase(JobId job, WorkType type) {
+  private void run() {
     try {
-      List<JobId> ids =
-          database
-              .reads()
-              .sql("SELECT id FROM jobs WHERE id = ? OR batch = ?")
-              .params(Columns.id(job), Columns.id(job))
-              .query((row, _) -> Columns.job(row.getBytes(1)))
-              .list();
-      for (int from = 0; from < ids.size(); from += AT_ONCE) {
-        ids.subList(from, Math.min(ids.size(), from + AT_ONCE)).stream()
-            .map(id -> replace(id, type))
-            .toList()
-            .forEach(CompletableFuture::join);
+      while (!isClosed) {
+        wakeUps.drainPermits();
+        try {
+          eraseAll();
+        } catch (RuntimeException failed) {
+          // The exception may quote a payload.
+          LOG.debug("The secrets of finished jobs cannot be erased now: {}", failed.getClass());
+        }
+        var _ = wakeUps.tryAcquire(INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
       }
-    } catch (RuntimeException failed) {
-      // The exception may quote the payload.
-      LOG.warn("The secrets of job {} could not be erased. They go when the job is deleted.", job);
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
     }
   }
 
-  private CompletableFuture<Void> replace(JobId id, WorkType type) {
-    Content payload = tables.content(id, JobTables.PAYLOAD).orElseThrow();
-    Content hidden = catalog.withoutSecrets(type, payload);
-    if (hidden.digest().equals(payload.digest())) {
-      return CompletableFuture.completedFuture(null);
+  private void eraseAll() {
+    for (WorkTypeDescription each : catalog.all()) {
+      WorkType type = each.type();
+      boolean mayHaveMore = catalog.hasSecrets(type);
+      while (mayHaveMore && !isClosed) {
+        List<JobId> jobs = due(type);
+        jobs.stream().map(job -> erase(job, type)).toList().forEach(CompletableFuture::join);
+        mayHaveMore = jobs.size() == JOBS_PER_PASS;
+      }
+    }
+  }
+
+  /** A share waits for the end of its batch, which may run its items again. */
+  private List<JobId> due(WorkType type) {
+    return database
+        .reads()
+        .sql(
+            "SELECT id FROM jobs WHERE secrets = 'STORED' AND outcome IS NOT NULL AND type = ?"
+                + " AND NOT EXISTS (SELECT 1 FROM jobs whole"
+                + " WHERE whole.id = jobs.batch AND whole.outcome IS NULL) LIMIT ?")
+        .params(type.name(), JOBS_PER_PASS)
+        .query((row, _) -> Columns.job(row.getBytes(1)))
+        .list();
+  }
+
+  private CompletableFuture<Void> erase(JobId job, WorkType type) {
+    Content payload = tables.content(job, JobTables.PAYLOAD).orElse(null);
+    Content hidden = payload == null ? null : withoutSecrets(type, payload);
+    if (payload == null || hidden == null || hidden.digest().equals(payload.digest())) {
+      return database.writer().submit(batch -> mark(batch, job, null), 0, GroupWriter.LAZY);
     }
     Content stored = database.contents().write(hidden, () -> true).join();
-    return database
-        .writer()
-        .submitErasure(
-            batch -> tables.replacePayload(batch, id, stored), stored.bytes().heapSize());
+    Write erasure =
+        batch -> {
+          tables.replacePayload(batch, job, stored);
+          mark(batch, job, "ERASED");
+        };
+    return database.writer().submitErasure(erasure, stored.bytes().heapSize());
+  }
+
+  /** A damaged payload cannot be searched for its secrets, so all of it is erased. */
+  private Content withoutSecrets(WorkType type, Content payload) {
+    try {
+      return catalog.withoutSecrets(type, payload);
+    } catch (RuntimeException unreadable) {
+      if (!DamagedDataException.isCauseOf(unreadable)) {
+        throw unreadable;
+      }
+      return Content.of(Content.JSON, "null".getBytes(UTF_8));
+    }
+  }
+
+  private static void mark(WriteBatch batch, JobId job, @Nullable String secrets)
+      throws SQLException {
+    batch.add(
+        "UPDATE jobs SET secrets = ? WHERE id = ? AND secrets = 'STORED'",
+        secrets,
+        Columns.id(job));
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    wakeUps.release();
   }
 }

@@ -58,6 +58,15 @@ final class SqlCallbackOutbox implements CallbackOutbox {
     this.self = self;
     this.database = database;
     this.tables = tables;
+    // A requester that has stopped leaves its callbacks to the others.
+    database
+        .notifications()
+        .subscribe(
+            hint -> {
+              if (hint.equals(Lease.HINT)) {
+                added();
+              }
+            });
   }
 
   /** Adds the callback of a finished job. Call {@link #added} after the commit. */

@@ -5,19 +5,17 @@ import static io.grapevine.storage.jobs.JournalFailures.journalException;
 import static io.grapevine.storage.jobs.JournalFailures.read;
 
 import io.grapevine.coordination.CallbackOutbox;
-import io.grapevine.coordination.HandOverStore;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.KeyClaim;
+import io.grapevine.coordination.SharedStore;
 import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
-import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -44,7 +42,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -93,7 +90,7 @@ public final class SqlJobJournal implements JobJournal {
   private final Retention retention;
   private final boolean isDurable;
   private final SqlCallbackOutbox callbacks;
-  private final SqlHandOverStore handOvers;
+  private final SharedStore shared;
   private final DamagedJobs damagedJobs;
   private final SpeculativeJobs speculative;
   private final InstantSource clock;
@@ -109,9 +106,6 @@ public final class SqlJobJournal implements JobJournal {
    */
   private final Map<String, CompletableFuture<Void>> keys = new ConcurrentHashMap<>();
 
-  /** The claims of those keys by their tags. A write can outlast the request that began it. */
-  private final Map<Digest, KeyClaim> claims = new ConcurrentHashMap<>();
-
   private volatile @Nullable SecretEraser eraser;
 
   private SqlJobJournal(PeerId self, Database database, JournalConfig config, InstantSource clock) {
@@ -123,7 +117,10 @@ public final class SqlJobJournal implements JobJournal {
     this.retention = new Retention(database, config, clock, this::forget);
     this.isDurable = database.isDurable();
     this.callbacks = new SqlCallbackOutbox(self, database, tables);
-    this.handOvers = new SqlHandOverStore(self, database, this, tables, callbacks, lease, clock);
+    this.shared =
+        config.mayBeShared()
+            ? new SqlSharedStore(self, database, unfinished::containsKey)
+            : SharedStore.NONE;
     this.damagedJobs = new DamagedJobs(self, writer, tables, callbacks, lease);
     this.speculative = new SpeculativeJobs(writer);
     this.clock = clock;
@@ -143,9 +140,21 @@ public final class SqlJobJournal implements JobJournal {
     return journal;
   }
 
+  /**
+   * Checks that this peer can reach the same workers as the others that use the store now.
+   *
+   * @param networkKeys the fingerprints of this peer's network keys
+   * @throws StoreException if a peer with a current lease has none of them
+   */
+  public void requireOneNetwork(List<String> networkKeys) {
+    if (shared != SharedStore.NONE) {
+      lease.requireOneNetwork(networkKeys);
+    }
+  }
+
   /** From now on, jobs that finish lose the secrets that the catalog finds in their payloads. */
   public void eraseSecrets(WorkCatalog catalog) {
-    eraser = new SecretEraser(database, tables, catalog);
+    eraser = SecretEraser.start(database, tables, catalog);
   }
 
   @Override
@@ -165,15 +174,12 @@ public final class SqlJobJournal implements JobJournal {
     }
     CompletableFuture<Void> done = new CompletableFuture<>();
     CompletableFuture<Void> earlier = keys.putIfAbsent(key.value(), done);
-    Optional<KeyClaim> claim = Optional.ofNullable(key.claim()).filter(_ -> earlier == null);
-    claim.ifPresent(own -> claims.put(own.tag(), own));
     CompletableFuture<Submission> admission =
         earlier != null
             ? earlier.thenCompose(_ -> CompletableFuture.failedFuture(new KeyTakenException()))
             : insert(event, key, award)
                 .whenComplete(
                     (_, _) -> {
-                      claim.ifPresent(own -> claims.remove(own.tag()));
                       keys.remove(key.value());
                       done.complete(null);
                     });
@@ -184,10 +190,6 @@ public final class SqlJobJournal implements JobJournal {
                 ? CompletableFuture.completedFuture(earlierAdmission(key))
                 : CompletableFuture.failedFuture(failure),
         Thread::startVirtualThread);
-  }
-
-  Optional<KeyClaim> unwrittenClaim(Digest tag) {
-    return Optional.ofNullable(claims.get(tag));
   }
 
   private Submission earlierAdmission(Key key) {
@@ -219,6 +221,9 @@ public final class SqlJobJournal implements JobJournal {
                       batch -> {
                         checkWritable(event.job(), job, batch);
                         tables.insert(batch, event, payload, encoded, key);
+                        if (eraser != null) {
+                          eraser.submitted(batch, event.spec());
+                        }
                         if (awarded != null) {
                           addEntry(batch, job, awarded, null);
                         }
@@ -233,6 +238,7 @@ public final class SqlJobJournal implements JobJournal {
                   unfinished.remove(event.job(), job);
                   throw journalException(failure);
                 }
+                announce(event.job());
                 return new Submission.Accepted(Job.submitted(event));
               });
     }
@@ -298,29 +304,12 @@ public final class SqlJobJournal implements JobJournal {
     if (job.isBroken()) {
       throw gap(id);
     }
-    if (handOvers.isOutgoing(job.job().spec())) {
-      throw new JournalException("job " + id + " is being handed over");
-    }
     lease.fence(batch);
-  }
-
-  /** The part of this journal that hand-overs and idempotency keys across peers use. */
-  public HandOverStore handOvers() {
-    return handOvers;
   }
 
   /** The callbacks of the jobs that have ended. */
   public CallbackOutbox callbacks() {
     return callbacks;
-  }
-
-  /** Removes a job from memory that belongs to another requester now. */
-  synchronized void unload(JobId id) {
-    UnfinishedJob job = unfinished.remove(id);
-    if (job != null) {
-      job.markBroken();
-    }
-    forget(id);
   }
 
   private static JournalException gap(JobId job) {
@@ -334,6 +323,12 @@ public final class SqlJobJournal implements JobJournal {
       unfinished.remove(entry.after().id());
       concluded(entry.after());
     }
+    announce(entry.after().id());
+  }
+
+  /** Tells the other requesters on this store that the history of a job has grown. */
+  private void announce(JobId job) {
+    database.notifications().publish(job.toString());
   }
 
   /** Starts what follows the commit of an outcome. */
@@ -375,9 +370,13 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   @Override
-  public boolean isOfAnotherRequester(JobId id) {
-    return !unfinished.containsKey(id)
-        && find(id).filter(job -> !job.status().isFinal()).isPresent();
+  public SharedStore shared() {
+    return shared;
+  }
+
+  @Override
+  public List<JobId> open() {
+    return read(tables::open);
   }
 
   @Override
@@ -472,11 +471,7 @@ public final class SqlJobJournal implements JobJournal {
    * @throws JournalException if nothing can be written now
    */
   private void settle() {
-    try {
-      writer.submit(lease::outwait).orTimeout(SETTLE_LIMIT.toSeconds(), TimeUnit.SECONDS).join();
-    } catch (CompletionException unwritable) {
-      throw journalException(unwritable);
-    }
+    JournalFailures.await(writer.submit(lease::outwait), SETTLE_LIMIT);
   }
 
   /** Removes the jobs with a failed write that are over or belong to another requester. */
@@ -564,6 +559,7 @@ public final class SqlJobJournal implements JobJournal {
   /** Releases the lease. The database stays open. */
   @Override
   public void close() {
+    Optional.ofNullable(eraser).ifPresent(SecretEraser::close);
     retention.close();
     lease.close();
   }

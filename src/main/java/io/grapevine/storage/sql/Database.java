@@ -37,6 +37,7 @@ public final class Database implements AutoCloseable {
   private final GroupWriter writer;
   private final HikariDataSource pool;
   private final JdbcClient reads;
+  private final Notifications notifications;
   private final LargeContents contents = new LargeContents(this);
 
   /** The lock of a file, or the connection that keeps a database in memory. */
@@ -54,6 +55,7 @@ public final class Database implements AutoCloseable {
     this.writer = new GroupWriter(dialect, name, writing, config);
     this.pool = readers(config, reading, dialect);
     this.reads = JdbcClient.create(pool);
+    this.notifications = new Notifications(dialect == Dialect.POSTGRESQL ? reading : null, writer);
     this.held = held;
   }
 
@@ -216,6 +218,11 @@ public final class Database implements AutoCloseable {
     return reads;
   }
 
+  /** Hints to and from the other processes that use this database. */
+  public Notifications notifications() {
+    return notifications;
+  }
+
   /** Payloads and results that are too large for a row. */
   public LargeContents contents() {
     return contents;
@@ -224,6 +231,7 @@ public final class Database implements AutoCloseable {
   /** Completes the writes that wait, up to a time limit, and closes the connections. */
   @Override
   public void close() {
+    notifications.close();
     writer.close();
     pool.close();
     contents.close();

@@ -9,7 +9,8 @@ CREATE TABLE owners (
   peer        TEXT    NOT NULL PRIMARY KEY,
   epoch       BIGINT  NOT NULL,
   lease_until BIGINT  NOT NULL, -- milliseconds since 1970 by this database's clock
-  fenced      INTEGER NOT NULL  -- 1 after another requester found the lease expired
+  fenced      INTEGER NOT NULL, -- 1 after it has stopped, or another requester found the lease expired
+  network     TEXT              -- the fingerprints of its network keys, separated by spaces
 );
 
 -- The columns by which jobs are searched. Everything else is in their events.
@@ -24,7 +25,9 @@ CREATE TABLE jobs (
   batch        ${bytes},          -- of which this is a share; its own id for a batch itself
   submitted_at BIGINT   NOT NULL,
   finished_at  BIGINT,
-  content_size BIGINT   NOT NULL  -- bytes of payload and result
+  content_size BIGINT   NOT NULL, -- bytes of payload and result
+  secrets      TEXT,              -- STORED while the payload may have secrets, ERASED if it had some
+  progress     TEXT               -- of an unfinished batch, as JSON, for the other requesters
 ) ${clustered};
 -- Each index costs every job in it a page write. A list reads the short rows from the newest on, so of all filters
 -- only failures get an index: they are rare, and often asked for.
@@ -32,6 +35,7 @@ CREATE INDEX jobs_unfinished ON jobs (owner, id) WHERE outcome IS NULL;
 CREATE INDEX jobs_finished ON jobs (finished_at, content_size) WHERE outcome IS NOT NULL;
 CREATE INDEX jobs_by_batch ON jobs (batch, id) WHERE batch IS NOT NULL;
 CREATE INDEX jobs_without_success ON jobs (outcome, id) WHERE outcome <> 'SUCCEEDED';
+CREATE INDEX jobs_to_erase ON jobs (type) WHERE secrets = 'STORED' AND outcome IS NOT NULL;
 
 CREATE TABLE job_labels (
   name  TEXT     NOT NULL,
@@ -71,16 +75,21 @@ CREATE TABLE job_contents (
 );
 CREATE INDEX job_contents_by_large ON job_contents (large) WHERE large IS NOT NULL;
 
--- Idempotency keys. Tag and seal are what other peers may learn of a key; an open network has neither.
+-- Idempotency keys.
 CREATE TABLE job_keys (
   name        TEXT     NOT NULL PRIMARY KEY,
   fingerprint ${bytes} NOT NULL,
-  job         ${bytes} NOT NULL,
-  tag         ${bytes},
-  seal        ${bytes}
+  job         ${bytes} NOT NULL
 ) ${clustered};
 CREATE INDEX job_keys_by_job ON job_keys (job);
-CREATE INDEX job_keys_by_tag ON job_keys (tag);
+
+-- Cancellations that one requester has accepted for the jobs of another.
+CREATE TABLE job_cancellations (
+  job    ${bytes} NOT NULL,
+  signal TEXT     NOT NULL, -- empty to end the job at once
+  reason TEXT     NOT NULL,
+  PRIMARY KEY (job, signal)
+) ${clustered};
 
 -- The outbox of callbacks. A row is written together with the outcome of a job that has a callback.
 CREATE TABLE callbacks (
@@ -109,28 +118,6 @@ CREATE TABLE content_parts (
   checksum BIGINT   NOT NULL, -- CRC-32C of the content's digest and size, the place and the part
   part     ${bytes} NOT NULL, -- 131 072 bytes, except for the last
   PRIMARY KEY (content, place)
-);
-
--- Hand-overs ---------------------------------------------------------------------------------------------------------
-
--- Jobs and batches that were sent to a successor whose verdict is not known yet. Their owner is the successor.
-CREATE TABLE outgoing_jobs (
-  job       ${bytes} NOT NULL PRIMARY KEY,
-  sender    TEXT     NOT NULL,
-  successor TEXT     NOT NULL,
-  transfer  TEXT     NOT NULL
-) ${clustered};
-
--- The successor's verdict on each transfer of jobs. It never changes, so a sender can ask again after a crash.
-CREATE TABLE transfers (
-  id         TEXT    NOT NULL PRIMARY KEY, -- begins with the sender
-  accepted   INTEGER NOT NULL,
-  decided_at BIGINT  NOT NULL
-) ${clustered};
-
--- The signed statements in which peers name their successors.
-CREATE TABLE hand_over_statements (
-  statement ${bytes} NOT NULL PRIMARY KEY
 );
 
 -- Workers ------------------------------------------------------------------------------------------------------------
@@ -246,11 +233,11 @@ CREATE TABLE client_usage (
   PRIMARY KEY (day, client, variant, machine)
 ) ${clustered};
 
--- The peers that have HTTP keys of the owner, so that it knows after a restart whose jobs its lists lack.
-CREATE TABLE replicas (
-  owner      TEXT   NOT NULL,
-  peer       TEXT   NOT NULL,
-  proofs     TEXT   NOT NULL, -- one HMAC in hexadecimal for each common key, separated by spaces
-  expires_at BIGINT NOT NULL,
-  PRIMARY KEY (owner, peer)
+-- The tokens and one-time links with which browsers log in. A row reveals neither the token nor the key.
+CREATE TABLE login_tokens (
+  id         TEXT   NOT NULL PRIMARY KEY, -- SHA-256 of the token
+  seal       TEXT   NOT NULL,             -- SHA-256 of the token together with the key that it stands for
+  client     TEXT   NOT NULL,
+  login      TEXT,                        -- the first token of the login from which it was derived
+  expires_at BIGINT NOT NULL
 ) ${clustered};

@@ -120,16 +120,16 @@ class PeerCommandsTest {
   }
 
   @Test
-  void uninstallHandsJobsOverBeforeItDeletesAnything() {
-    answers.put("network/leave", "{'handedOver':3}");
+  void uninstallLeavesTheNetworkBeforeItDeletesAnything() {
+    answers.put("network/leave", "{}");
 
     // The stand-in has no process, so it cannot be stopped.
-    assertThat(run("uninstall", "-y")).contains("Jobs handed over: 3", "Stop it where");
+    assertThat(run("uninstall", "-y")).contains("has left its network", "Stop it where");
     assertThat(data).isDirectory();
   }
 
   @Test
-  void uninstallWarnsOfJobsThatCannotBeHandedOver() {
+  void uninstallWarnsOfUnfinishedJobs() {
     answers.put("jobs", "{'items':[{}]}");
 
     assertThat(run("uninstall", "-y")).contains("unfinished jobs will be lost");

@@ -6,11 +6,9 @@ import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.FilesArrivingException;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
@@ -37,9 +35,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,8 +56,6 @@ class JobFilesTest extends NoFiles implements WorkCatalog {
   private final Map<Object, PeerId> readers = new ConcurrentHashMap<>();
   private final Map<PeerId, Digest> accepted = new ConcurrentHashMap<>();
   private final Map<PeerId, Digest> shown = new ConcurrentHashMap<>();
-  private final CountDownLatch arrived = new CountDownLatch(1);
-  private final AtomicInteger fetches = new AtomicInteger();
   @TempDir private Path folder;
 
   @Test
@@ -117,20 +110,6 @@ class JobFilesTest extends NoFiles implements WorkCatalog {
     assertThat(shown).containsExactly(entry(peer(2), accepted.get(attempt.requester())));
   }
 
-  @Test
-  @Tag("slow")
-  void successorRefusesAJobUntilOneTransferHasBroughtItsTrees() {
-    assertThatThrownBy(() -> files.fetchForHandOver(List.of(JOB), peer(1)))
-        .isInstanceOf(FilesArrivingException.class);
-
-    arrived.countDown();
-
-    await()
-        .ignoreException(FilesArrivingException.class)
-        .until(() -> files.fetchForHandOver(List.of(JOB), peer(1)).isEmpty());
-    assertThat(fetches).hasValue(1);
-  }
-
   @Override
   public BlockStore store() {
     return new BlockStore(folder);
@@ -139,14 +118,6 @@ class JobFilesTest extends NoFiles implements WorkCatalog {
   @Override
   public void shareTree(Object owner, BlobId tree) {
     shared.put(owner, tree);
-  }
-
-  @Override
-  public long fetch(Object owner, BlobId tree, List<PeerId> sources, Listener listener)
-      throws InterruptedException {
-    fetches.incrementAndGet();
-    arrived.await();
-    return 0;
   }
 
   @Override

@@ -101,17 +101,6 @@ class RequestAdmissionTest {
   }
 
   @Test
-  void handOversOfOneMemberGetHalfOfTheQueue() {
-    int half = (CONFIG.queue().activeMax() + CONFIG.queue().queueMax()) / 2;
-
-    assertThat(admission.refusalOfOthers(List.of(), half, half)).isEmpty();
-    assertThat(admission.refusalOfOthers(List.of(), half, half + 1))
-        .get()
-        .asString()
-        .contains("of one member");
-  }
-
-  @Test
   void jobThatSavesCheckpointsGetsAllAttemptsThatThePeerAllows() {
     String keeping = "{\"model\":\"tiny\",\"keep\":true}\n";
 

@@ -226,6 +226,24 @@ class MembershipTest {
   }
 
   @Test
+  void memberLeavesOnlyWhileAnAdministratorIsConnected() throws Exception {
+    Machine anna = founder();
+    Machine bert = invited("bert", anna);
+    assertThatThrownBy(bert.membership::leave).hasMessageContaining("Start anna");
+
+    bert.connect(anna);
+    bert.membership.leave();
+
+    assertThat(anna.membership.members()).containsExactly(anna.id());
+    await().atMost(SOON).until(bert.membership::isRemoved);
+  }
+
+  @Test
+  void firstMachineCannotLeave() throws Exception {
+    assertThatThrownBy(founder().membership::leave).hasMessageContaining("first machine");
+  }
+
+  @Test
   void removedMachineComesBackByANewInvitation() throws Exception {
     Machine anna = founder();
     Machine bert = invited("bert", anna);

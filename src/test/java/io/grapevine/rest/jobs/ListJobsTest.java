@@ -21,8 +21,7 @@ class ListJobsTest extends RestTest {
 
   @Test
   void listIsEmptyAtFirst() throws Exception {
-    assertThat(get("/api/v1/jobs").body())
-        .isEqualTo("{\"items\":[],\"nextCursor\":null,\"partial\":false,\"missingReplicas\":[]}");
+    assertThat(get("/api/v1/jobs").body()).isEqualTo("{\"items\":[],\"nextCursor\":null}");
   }
 
   @Test

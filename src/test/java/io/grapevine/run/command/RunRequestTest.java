@@ -185,7 +185,7 @@ class RunRequestTest {
     "--port 80:box:80 true, from 1 to 65535",
     "--port 80 --port 80:81 true, twice",
     "--port 80 --each 1-2 echo {}, a single run",
-    "--live logs --home nas true, a single run",
+    "--live logs --each 1-2 echo {}, a single run",
     "--live *.log true, no pattern",
     "--live ../logs true, not inside the project"
   })

@@ -93,11 +93,9 @@ class TrustCommandTest extends RestTest {
   void runWithoutATerminalDecidesNothingAndFailsIfItNamesTheMachine() throws IOException {
     askBefore(null, "run", "true");
 
-    for (String option : List.of("--on", "--home")) {
-      assertThatIOException()
-          .isThrownBy(() -> askBefore(null, "run", "--yes", option, "box", "true"))
-          .withMessageEndingWith("grapevine trust box");
-    }
+    assertThatIOException()
+        .isThrownBy(() -> askBefore(null, "run", "--yes", "--on", "box", "true"))
+        .withMessageEndingWith("grapevine trust box");
     assertThat(consent.isUndecided(BOX)).isTrue();
   }
 

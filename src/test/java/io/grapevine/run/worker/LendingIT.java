@@ -8,16 +8,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.GrapevineApplication;
 import io.grapevine.config.Peer;
-import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.Submission;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
-import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.NetworkMembers;
@@ -43,7 +39,6 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -145,23 +140,6 @@ class LendingIT {
   }
 
   @Test
-  void jobOfAnotherPeerShowsOnlyOutputThatThisPeerHasFetched() throws Exception {
-    lendTo(laptop, box);
-    Content payload = Content.of(Content.JSON, JSON.writeValueAsBytes(sh("seq 5000")));
-    String client = "admin@" + peer(box).peerId();
-    var request = new JobRequest(Lending.TYPE, payload, JobOptions.builder().build(), client, null);
-    var accepted = (Submission.Accepted) peer(laptop).coordination().submit(request);
-    String job = "/api/v1/jobs/" + accepted.job().id();
-    BlobId outputs = BlobId.parse(result(job).path("outputs").asString());
-    assertThat(call(laptop, "GET", job + "/stdout", null).body()).endsWith("5000\n");
-
-    // As if the job had come finished, with a result that its sender has made up.
-    peer(laptop).files().store().keep(outputs, Instant.EPOCH, List.of());
-
-    assertThat(call(laptop, "GET", job + "/stdout", null).statusCode()).isEqualTo(404);
-  }
-
-  @Test
   void readerAtAnotherPeerGetsTheOutputButNoChannel() throws Exception {
     var request =
         Map.of(
@@ -242,8 +220,7 @@ class LendingIT {
     List<HttpResponse<String>> refused =
         List.of(
             call(laptop, "POST", "/api/v1/jobs", named),
-            call(laptop, "POST", "/api/v1/batches?worker=" + id, batch),
-            call(laptop, "PUT", kept + "/requester/" + id, null));
+            call(laptop, "POST", "/api/v1/batches?worker=" + id, batch));
 
     JsonNode job = JSON.readTree(call(laptop, "GET", kept, null).body());
     call(laptop, "POST", kept + "/cancel", null);

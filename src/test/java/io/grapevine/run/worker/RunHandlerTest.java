@@ -738,12 +738,9 @@ class RunHandlerTest {
   void peerWithoutConsentGetsNothingToRun() {
     Context direct = new Context(sh("true"));
     direct.requester = STRANGER;
-    Context handedOver = new Context(sh("true"));
-    handedOver.acceptedBy = STRANGER;
 
     assertThat(handler.readiness(Requirements.NONE, STRANGER).obstacle()).contains("not lend");
     assertThatThrownBy(() -> handler.run(direct)).hasMessageContaining("not lend");
-    assertThatThrownBy(() -> handler.run(handedOver)).hasMessageContaining("not lend");
   }
 
   @Test
@@ -1200,7 +1197,6 @@ class RunHandlerTest {
     private final AttemptId attempt = new AttemptId(new JobId(UUID.randomUUID()), 1);
     private final JsonNode payload;
     PeerId requester = LAPTOP;
-    PeerId acceptedBy = LAPTOP;
     final Map<String, ChannelHandler> channels = new ConcurrentHashMap<>();
     @Nullable JobId share;
     volatile @Nullable StopSignal signal;
@@ -1235,9 +1231,7 @@ class RunHandlerTest {
 
     @Override
     public Optional<Client> submitter() {
-      // As an heir names the client of another peer.
-      return Optional.of(
-          new Client(acceptedBy.equals(requester) ? "admin" : "admin@" + acceptedBy, requester));
+      return Optional.of(new Client("admin", requester));
     }
 
     @Override

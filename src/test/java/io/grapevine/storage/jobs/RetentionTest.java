@@ -4,7 +4,6 @@ import static io.grapevine.storage.jobs.StoredJobs.refused;
 import static io.grapevine.storage.jobs.StoredJobs.submitted;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
-import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.CallbackOutbox;
@@ -99,9 +98,9 @@ class RetentionTest {
   }
 
   @Test
-  void floodOfOneClientOrMemberPushesOutOnlyItsOwnJobs() {
+  void floodOfOneClientPushesOutOnlyItsOwnJobs() {
     for (int i = 1; i <= 10; i++) {
-      submit(i, i <= 2 ? "ann" : i <= 6 ? "mallory" : "name" + i + "@" + peer(9));
+      submit(i, i <= 2 ? "ann" : "mallory");
       journal.append(refused(i), null).join();
     }
     long each = submitted(1).spec().payload().size();
@@ -110,19 +109,17 @@ class RetentionTest {
     assertThat(apply(new JournalConfig(LONG, 8, 6 * each + 3, LEASE))).hasSize(2);
 
     assertThat(journal.find(job(1))).isPresent();
-    assertThat(journal.find(job(6))).isPresent();
+    assertThat(journal.find(job(2))).isPresent();
   }
 
   @Test
   void shareOfAClientCountsWhatCannotBeDeleted() {
     submit(1, "ann");
     submit(2, "ann");
-    submit(3, "bob@" + peer(9));
+    submit(3, "bob");
     journal.append(refused(1), null).join();
 
     assertThat(journal.bytesHeldBy("ann")).isEqualTo(submitted(2).spec().payload().size());
-    assertThat(journal.handOvers().unfinishedFrom(peer(9))).isOne();
-    assertThat(journal.handOvers().unfinishedFrom(peer(8))).isZero();
   }
 
   private void submit(int number, String client) {

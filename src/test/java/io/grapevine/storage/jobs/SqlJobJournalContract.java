@@ -14,9 +14,12 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQuery.Scope;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.UsageStore;
 import io.grapevine.coordination.UsageStore.Use;
+import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.coordination.journal.JobJournalContract;
 import io.grapevine.job.Bytes;
@@ -27,10 +30,12 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.WorkType;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.StoreException;
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.time.LocalDate;
@@ -39,6 +44,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -398,7 +404,44 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     SqlJobJournal journal = reopened();
 
     assertThat(journal.unfinished()).isEmpty();
-    assertThat(journal.handOvers().unfinished()).isEmpty();
+    assertThat(journal.open()).isEmpty();
+  }
+
+  @Test
+  void openJobsAreTheUnfinishedJobsAndBatchesWithoutTheirShares() {
+    SqlJobJournal journal = reopened();
+    for (var each :
+        List.of(submitted(1), submitted(2), StoredJobs.share(3, 3), StoredJobs.share(4, 3))) {
+      journal.admit(each, null, null).join();
+    }
+    journal.append(StoredJobs.refused(1), null).join();
+
+    assertThat(journal.open()).containsExactly(job(2), job(3));
+  }
+
+  @Test
+  void secretThatACrashHasLeftIsErasedByTheNextStart() {
+    SqlJobJournal crashed = reopened();
+    crashed.eraseSecrets(
+        new SecretPayloads(
+            _ -> {
+              throw new IllegalStateException("The process dies before it erases.");
+            }));
+    crashed.admit(submitted(1), null, null).join();
+    crashed.admit(submitted(2), null, null).join();
+    crashed.append(StoredJobs.refused(1), null).join();
+    SqlJobJournal restarted = reopened();
+    assertThat(restarted.payload(job(1))).contains(submitted(1).spec().payload());
+
+    Content hidden = JobSamples.content("hidden");
+    restarted.eraseSecrets(new SecretPayloads(_ -> hidden));
+
+    await()
+        .atMost(Duration.ofSeconds(20))
+        .untilAsserted(() -> assertThat(restarted.payload(job(1))).contains(hidden));
+    assertThat(reopened().payload(job(2)))
+        .as("the payload of an unfinished job")
+        .contains(submitted(2).spec().payload());
   }
 
   @Test
@@ -452,5 +495,28 @@ abstract class SqlJobJournalContract extends JobJournalContract {
 
   private void change(String sql, Object value) {
     database.orElseThrow().writer().submit(rows -> rows.add(sql, value)).join();
+  }
+
+  /** A catalog in which every payload has a secret. */
+  private record SecretPayloads(UnaryOperator<Content> hide) implements WorkCatalog {
+    @Override
+    public List<WorkTypeDescription> all() {
+      return List.of(new WorkTypeDescription(JobSamples.ECHO, "", "true", "1"));
+    }
+
+    @Override
+    public List<PayloadError> check(WorkType type, Content payload) {
+      return List.of();
+    }
+
+    @Override
+    public boolean hasSecrets(WorkType type) {
+      return true;
+    }
+
+    @Override
+    public Content withoutSecrets(WorkType type, Content payload) {
+      return hide.apply(payload);
+    }
   }
 }

@@ -10,11 +10,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.CallbackOutbox;
-import io.grapevine.coordination.HandOverStore;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.KeyClaim;
-import io.grapevine.job.Digest;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
@@ -27,7 +24,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -115,7 +111,7 @@ abstract class TakeOverContract {
   }
 
   @Test
-  void claimedJobIsHandedOverAgainAfterAFault() {
+  void claimedJobIsPassedToTheSchedulerAgainAfterAFault() {
     requester(1).admit(submitted(1), null, null).join();
     Successor successor =
         new Successor() {
@@ -156,42 +152,6 @@ abstract class TakeOverContract {
     assertThat(slow.health()).isEqualTo(JobJournal.Health.FINE);
     quick.append(refused(1), null).join();
     assertThat(slow.find(job(1)).orElseThrow().status()).isEqualTo(JobStatus.REFUSED);
-  }
-
-  @Test
-  void jobThatWasSentToASuccessorStaysGivenUpAfterARestartUntilItIsTakenBack() {
-    SqlJobJournal sender = requester(1);
-    sender.admit(submitted(1), null, null).join();
-    var transfer = new HandOverStore.Transfer(new UUID(0, 1), peer(9), List.of(job(1)));
-    sender.handOvers().send(transfer);
-    assertThatThrownBy(() -> sender.append(refused(1), null).join())
-        .hasCauseInstanceOf(JournalException.class);
-
-    SqlJobJournal restarted = requester(1);
-    assertThat(restarted.unfinished()).isEmpty();
-    assertThat(restarted.handOvers().unsettled()).containsExactly(transfer);
-    assertThat(restarted.handOvers().takeBack(transfer)).containsExactly(List.of(submitted(1)));
-    restarted.append(refused(1), null).join();
-  }
-
-  @Test
-  void verdictOnATransferNeverChanges() {
-    HandOverStore successor = requester(1).handOvers();
-    KeyClaim claim = new KeyClaim(Digest.of(new byte[1]), job(1), Digest.of(new byte[2]));
-    var key = new JobJournal.Key("key", claim.seal(), claim);
-    var jobs = List.of(new HandOverStore.WholeJob(List.of(submitted(1)), null, key, null));
-    UUID late = new UUID(0, 1);
-    UUID prompt = new UUID(0, 2);
-
-    assertThat(successor.settle(peer(9), late)).isFalse();
-    assertThat(successor.accept(peer(9), late, jobs)).isEmpty();
-    assertThat(successor.has(job(1))).isFalse();
-
-    assertThat(successor.accept(peer(9), prompt, jobs)).hasSize(1);
-    assertThat(successor.accept(peer(9), prompt, jobs)).isEmpty();
-    assertThat(successor.settle(peer(9), prompt)).isTrue();
-    assertThat(successor.read(job(1))).contains(jobs.getFirst());
-    assertThat(successor.claims(claim.tag())).containsExactly(claim);
   }
 
   @Test

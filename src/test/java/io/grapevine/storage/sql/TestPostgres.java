@@ -25,6 +25,18 @@ public final class TestPostgres {
     return server.url(name);
   }
 
+  /** Ends the connections to a database on which {@link Notifications} listen. */
+  public static void disconnectListeners(String url) {
+    try (Connection connection = DriverManager.getConnection(url);
+        Statement statement = connection.createStatement()) {
+      statement.execute(
+          "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname ="
+              + " current_database() AND query IN ('LISTEN grapevine', 'SELECT 1')");
+    } catch (SQLException failed) {
+      throw new IllegalStateException("the PostgreSQL for tests does not work", failed);
+    }
+  }
+
   /** The server; skips the test where there can be none. */
   static PostgresServer server() {
     PostgresServer.assumeAvailable();

@@ -1,0 +1,11 @@
+package io.grapevine.config;
+
+/**
+ * Gives the secrets that sign the callbacks of each client. Only the service has this bean, because
+ * the secrets are derived from the keys of its HTTP API.
+ */
+@FunctionalInterface
+interface CallbackSecrets {
+  /** The secret as Standard Webhooks writes it. */
+  String of(String client);
+}

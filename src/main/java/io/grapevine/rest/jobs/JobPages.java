@@ -1,0 +1,42 @@
+package io.grapevine.rest.jobs;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobPage;
+import io.grapevine.coordination.JobQuery;
+import io.grapevine.job.Job;
+import io.grapevine.rest.model.PageView;
+import java.util.Objects;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.springframework.stereotype.Component;
+
+/**
+ * Reads pages of jobs or batches, a few at a time. A long page needs much processor time, and a
+ * virtual thread does not yield meanwhile, so health checks would have to wait for all of them.
+ */
+@Component
+final class JobPages {
+  private final CoordinationService service;
+  private final Semaphore readers =
+      new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
+
+  JobPages(CoordinationService service) {
+    this.service = service;
+  }
+
+  /**
+   * @param isShown narrows the page further, which may then have fewer items than its limit
+   */
+  <T> PageView<T> read(JobQuery query, Predicate<Job> isShown, Function<Job, T> view) {
+    readers.acquireUninterruptibly();
+    try {
+      JobPage page = service.journal().list(query);
+      return new PageView<>(
+          page.jobs().stream().filter(isShown).map(view).toList(),
+          Objects.toString(page.next(), null));
+    } finally {
+      readers.release();
+    }
+  }
+}

@@ -1,0 +1,90 @@
+package io.grapevine.storage.jobs;
+
+import io.grapevine.coordination.LoginStore;
+import io.grapevine.job.Digest;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Dialect;
+import io.grapevine.storage.sql.Write;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** The tokens of browsers in SQL. */
+public final class SqlLoginStore implements LoginStore {
+  private static final Duration WRITE_LIMIT = Duration.ofSeconds(10);
+
+  private final Database database;
+
+  private SqlLoginStore(Database database) {
+    this.database = database;
+  }
+
+  /**
+   * Opens the table. On SQLite the tokens end with their process: another program may have taken
+   * the port while the peer was off, and collected them from open pages.
+   */
+  public static SqlLoginStore open(Database database) {
+    SqlLoginStore logins = new SqlLoginStore(database);
+    if (database.dialect() == Dialect.SQLITE) {
+      logins.write(batch -> batch.query("DELETE FROM login_tokens RETURNING id", (_, _) -> true));
+    }
+    return logins;
+  }
+
+  @Override
+  public void add(Token token) {
+    write(
+        batch -> {
+          batch.add(
+              "INSERT INTO login_tokens VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
+              token.id().hex(),
+              token.seal().hex(),
+              token.client(),
+              token.login() == null ? null : token.login().hex(),
+              Columns.nanos(token.expiresAt()));
+          batch.add(
+              "DELETE FROM login_tokens WHERE client = ? AND id <> ? AND id NOT IN (SELECT id FROM"
+                  + " login_tokens WHERE client = ? AND id <> ? ORDER BY expires_at DESC LIMIT ?)",
+              token.client(),
+              token.id().hex(),
+              token.client(),
+              token.id().hex(),
+              PER_CLIENT_MAX - 1);
+        });
+  }
+
+  @Override
+  public Optional<Token> find(Digest id) {
+    return JournalFailures.read(
+        () ->
+            database
+                .reads()
+                .sql(
+                    "SELECT seal, client, login, expires_at FROM login_tokens WHERE id = ?"
+                        + " AND (login IS NULL OR login IN (SELECT id FROM login_tokens))")
+                .param(id.hex())
+                .query(
+                    (row, _) ->
+                        new Token(
+                            id,
+                            new Digest(row.getString(1)),
+                            row.getString(2),
+                            row.getString(3) == null ? null : new Digest(row.getString(3)),
+                            Instant.EPOCH.plusNanos(row.getLong(4))))
+                .optional());
+  }
+
+  @Override
+  public boolean remove(Digest id) {
+    AtomicBoolean isRemoved = new AtomicBoolean();
+    String sql = "DELETE FROM login_tokens WHERE id = ? RETURNING id";
+    write(batch -> isRemoved.set(!batch.query(sql, (_, _) -> true, id.hex()).isEmpty()));
+    return isRemoved.get();
+  }
+
+  private void write(Write write) {
+    JournalFailures.await(database.writer().submit(write), WRITE_LIMIT);
+  }
+}
