@@ -20,14 +20,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * One read-only copy of each file that a requester has sent by {@code --with}. Its workspaces have
+ * One read-only copy of each file that a client has sent by {@code --with}. Its workspaces have
  * hard links to them. So a data set is an ordinary directory in each workspace, at every level of
  * the sandbox, and takes its room once however many runs use it. Safe for use by many threads.
  *
- * <p>A command that makes such a file writable can change it for the runs of the same requester
- * that are under way. Later runs see that by its change time, which no command can set, and get a
- * new copy. A removed link also sets that time, and it is not stored. So a file is read once more
- * after a workspace has dropped it, and after a restart.
+ * <p>A command that makes such a file writable can change it for the runs of the same client that
+ * are under way. Later runs see that by its change time, which no command can set, and get a new
+ * copy. A removed link also sets that time, and it is not stored. So a file is read once more after
+ * a workspace has dropped it, and after a restart.
  */
 public final class SharedFiles {
   private static final String DRAFT = ".new";

@@ -3,13 +3,12 @@ package io.grapevine.run.worker;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
-import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
 import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The payload of a job that removes workspaces of its requester in place of running a command.
+ * The payload of a job that removes workspaces of its client in place of running a command.
  *
  * @param isAll whether all of its workspaces and its home go, or only those of the project
  */
@@ -27,7 +26,7 @@ record Cleanup(boolean isAll, Optional<String> project) {
         .map(scope -> new Cleanup(scope.equals("all"), json.path("project").stringValueOpt()));
   }
 
-  WorkFolders.Freed run(WorkFolders folders, PeerId requester) {
-    return isAll ? folders.removeBorrower(requester) : folders.removeProject(requester, project);
+  WorkFolders.Freed run(WorkFolders folders, String client) {
+    return isAll ? folders.removeClient(client) : folders.removeProject(client, project);
   }
 }

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * <pre>
  * /usr, /etc, ~/.local/bin, ...  the owner's programs, read-only
  * /home/alice/shop               the workspace, at the requester's path or at /sandbox/project
- * /sandbox/home                  the home of this requester, which stays between runs
+ * /sandbox/home                  the home of this client, which stays between runs
  * /tmp                           the temporary directory of the run
  * </pre>
  *

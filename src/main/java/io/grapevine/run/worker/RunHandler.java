@@ -351,9 +351,10 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
       return runCommand(job, read(json));
     }
     idle.clear();
-    // It can remove only what belongs to the requester, so it needs no further consent.
+    // It can remove only what belongs to the client, so it needs no further consent.
     return WorkResult.json(
-        JsonMapper.shared().valueToTree(cleanup.get().run(machine.folders(), job.requester())));
+        JsonMapper.shared()
+            .valueToTree(cleanup.get().run(machine.folders(), WorkFolders.nameOf(job))));
   }
 
   /** Removes the idle workspaces and homes of all borrowers, for the owner of this machine. */
@@ -365,8 +366,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   private WorkResult runCommand(JobContext job, RunPayload payload)
       throws WorkException, InterruptedException {
     AttemptId attempt = job.attempt();
-    String name =
-        WorkFolders.nameOf(job.requester()) + "-" + attempt.job() + "-" + attempt.number();
+    String name = WorkFolders.nameOf(job) + "-" + attempt.job() + "-" + attempt.number();
     RunPeer own = peer.join();
     Optional<IdleSlots.Kind> kind =
         job.isResumed() ? Optional.empty() : IdleSlots.Kind.of(job, payload, machine.lending());
@@ -409,7 +409,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     idle.clear();
     // Now the folders of this run can go, too.
     boolean mayFitNow =
-        makeRoom(own, WorkFolders.nameOf(job.requester()), needed)
+        makeRoom(own, WorkFolders.borrowerOf(WorkFolders.nameOf(job)), needed)
             && (execution == null || !execution.hasStarted());
     throw diskFailure(shortage, mayFitNow);
   }

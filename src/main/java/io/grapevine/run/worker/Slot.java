@@ -99,7 +99,7 @@ final class Slot {
   static Slot create(Path folder, RunResources machine, JobContext job, RunPayload payload)
       throws InterruptedException {
     List<Integer> gpus = machine.gpus().take(payload.gpus());
-    List<String> folders = machine.folders().take(job.requester(), payload.project());
+    List<String> folders = machine.folders().take(WorkFolders.nameOf(job), payload.project());
     String engine = payload.image().flatMap(_ -> machine.lending().containers()).orElse("");
     long mark = Supervisor.newMark();
     String marker = UUID.randomUUID().toString();

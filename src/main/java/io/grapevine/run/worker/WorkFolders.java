@@ -2,6 +2,7 @@ package io.grapevine.run.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.job.Client;
 import io.grapevine.job.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.folder.ChangeWatch;
@@ -9,8 +10,10 @@ import io.grapevine.run.folder.DiskUsage;
 import io.grapevine.run.folder.Folder;
 import io.grapevine.run.folder.SharedFiles;
 import io.grapevine.run.folder.WorkingCopy;
+import io.grapevine.work.JobContext;
 import java.io.File;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,24 +38,31 @@ import org.slf4j.LoggerFactory;
  * The folders that stay on this machine between runs. Safe for use by many threads.
  *
  * <pre>
- * BORROWER/PROJECT-N/files   a workspace; N counts the siblings for runs at the same time
- * BORROWER/PROJECT-N/tmp     the temporary files of the run in it
- * BORROWER/home/files        the home directory of all runs of the borrower
- * BORROWER/shared            the files of --with, to which workspaces have hard links
+ * CLIENT/PROJECT-N/files   a workspace; N counts the siblings for runs at the same time
+ * CLIENT/PROJECT-N/tmp     the temporary files of the run in it
+ * CLIENT/home/files        the home directory of all runs of the client
+ * CLIENT/shared            the files of --with, to which workspaces have hard links
  * </pre>
  *
- * <p>BORROWER and PROJECT are digests, so a path never changes. A workspace or a home is named by
- * its first two parts. A command has no right to that level, which has the index. The folders go by
+ * <p>CLIENT stands for the pair of the requesting peer and the client that has submitted the job
+ * there, so two keys of one peer share no files. Limits apply to that peer, the borrower, because
+ * it can invent any number of clients.
+ *
+ * <p>CLIENT and PROJECT are digests, so a path never changes. A workspace or a home is named by its
+ * first two parts. A command has no right to that level, which has the index. The folders go by
  * {@link Eviction} when the disk needs room, and on request.
  */
 public final class WorkFolders {
   private static final Logger LOG = LoggerFactory.getLogger(WorkFolders.class);
   private static final String HOME = "home";
   private static final String REMOVED = "removed-";
-  private static final Pattern BORROWER = Pattern.compile("\\p{XDigit}{16}");
+  private static final Pattern CLIENT = Pattern.compile("[0-9a-z]{16}");
   private static final Pattern FOLDER = Pattern.compile(HOME + "|(\\p{XDigit}+|plain)-\\d{1,9}");
 
-  /** Most idle workspaces of a borrower, so that empty ones cannot fill the memory. */
+  /** The name of a client begins with this many characters that stand for its borrower. */
+  private static final int BORROWER_LENGTH = 4;
+
+  /** Most idle workspaces and homes of a borrower, so that empty ones cannot fill the memory. */
   private static final int WORKSPACES_MAX = 1000;
 
   /** An idle workspace keeps its index in memory, and its watches, for this long. */
@@ -82,6 +92,7 @@ public final class WorkFolders {
   /** A workspace or a home. The monitor of the outer object guards its fields. */
   private final class Kept {
     final String name;
+    final String client;
     final String borrower;
     WorkingCopy copy;
     CacheSizes caches;
@@ -95,6 +106,7 @@ public final class WorkFolders {
 
     Kept(String name) {
       this.name = name;
+      this.client = clientOf(name);
       this.borrower = borrowerOf(name);
       this.copy = newCopy(name);
       this.caches = newCaches(name);
@@ -111,17 +123,17 @@ public final class WorkFolders {
   WorkFolders(Path root, RunDisk disk) {
     this.root = root;
     this.disk = disk;
-    for (File borrower : borrowers()) {
-      for (File folder : list(borrower.toPath())) {
+    for (File client : clients()) {
+      for (File folder : list(client.toPath())) {
         if (FOLDER.matcher(folder.getName()).matches()) {
-          folders.computeIfAbsent(borrower.getName() + "/" + folder.getName(), Kept::new);
+          folders.computeIfAbsent(client.getName() + "/" + folder.getName(), Kept::new);
         }
       }
     }
   }
 
-  private List<File> borrowers() {
-    return list(root).stream().filter(it -> BORROWER.matcher(it.getName()).matches()).toList();
+  private List<File> clients() {
+    return list(root).stream().filter(it -> CLIENT.matcher(it.getName()).matches()).toList();
   }
 
   private WorkingCopy newCopy(String name) {
@@ -131,33 +143,49 @@ public final class WorkFolders {
             inSweep.contains(name)
                 ? Inotify.openAtAnySize(folder, entries)
                 : Inotify.open(folder, entries);
-    return new WorkingCopy(content(name), index, sharedFiles(borrowerOf(name)), watches);
+    return new WorkingCopy(content(name), index, sharedFiles(clientOf(name)), watches);
   }
 
   private CacheSizes newCaches(String name) {
     return new CacheSizes(root.resolve(name).resolve("caches.json"));
   }
 
-  private SharedFiles sharedFiles(String borrower) {
+  private SharedFiles sharedFiles(String client) {
     return sharedFiles.computeIfAbsent(
-        borrower, _ -> new SharedFiles(root.resolve(borrower).resolve("shared")));
+        client, _ -> new SharedFiles(root.resolve(client).resolve("shared")));
+  }
+
+  /** The name of the client of a job. All jobs for which a peer names no client have the same. */
+  static String nameOf(JobContext job) {
+    return nameOf(job.requester(), job.submitter().map(Client::name).orElse(""));
   }
 
   /** Short, since the path of a socket in {@code TMPDIR} has at most 107 bytes. */
-  static String nameOf(PeerId requester) {
-    return Digest.of(requester.toBytes()).hex().substring(0, 16);
+  static String nameOf(PeerId requester, String client) {
+    return digest(requester.toString(), BORROWER_LENGTH) + digest(requester + " " + client, 12);
   }
 
-  /** The borrower to which a workspace or a home belongs. */
-  static String borrowerOf(String name) {
+  /** In base 36, where twelve characters hold 62 bits. */
+  private static String digest(String text, int length) {
+    String digits = new BigInteger(Digest.of(text.getBytes(UTF_8)).hex(), 16).toString(36);
+    return digits.substring(digits.length() - length);
+  }
+
+  /** The client to which a workspace or a home belongs. */
+  private static String clientOf(String name) {
     return name.substring(0, name.indexOf('/'));
   }
 
+  /** The borrower to which a client, a workspace or a home belongs. */
+  static String borrowerOf(String name) {
+    return name.substring(0, BORROWER_LENGTH);
+  }
+
   /** What the names of a project's workspaces begin with. */
-  private static String prefixOf(PeerId requester, Optional<String> project) {
+  private static String prefixOf(String client, Optional<String> project) {
     String key =
         project.map(id -> Digest.of(id.getBytes(UTF_8)).hex().substring(0, 10)).orElse("plain");
-    return nameOf(requester) + "/" + key + "-";
+    return client + "/" + key + "-";
   }
 
   /**
@@ -165,14 +193,14 @@ public final class WorkFolders {
    *
    * @return the names of a workspace that no other run has, and of the home
    */
-  synchronized List<String> take(PeerId requester, Optional<String> project) {
-    String prefix = prefixOf(requester, project);
+  synchronized List<String> take(String client, Optional<String> project) {
+    String prefix = prefixOf(client, project);
     String workspace = warmest(prefix).orElse(null);
     for (int number = 1; workspace == null; number++) {
       Kept sibling = folders.get(prefix + number);
       workspace = sibling == null || sibling.users == 0 ? prefix + number : null;
     }
-    List<String> names = List.of(workspace, nameOf(requester) + "/" + HOME);
+    List<String> names = List.of(workspace, client + "/" + HOME);
     adopt(names);
     return names;
   }
@@ -271,8 +299,8 @@ public final class WorkFolders {
    * Removes idle folders, only as many as needed, until some bytes fit besides the disk's reserve.
    * One thread does so at a time, so that the room is free when this returns.
    *
-   * @param asker the {@linkplain #nameOf name} of the borrower that needs the room; null if the
-   *     machine itself does
+   * @param asker the {@linkplain #borrowerOf borrower} that needs the room; null if the machine
+   *     itself does
    * @return whether it has freed anything
    */
   boolean makeRoom(@Nullable String asker, long bytes) {
@@ -292,7 +320,7 @@ public final class WorkFolders {
         boolean exists = Files.isDirectory(root.resolve(next.get().name()));
         if (remove(next.get().name()) && exists) {
           LOG.info("The disk needs room, so {} was removed.", root.resolve(next.get().name()));
-          sharedFiles(next.get().borrower()).prune();
+          sharedFiles(clientOf(next.get().name())).prune();
           hasFreed = true;
         }
       }
@@ -321,15 +349,14 @@ public final class WorkFolders {
   }
 
   /** Removes the idle workspaces of one project. */
-  Freed removeProject(PeerId requester, Optional<String> project) {
-    String prefix = prefixOf(requester, project);
+  Freed removeProject(String client, Optional<String> project) {
+    String prefix = prefixOf(client, project);
     return removeAll(it -> it.name.startsWith(prefix));
   }
 
-  /** Removes the idle workspaces of a borrower, and its home. */
-  Freed removeBorrower(PeerId requester) {
-    String borrower = nameOf(requester);
-    return removeAll(it -> it.borrower.equals(borrower));
+  /** Removes the idle workspaces of a client, and its home. */
+  Freed removeClient(String client) {
+    return removeAll(it -> it.client.equals(client));
   }
 
   /** Removes all idle workspaces and homes. */
@@ -349,8 +376,8 @@ public final class WorkFolders {
       workspaces += isRemoved && !folder.isHome() ? 1 : 0;
       inUse += !isRemoved && !folder.isHome() ? 1 : 0;
     }
-    for (String borrower : chosen.stream().map(it -> it.borrower).distinct().toList()) {
-      bytes += sharedFiles(borrower).prune();
+    for (String client : chosen.stream().map(it -> it.client).distinct().toList()) {
+      bytes += sharedFiles(client).prune();
     }
     return new Freed(workspaces, bytes, inUse);
   }
@@ -392,13 +419,13 @@ public final class WorkFolders {
   /** Deletes what a crash has left of removed folders, and shared files that nothing links to. */
   private long removeLeftovers() {
     long bytes = 0;
-    for (File borrower : borrowers()) {
-      for (File folder : list(borrower.toPath())) {
+    for (File client : clients()) {
+      for (File folder : list(client.toPath())) {
         if (folder.getName().startsWith(REMOVED) && isAbandoned(folder)) {
           delete(folder.toPath());
         }
       }
-      bytes += sharedFiles(borrower.getName()).prune();
+      bytes += sharedFiles(client.getName()).prune();
     }
     return bytes;
   }
@@ -416,7 +443,7 @@ public final class WorkFolders {
       Instant staleBefore = Instant.now().minus(LOADED_MAX);
       stale = Set.copyOf(select(it -> it.usedAt.isBefore(staleBefore)));
       latestFirst =
-          select(it -> it.users == 0 && !it.isHome()).stream()
+          select(it -> it.users == 0).stream()
               .sorted(Comparator.comparing((Kept it) -> it.usedAt).reversed())
               .toList();
     }

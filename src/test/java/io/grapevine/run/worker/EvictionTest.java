@@ -2,6 +2,7 @@ package io.grapevine.run.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.worker.Eviction.Candidate;
 import java.time.Duration;
 import java.time.Instant;
@@ -37,16 +38,26 @@ class EvictionTest {
     assertThat(next(null, busy("ada/run", 80), idle("bob/b", 10, 2))).contains("bob/b");
   }
 
+  @Test
+  void borrowerGetsNoFurtherShareByNamingFurtherClients() {
+    PeerId ada = PeerId.ofPublicKey(new byte[] {1});
+    PeerId bob = PeerId.ofPublicKey(new byte[] {2});
+
+    assertThat(WorkFolders.borrowerOf(WorkFolders.nameOf(ada, "admin")))
+        .isEqualTo(WorkFolders.borrowerOf(WorkFolders.nameOf(ada, "guest")))
+        .isNotEqualTo(WorkFolders.borrowerOf(WorkFolders.nameOf(bob, "admin")));
+  }
+
   private static Optional<String> next(@Nullable String asker, Candidate... all) {
     return Eviction.next(List.of(all), 10, asker, 20, NOW).map(Candidate::name);
   }
 
   private static Candidate idle(String name, long bytes, int days) {
     Instant usedAt = NOW.minus(Duration.ofDays(days));
-    return new Candidate(name, WorkFolders.borrowerOf(name), bytes, usedAt, false);
+    return new Candidate(name, name.split("/", -1)[0], bytes, usedAt, false);
   }
 
   private static Candidate busy(String name, long bytes) {
-    return new Candidate(name, WorkFolders.borrowerOf(name), bytes, Instant.EPOCH, true);
+    return new Candidate(name, name.split("/", -1)[0], bytes, Instant.EPOCH, true);
   }
 }

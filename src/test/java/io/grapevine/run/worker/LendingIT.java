@@ -414,7 +414,8 @@ class LendingIT {
 
   private Path home() {
     return key("box")
-        .resolveSibling("runs/" + WorkFolders.nameOf(peer(laptop).peerId()) + "/home/files");
+        .resolveSibling(
+            "runs/" + WorkFolders.nameOf(peer(laptop).peerId(), "admin") + "/home/files");
   }
 
   private void awaitInHome(String file) {

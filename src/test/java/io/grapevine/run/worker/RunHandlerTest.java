@@ -286,7 +286,7 @@ class RunHandlerTest {
     for (String project : List.of("old", "new")) {
       run(sh("mkdir .venv").put("project", project));
     }
-    Path borrower = data.resolve("runs").resolve(WorkFolders.nameOf(LAPTOP));
+    Path borrower = data.resolve("runs").resolve(WorkFolders.nameOf(LAPTOP, "admin"));
     int before = WorkFolders.list(borrower).size();
     free = () -> WorkFolders.list(borrower).size() < before ? ROOMY : FULL;
 
@@ -312,6 +312,31 @@ class RunHandlerTest {
     assertThat(handler.removeWorkspaces()).isEqualTo(new Freed(1, 6, 0));
     free = () -> FULL;
     assertThat(obstacle(clean)).isNull();
+  }
+
+  @Test
+  void clientsOfOnePeerShareNoHomeWorkspaceOrCopyOfWith() throws Exception {
+    String data = tree("data", "sound");
+    ObjectNode plant = sh("mkdir .venv; touch ~/.netrc; stat -c %i data").put("project", "a");
+    ObjectNode look = sh("ls -A ~ .venv; stat -c %i data").put("project", "a");
+    List.of(plant, look).forEach(payload -> payload.putArray("with").add(data));
+    String inode = stdout(plant);
+    Context guest = new Context(look);
+    guest.client = "guest";
+
+    assertThat(outputs(start(guest).get()).get("stdout")).doesNotContain(".netrc", ".venv", inode);
+    assertThat(stdout(look)).contains(".netrc", ".venv", inode);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"project", "all"})
+  void cleanLeavesTheFoldersOfOtherClients(String scope) throws Exception {
+    run(sh("mkdir .venv; touch ~/cache").put("project", "a"));
+    Context guest = new Context(JSON.createObjectNode().put("clean", scope).put("project", "a"));
+    guest.client = "guest";
+
+    assertThat(start(guest).get().path("workspaces").asInt()).isZero();
+    assertThat(stdout(sh("ls -A . ~").put("project", "a"))).contains(".venv", "cache");
   }
 
   @Test
@@ -584,7 +609,7 @@ class RunHandlerTest {
   @ValueSource(strings = {"stdout", "stderr"})
   void outputThatTheDiskDidNotTakeIsNoSuccess(String output) throws Exception {
     Context job = new Context(sh("echo short; echo short >&2; exit 0"));
-    String name = WorkFolders.nameOf(LAPTOP) + "-" + job.attempt.job() + "-1";
+    String name = WorkFolders.nameOf(LAPTOP, "admin") + "-" + job.attempt.job() + "-1";
     Path attempt = Files.createDirectories(data.resolve("runs/attempts").resolve(name));
     Files.createSymbolicLink(attempt.resolve(output), Path.of("/dev/full"));
 
@@ -641,7 +666,7 @@ class RunHandlerTest {
   }
 
   private Path home() {
-    return data.resolve("runs").resolve(WorkFolders.nameOf(LAPTOP)).resolve("home/files");
+    return data.resolve("runs").resolve(WorkFolders.nameOf(LAPTOP, "admin")).resolve("home/files");
   }
 
   /** The failure of a run, which names the disk and keeps the job from this machine. */
@@ -1197,6 +1222,7 @@ class RunHandlerTest {
     private final AttemptId attempt = new AttemptId(new JobId(UUID.randomUUID()), 1);
     private final JsonNode payload;
     PeerId requester = LAPTOP;
+    String client = "admin";
     final Map<String, ChannelHandler> channels = new ConcurrentHashMap<>();
     @Nullable JobId share;
     volatile @Nullable StopSignal signal;
@@ -1231,7 +1257,7 @@ class RunHandlerTest {
 
     @Override
     public Optional<Client> submitter() {
-      return Optional.of(new Client("admin", requester));
+      return Optional.of(new Client(client, requester));
     }
 
     @Override
