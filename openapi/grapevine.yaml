@@ -377,7 +377,7 @@ paths:
       operationId: getJobPayload
       tags: [jobs]
       summary: Fetch the payload
-      description: The bytes as they were submitted.
+      description: The bytes as they were submitted, but with `***` for secrets such as the `headers` of a scrape.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"

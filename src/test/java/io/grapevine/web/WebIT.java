@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.GrapevineApplication;
+import io.grapevine.config.Peer;
+import io.grapevine.coordination.journal.ShareResultReader;
+import io.grapevine.job.JobId;
 import io.grapevine.testing.Ports;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -11,8 +14,12 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.test.annotation.DirtiesContext;
@@ -45,6 +52,7 @@ class WebIT {
   private static final List<String> WORKERS = List.of("worker-1", "worker-2", "worker-3");
 
   @LocalServerPort private int port;
+  @Autowired private Peer peer;
 
   /** The profile allows the port that the settings name, so that cannot be 0. */
   @DynamicPropertySource
@@ -94,14 +102,54 @@ class WebIT {
     assertThat(get(path + "/results", BOB).statusCode()).isBetween(403, 404);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          jobs                    | result  | {'type':'web-scrape','payload':{'url':'%s',%s}}
+          batches?type=web-scrape | results | {'url':'%s',%s}
+          crawls                  | results | {'urls':['%s'],'depth':0,'page':{%s}}
+          """)
+  void headersAreHiddenFromReadersAndErasedAfterTheEnd(String path, String result, String body)
+      throws Exception {
+    String headers = "'headers':{'Cookie':'id=hush','proxy-authorization':'Basic hush'}";
+    String id = post(path, body.formatted(root(), headers)).path("id").asString();
+
+    assertThat(get("jobs/" + id + "/payload", ANN).body())
+        .contains(root(), "\"Cookie\":\"***\"")
+        .doesNotContain("hush");
+    JobId job = JobId.parse(id).orElseThrow();
+    List<JobId> shares = new ShareResultReader(peer.journal()).sharesOf(job);
+    assertThat(shares).hasSize(path.equals("jobs") ? 0 : 1);
+    for (JobId stored : Stream.concat(Stream.of(job), shares.stream()).toList()) {
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () -> !peer.journal().payload(stored).orElseThrow().bytes().text().contains("hush"));
+    }
+    assertThat(get(path.split("\\?", -1)[0] + "/" + id + "/" + result, ANN).body())
+        .contains("\"title\":\"Grapevine\"");
+  }
+
+  @Test
+  void payloadWithAHiddenHeaderIsRefused() throws Exception {
+    String job = "{'type':'web-scrape','payload':{'url':'%s','headers':{'Cookie':'***'}}}";
+
+    assertThat(post("jobs", job.formatted(root())).path("errors").toString())
+        .contains("/payload/headers/Cookie", "hidden");
+  }
+
   private String root() {
     return "http://127.0.0.1:" + port + "/";
   }
 
   private JsonNode post(String path, String json) throws Exception {
+    String type = path.startsWith("batches") ? "application/x-ndjson" : "application/json";
     HttpRequest.Builder request =
         to(path, ANN)
-            .headers("Content-Type", "application/json", "Prefer", "wait=30")
+            .headers("Content-Type", type, "Prefer", "wait=30")
             .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')));
     return JsonMapper.shared().readTree(send(request).body());
   }

@@ -69,7 +69,13 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
             "type": "object",
             "maxProperties": 50,
             "propertyNames": {"pattern": "^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,100}$"},
-            "additionalProperties": {"type": "string", "maxLength": 8192, "pattern": "^[\\t -~]*$"}
+            "additionalProperties": {
+              "type": "string",
+              "maxLength": 8192,
+              "pattern": "^[\\t -~]*$",
+              "not": {"const": "***"},
+              "errorMessage": {"not": "is the hidden value of an earlier job; enter the real one"}
+            }
           },
           "maxBytes": {
             "description": "Bytes of the page that are read; the rest is cut off. If absent 5 MiB, and up to 50 MiB of a sitemap or feed.",
@@ -146,6 +152,12 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
   @Override
   public BatchPlan plan(Content pages) {
     return CrawlPlan.of(pages);
+  }
+
+  /** A site can take a credential in a header of any name, so all values count as secret. */
+  @Override
+  public Set<String> secrets() {
+    return Set.of("headers");
   }
 
   @Override
