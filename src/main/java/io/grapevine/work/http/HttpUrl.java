@@ -30,8 +30,21 @@ public record HttpUrl(URI uri) {
 
   private static final Pattern FORM =
       Pattern.compile("(?i)(https?)://([^/?#\\\\]*)([^#]*)(?:#.*)?", Pattern.DOTALL);
+  private static final String OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])";
+  private static final String IPV4 = "(?:" + OCTET + "\\.){3}" + OCTET;
+
+  /**
+   * A host that "ends in a number" (WHATWG URL Standard, section 3.5) and is not in plain dotted
+   * decimal. Programs disagree about it: 0177.0.0.1 is public for Java, and loopback for curl.
+   */
+  private static final Pattern AMBIGUOUS_NUMBER =
+      Pattern.compile("(?!" + IPV4 + "$)(?:.*\\.)?(?:[0-9]+|0x[0-9a-f]*)\\.?");
+
   private static final Pattern AUTHORITY =
-      Pattern.compile("(\\[[0-9a-fA-F:.]+(?:%[0-9a-zA-Z._-]+)?]|[^:\\[\\]@]+)(?::([0-9]{0,5}))?");
+      Pattern.compile(
+          "(\\[[0-9a-fA-F:]+(?::"
+              + IPV4
+              + ")?(?:%[0-9a-zA-Z._-]+)?]|[^:\\[\\]@]+)(?::([0-9]{0,5}))?");
   private static final Pattern ABSOLUTE = Pattern.compile("(?is)([a-z][a-z0-9+.-]*):(.*)");
   private static final Pattern SLASHES = Pattern.compile("^[/\\\\]+");
   private static final Pattern FORBIDDEN =
@@ -57,11 +70,15 @@ public record HttpUrl(URI uri) {
       throw malformed(trimmed, "has no valid host");
     }
     try {
+      String host = ascii(authority.group(1));
+      if (AMBIGUOUS_NUMBER.matcher(host).matches()) {
+        throw malformed(trimmed, "has an ambiguous number as its host; write it like 192.0.2.1");
+      }
       String port = authority.group(2) == null ? "" : authority.group(2);
       String origin =
           form.group(1).toLowerCase(Locale.ROOT)
               + "://"
-              + ascii(authority.group(1))
+              + host
               + (port.isEmpty() ? "" : ":" + port);
       // Compose and others name hosts with underscores, which java.net.URI does not take for hosts.
       URI checked = new URI(origin.replace('_', 'x'));

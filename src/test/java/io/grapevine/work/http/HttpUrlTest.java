@@ -53,8 +53,6 @@ class HttpUrlTest {
         "http://example.com:65536/",
         "http://example.com:99999999/",
         "http://example.com:x/",
-        "http://0x7f.1/",
-        "http://127.1/",
         "http://exa mple.com/",
         "http://[::1%25a/b]/",
         "http://a_b.1/",
@@ -70,6 +68,50 @@ class HttpUrlTest {
               assertThat(refused.failure().code()).isEqualTo(FailureCode.INPUT_REJECTED);
               assertThat(refused.failure().retryable()).isFalse();
             });
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "0177.0.0.1",
+        "127.0.0.01",
+        "0x7f.1",
+        "0X7F000001",
+        "0x",
+        "2130706433",
+        "0",
+        "127.1",
+        "1.2.3.4.",
+        "2130706433.",
+        "256.0.0.1",
+        "example.0x1",
+        "%30177.0.0.1",
+        "０１７７。0。0。1",
+        "[::ffff:0177.0.0.1]",
+        "[::ffff:127.0.0.01%25lo]"
+      })
+  void ambiguousNumericHostIsRefusedInAUrlAndInARedirect(String host) throws Exception {
+    HttpUrl page = HttpUrl.parse("http://example.com/");
+
+    assertThatThrownBy(() -> HttpUrl.parse("http://" + host + ":8080/"))
+        .isInstanceOf(WorkException.class);
+    assertThatThrownBy(() -> page.resolve("//" + host + "/")).isInstanceOf(WorkException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "0.0.0.0",
+        "255.249.199.10",
+        "[::ffff:127.0.0.1]",
+        "[2001:db8::0177]",
+        "0177.example",
+        "0xg",
+        "worker1",
+        "cafe."
+      })
+  void hostThatHasOnlyOneReadingIsAccepted(String host) throws Exception {
+    assertThat(HttpUrl.parse("http://" + host + "/")).hasToString("http://" + host + "/");
   }
 
   @Test
