@@ -93,7 +93,7 @@ management:
       roles: metrics
       group:
         liveness:
-          include: livenessState
+          include: livenessState, loop
         # Without the store: peers that share a database lose it together, and answer with 503 and Retry-After then.
         readiness:
           include: readinessState, network

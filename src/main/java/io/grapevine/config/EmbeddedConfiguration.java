@@ -72,7 +72,13 @@ class EmbeddedConfiguration {
     @Bean
     HealthContributor grapevineHealthContributor(Peer peer, NetworkProperties network) {
       return CompositeHealthContributor.fromMap(
-          Map.of("network", PeerHealth.network(peer, network), "store", PeerHealth.store(peer)));
+          Map.of(
+              "loop",
+              PeerHealth.loop(peer),
+              "network",
+              PeerHealth.network(peer, network),
+              "store",
+              PeerHealth.store(peer)));
     }
   }
 }

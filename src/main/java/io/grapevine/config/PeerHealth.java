@@ -15,6 +15,10 @@ final class PeerHealth {
         peer.coordination()::network, !properties.bootstrap().isEmpty(), new MonotonicClock());
   }
 
+  static HealthIndicator loop(Peer peer) {
+    return () -> (peer.coordination().hasLoopDied() ? Health.down() : Health.up()).build();
+  }
+
   static HealthIndicator store(Peer peer) {
     return () -> {
       JobJournal.Health store = peer.journal().health();

@@ -33,6 +33,12 @@ public class ServiceConfiguration {
     return IdleHeap.start();
   }
 
+  /** The liveness group includes this indicator by its name. */
+  @Bean("loop")
+  HealthIndicator loopHealth(Peer peer) {
+    return PeerHealth.loop(peer);
+  }
+
   /** The readiness group includes this indicator by its name. */
   @Bean("network")
   HealthIndicator networkHealth(Peer peer, NetworkProperties network) {

@@ -207,6 +207,11 @@ public abstract class RestTest {
     }
 
     @Bean
+    HealthIndicator loopHealthIndicator() {
+      return () -> Health.up().build();
+    }
+
+    @Bean
     HealthIndicator networkHealthIndicator() {
       return () -> Health.up().build();
     }

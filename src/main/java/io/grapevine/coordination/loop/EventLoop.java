@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The thread that runs the scheduler and the worker of a peer. It runs the entries of the mailbox,
  * and calls each {@link DeadlineListener} at its time. An exception of an entry does not end the
- * thread, nor does a lack of memory.
+ * thread, nor does a lack of memory. If another fault ends it, {@link #hasDied} says so.
  */
 public final class EventLoop {
   private static final Logger LOG = LoggerFactory.getLogger(EventLoop.class);
@@ -64,6 +64,11 @@ public final class EventLoop {
   /** Entries that wait. */
   public int waiting() {
     return mailbox.size();
+  }
+
+  /** Whether the thread has ended without a {@link #stop}. Only a restart of the peer helps. */
+  public boolean hasDied() {
+    return thread.getState() == Thread.State.TERMINATED && !mailbox.isClosed();
   }
 
   /**

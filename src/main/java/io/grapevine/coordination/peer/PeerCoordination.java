@@ -363,6 +363,11 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return worker.isWorking();
   }
 
+  /** As {@link EventLoop#hasDied}. */
+  public boolean hasLoopDied() {
+    return loop.hasDied();
+  }
+
   private Readiness readiness(WorkType type) {
     return components.runner().readiness(type, Requirements.NONE, null);
   }
