@@ -11,11 +11,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A queue with priorities, for one reader and any number of writers. A writer never waits: an entry
- * without room is refused. Entries of a lower priority wait for higher ones, but every sixteenth
- * entry comes from the lowest priority, so that none starves.
+ * without room is refused.
+ *
+ * <p>The priorities take turns by weighted round robin, so that none starves: of sixteen turns,
+ * commands have eleven, attempts four, and gossip one. A turn that is not used goes to the highest
+ * priority that has an entry. Only entries of the same priority keep their order.
  */
 final class Mailbox {
-  private static final int FAIR_SHARE = 16;
   private static final EventPriority[] PREFERRED = EventPriority.values();
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -98,15 +100,22 @@ final class Mailbox {
   }
 
   private @Nullable Runnable poll() {
-    boolean lowestFirst = taken % FAIR_SHARE == FAIR_SHARE - 1;
-    for (int i = 0; i < PREFERRED.length; i++) {
-      Runnable entry = queue(PREFERRED[lowestFirst ? PREFERRED.length - 1 - i : i]).poll();
-      if (entry != null) {
-        taken++;
-        return entry;
-      }
+    Runnable entry = queue(nextTurn()).poll();
+    for (int i = 0; entry == null && i < PREFERRED.length; i++) {
+      entry = queue(PREFERRED[i]).poll();
     }
-    return null;
+    if (entry != null) {
+      taken++;
+    }
+    return entry;
+  }
+
+  private EventPriority nextTurn() {
+    return switch ((int) (taken % 16)) {
+      case 1, 5, 9, 13 -> EventPriority.ATTEMPTS;
+      case 15 -> EventPriority.GOSSIP;
+      default -> EventPriority.COMMANDS;
+    };
   }
 
   private Queue<Runnable> queue(EventPriority lane) {

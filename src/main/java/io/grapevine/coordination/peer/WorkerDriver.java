@@ -127,7 +127,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   private void resume(StoredAttempt attempt) {
     Readiness readiness = readiness(attempt.kind(), attempt.assignment().requester());
-    post(new WorkerEvent.AttemptFound(attempt, readiness));
+    postToAttempts(new WorkerEvent.AttemptFound(attempt, readiness));
   }
 
   private Readiness readiness(Kind kind, PeerId requester) {
@@ -166,7 +166,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
               if (!found.isEmpty()) {
                 LOG.info(
                     "peer {} keeps {} results that are not acknowledged yet", self, found.size());
-                post(new WorkerEvent.ResultsFound(found));
+                postToAttempts(new WorkerEvent.ResultsFound(found));
               }
             });
   }
@@ -245,7 +245,11 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   @Override
   public void progressed(Assignment assignment, Progress progress) {
-    WorkerEvent event = new WorkerEvent.ProgressMade(assignment, progress);
+    postToAttempts(new WorkerEvent.ProgressMade(assignment, progress));
+  }
+
+  /** Posts with the priority of awards, so that no later award overtakes the event. */
+  private void postToAttempts(WorkerEvent event) {
     if (!loop.post(EventPriority.ATTEMPTS, () -> handle(event))) {
       listeners.eventDropped(Dropped.ATTEMPT);
     }

@@ -1,9 +1,12 @@
 package io.grapevine.coordination.loop;
 
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class MailboxTest {
@@ -28,6 +31,21 @@ class MailboxTest {
     }
     runAll(mailbox);
     assertThat(ran.indexOf("gossip")).isEqualTo(15);
+  }
+
+  @Test
+  void overloadedMailboxGivesEachPriorityItsShare() throws InterruptedException {
+    Mailbox mailbox = new Mailbox(100);
+    for (EventPriority lane : EventPriority.values()) {
+      for (int i = 0; i < 100; i++) {
+        put(mailbox, lane, lane.name());
+      }
+    }
+
+    runAll(mailbox);
+
+    assertThat(ran.subList(0, 32).stream().collect(groupingBy(lane -> lane, counting())))
+        .isEqualTo(Map.of("COMMANDS", 22L, "ATTEMPTS", 8L, "GOSSIP", 2L));
   }
 
   @Test

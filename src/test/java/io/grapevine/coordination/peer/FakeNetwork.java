@@ -30,6 +30,9 @@ final class FakeNetwork implements JobNetwork {
   /** Whether clients read the output of this worker's attempts. */
   volatile boolean live;
 
+  /** Called at the start, when the loop of the peer does not run yet. */
+  volatile Consumer<NetworkEvents> onStart = _ -> {};
+
   record Closed() {}
 
   /** Called with everything that is sent, on the sender's thread; may throw. */
@@ -78,6 +81,7 @@ final class FakeNetwork implements JobNetwork {
   @Override
   public void start(Set<WorkType> workTypes, NetworkEvents listener) {
     events = listener;
+    onStart.accept(listener);
   }
 
   @Override

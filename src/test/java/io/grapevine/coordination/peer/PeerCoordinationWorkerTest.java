@@ -4,6 +4,7 @@ import static io.grapevine.testing.CoordinationSamples.ECHO;
 import static io.grapevine.testing.CoordinationSamples.content;
 import static io.grapevine.testing.CoordinationSamples.job;
 import static io.grapevine.testing.CoordinationSamples.peer;
+import static io.grapevine.testing.JobSamples.reservation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,6 +13,7 @@ import io.grapevine.coordination.CoordinationListener.Dropped;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Attributes;
@@ -19,6 +21,7 @@ import io.grapevine.job.Bid;
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.Kind;
 import io.grapevine.job.Offer;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.Sample;
@@ -26,12 +29,16 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.FakeResultStore;
+import io.grapevine.testing.PeerComponentsBuilder;
 import io.grapevine.testing.Settings;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.StoredAttempt;
 import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -111,6 +118,32 @@ class PeerCoordinationWorkerTest {
     bench.network.sent(WorkerEffect.SendResult.class);
     bench.close();
     assertThat(store.recall().join()).hasSize(live ? 0 : 1);
+  }
+
+  @Test
+  void awardThatComesRightAfterARestartFindsItsStoredAttempt() {
+    int attempts = 8;
+    ResultStore store = new FakeResultStore();
+    Kind kind = new Kind(Settings.LONG_RUNNING, List.of());
+    for (int i = 1; i <= attempts; i++) {
+      var assignment = new Assignment(REQUESTER, new AttemptId(job(i), 1), reservation(i));
+      store.storeAttempt(
+          new StoredAttempt(assignment, kind, PAYLOAD, Instant.now().plusSeconds(3_600), null));
+    }
+    Assignment last = store.recallAttempts().join().getLast().assignment();
+    FakeNetwork network = new FakeNetwork();
+    network.onStart = events -> events.workerEvent(award(last));
+    var config = Settings.worker(Map.of(kind.type(), attempts)).config();
+    var restarted =
+        new PeerComponentsBuilder(network, new InMemoryJobJournal(), bench.peer.catalog())
+            .worker(config, new FakeRunner())
+            .bounds(PeerFixture.bounds(1, Duration.ZERO))
+            .results(store);
+
+    try (var _ = PeerCoordination.start(restarted.build())) {
+      assertThat(network.sent(WorkerEffect.ToRequester.class))
+          .isInstanceOf(WorkerEffect.ConfirmAward.class);
+    }
   }
 
   @Test
