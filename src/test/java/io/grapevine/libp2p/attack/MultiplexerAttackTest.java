@@ -228,16 +228,16 @@ class MultiplexerAttackTest {
   }
 
   @Test
-  void framesForUnknownStreamsGetALimitedNumberOfAnswers() throws Exception {
-    int bursts = Scale.of(100, 2_000);
+  void framesForUnknownStreamsGetALimitedNumberOfUnreadAnswers() throws Exception {
+    int bursts = 2_000;
     arena.endures(
         "%,d data frames for streams that never were".formatted(bursts * 2_000),
         16,
         () -> {
-          BareConnection attacker = arena.enter(BareConnection.to(arena.target));
-          for (int i = 0; i < bursts; i++) {
-            attacker.flood(1, burst(1 << 20, 2_000, 0));
-          }
+          // Each frame gets a reset, so the limit is on the resets that the attacker leaves unread.
+          BareConnection attacker = arena.enter(BareConnection.deafTo(arena.target, 1));
+          assertThat(attacker.flood(bursts, burst(1 << 20, 2_000, 0))).isLessThan(bursts);
+          eventually(() -> assertThat(refused(HostRefusal.PROTOCOL_VIOLATION)).isOne());
           theOthersAreServed();
         });
   }

@@ -130,7 +130,7 @@ class LedgerSyncTest {
 
   @Test
   void answerAboveTheLimitIsRefused() throws Exception {
-    refused(request -> answer(0, new byte[LedgerServer.ANSWER_MAX]), "");
+    refused(request -> answer(0, new byte[LedgerServer.ANSWER_MAX]), "above the limit");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.grapevine.work.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.sun.net.httpserver.HttpServer;
@@ -19,10 +20,11 @@ import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
 import io.grapevine.worker.WorkerEffect.StartRun;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
@@ -270,11 +273,22 @@ class HttpForwardHandlerTest {
   }
 
   @Test
-  void connectionIsClosedAfterEachRequest()
-      throws IOException, WorkException, InterruptedException {
-    answer(200, "text/plain", new byte[] {1});
-    for (int round = 0; round < 30; round++) {
-      handler(url().toString()).run(TestContext.of("1"));
+  void connectionIsClosedAfterEachRequest() throws Exception {
+    try (ServerSocket endpoint = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
+      HttpForwardHandler handler = handler("http://127.0.0.1:" + endpoint.getLocalPort() + "/");
+      FutureTask<WorkResult> run = new FutureTask<>(() -> handler.run(TestContext.of("1")));
+      Thread.ofVirtual().start(run);
+      endpoint.setSoTimeout(30_000);
+      try (Socket connection = endpoint.accept()) {
+        // The response allows further requests, and this side never closes the connection.
+        String response = "HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n1";
+        connection.getOutputStream().write(response.getBytes(UTF_8));
+        assertThat(run.get(30, TimeUnit.SECONDS).content().size()).isOne();
+
+        connection.setSoTimeout(30_000);
+        Throwable end = catchThrowable(() -> connection.getInputStream().readAllBytes());
+        assertThat(end instanceof SocketTimeoutException).as("stays open").isFalse();
+      }
     }
   }
 }
