@@ -1,16 +1,5 @@
-# Number of peers. null: three at the installation, and upgrades keep the number that runs, so kubectl scale works.
-replicaCount: null
-
-# A HorizontalPodAutoscaler; the fields are those of its spec. It replaces replicaCount.
-autoscaling:
-  enabled: false
-  minReplicas: 2
-  maxReplicas: 10
-  metrics:
-    - type: Resource
-      resource:
-        name: cpu
-        target: {type: AverageValue, averageValue: 750m}
+# A release has requesters, which accept and keep jobs, and pools of workers, which do them.
+# docs/operate/kubernetes.md says when one requester is enough, and when to use PostgreSQL.
 
 image:
   # No registry has the image. docs/operate/kubernetes.md says how to build and push it.
@@ -23,68 +12,123 @@ imagePullSecrets: []
 nameOverride: ""
 fullnameOverride: ""
 
-peer:
-  # What the peers do: requester (accept jobs over HTTP), worker, or both.
-  roles: [requester, worker]
-  # Processors of one worker for jobs. null: all that the container may use.
-  processors: null
-  # Work types that the workers do. Empty: all that they know.
-  workTypes: []
-  # Peer ids, or client@id, that may send work to these workers. Empty: all.
-  allowedRequesters: []
-  # Addresses of peers of another release to join, such as /dns4/OTHER-grapevine-peers.NAMESPACE.svc/tcp/4001.
-  bootstrap: []
-  # Ids of the peers that may run commands in these pods, such as that of a laptop. Empty: only `grapevine lend` decides.
-  lendTo: []
+# The peers that serve the HTTP API. Any value of podDefaults can be set here, too.
+requester:
+  # More than one needs storage.url. With two or more, an upgrade has no outage.
+  # 0 makes a release of workers only, which join another release by bootstrap.
+  replicas: 1
+  resources: {}
+  nodeSelector: {}
+  # The volume has the identity of the requester, its files, and without storage.url its jobs.
+  # grapevine.storage.kept-size-max limits the size of the jobs. A large payload needs free space of twice its size.
+  persistence:
+    enabled: true
+  # The API for commands and for language models. Each is on by itself if a pool has that feature,
+  # so set it only for workers outside of this release.
+  commands: false
+  models: false
+  # With storage.url, a stopping requester still accepts jobs for this time, while its clients move to the others.
+  # Raise it for a load balancer that needs longer.
+  stopDelaySeconds: 5
 
-# Settings of the service as YAML, see docs/operate/configuration.md. A change restarts the peers.
-configuration: {}
-#   grapevine:
-#     worker:
-#       only-when-idle: true
-
-# Further environment variables of the container. JAVA_TOOL_OPTIONS has options of the JVM.
-extraEnv: []
-
-# Containers beside each peer, such as a model server or a worker in Python. The peer calls them at 127.0.0.1.
-# They start before the peer and stop after it, so running jobs can end.
-sidecars: []
-#   - name: word-count
-#     image: registry.example.org/word-count:1.0
-# with configuration:
-#   grapevine:
-#     http:
-#       endpoints:
-#         word-count:
-#           url: http://127.0.0.1:9000/
-# Containers that run to their end before the sidecars and the peer start.
-initContainers: []
-# Further volumes of the pod, and their mounts in the container of the peer.
-extraVolumes: []
-extraVolumeMounts: []
-
-# A volume for the key and the jobs of each peer. grapevine.storage.kept-size-max limits the size of the jobs.
-# A tenth of it caches large payloads, and each needs free space of twice its size.
-# Without it, a restarted peer has a new identity and has lost its jobs.
-persistence:
-  enabled: true
-  size: 4Gi
-  # null: the default class of the cluster.
-  storageClassName: null
-  accessModes: [ReadWriteOnce]
-  # Retain or Delete: what becomes of a volume when the release is uninstalled, and when its pod is scaled away.
-  retention:
-    whenDeleted: Retain
-    whenScaled: Retain
-
-# The store of jobs. Without a url, each peer has an SQLite file on its own volume.
+# The store of jobs. Without a url, the one requester has an SQLite file on its volume. Workers never use the database.
 storage:
-  # One database for all peers: jdbc:postgresql://HOST:5432/DATABASE. If a requester stops, the others take over its jobs.
+  # jdbc:postgresql://HOST:5432/DATABASE. If a requester stops, the others continue its jobs.
   url: ""
   # Name of a secret with the user and the password of that database.
   existingSecret: ""
   userKey: username
   passwordKey: password
+
+# Pools of workers by name. A pool has the values of poolDefaults and podDefaults, unless it sets them itself.
+# To remove the pool default, set it to null.
+workers:
+  default:
+    replicas: 2
+  # scrapers:
+  #   replicas: 5
+  #   workTypes: [web-scrape]
+
+poolDefaults:
+  # It may be 0. Jobs then wait at their requester until a worker comes or their timeout is over.
+  replicas: 1
+  # The work types that the pool does. Empty: all that it knows.
+  workTypes: []
+  # Processors of one worker for jobs. 0: all that the container may use.
+  processors: 0
+  # Whether the workers offer language models. They find a model server that runs as a sidecar by themselves.
+  models: false
+  # Whether the workers run commands. Such a pool is a StatefulSet with volumes, so that its workers keep their ids.
+  commands: false
+  # Ids of the peers that may run commands in the pool, such as that of a laptop.
+  lendTo: []
+  # A HorizontalPodAutoscaler, which replaces replicas. The other fields are those of its spec.
+  autoscaling:
+    enabled: false
+    minReplicas: 1
+    maxReplicas: 10
+    metrics:
+      - type: Resource
+        resource:
+          name: cpu
+          target: {type: AverageValue, averageValue: 750m}
+
+# Settings of all peers as YAML, see docs/operate/configuration.md. The requester and each pool can have a configuration
+# of their own, which is merged over this one. A change restarts the pods that it concerns.
+# Where the chart has a value for a setting, such as commands, models or storage.url, use that value.
+configuration: {}
+#   grapevine:
+#     jobs:
+#       default-timeout: 10m
+
+# Values of all pods. The requester and each pool can override them: maps are merged, and lists are replaced.
+podDefaults:
+  # The heap is 60 % of the limit, and the rest of Java needs up to 300 MB. So the limit must be at least 768Mi.
+  resources:
+    requests:
+      cpu: 250m
+      memory: 1Gi
+    limits:
+      memory: 1Gi
+  # Further environment variables of the container. JAVA_TOOL_OPTIONS has options of the JVM.
+  extraEnv: []
+  # Containers beside each peer, such as a model server or a worker in Python. The peer calls them at 127.0.0.1.
+  # They start before the peer and stop after it, so running jobs can end.
+  sidecars: []
+  # Containers that run to their end before the sidecars and the peer start.
+  initContainers: []
+  # Further volumes of the pod, and their mounts in the container of the peer.
+  extraVolumes: []
+  extraVolumeMounts: []
+  # The volumes of requesters, and of pools that run commands.
+  persistence:
+    size: 4Gi
+    # null: the default class of the cluster.
+    storageClassName: null
+    accessModes: [ReadWriteOnce]
+    # Retain or Delete: what becomes of a volume when the release is uninstalled, and when its pod is scaled away.
+    retention:
+      whenDeleted: Retain
+      whenScaled: Retain
+  # Room for stopDelaySeconds, grapevine.jobs.drain-limit (20 s) and some seconds more. Raise it together with them.
+  terminationGracePeriodSeconds: 45
+  # Hooks of the peer's container. Stopping needs none.
+  lifecycle: {}
+  podDisruptionBudget:
+    enabled: true
+    maxUnavailable: 1
+  priorityClassName: ""
+  podAnnotations: {}
+  podLabels: {}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  # A constraint without a labelSelector selects the requesters, or the workers of the same pool.
+  topologySpreadConstraints:
+    - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway}
+
+# Addresses of peers of another release to join, such as /dns4/OTHER-grapevine-peers.NAMESPACE.svc/tcp/4001.
+bootstrap: []
 
 # Name of a secret with three keys:
 #   access-key   full access over HTTP
@@ -93,7 +137,7 @@ storage:
 # Empty: the chart makes the secret. Tools that only render the chart, such as Argo CD, need a name here, or they make new keys each time.
 existingSecret: ""
 
-# The HTTP API. Health checks and meters are at port 8081 of the headless service, inside the cluster only.
+# The HTTP API of the requesters. Health checks and meters are at port 8081 of the headless service, inside the cluster only.
 service:
   type: ClusterIP
   port: 8080
@@ -120,14 +164,6 @@ ingress:
   tlsSecret: ""
   annotations: {}
 
-# The heap is 60 % of the limit, and the rest of Java needs up to 300 MB. So the limit must be at least 768Mi.
-resources:
-  requests:
-    cpu: 250m
-    memory: 1Gi
-  limits:
-    memory: 1Gi
-
 # Java starts slowly on a quarter of a core, so it has 150 x 2 s.
 startupProbe:
   initialDelaySeconds: 3
@@ -139,23 +175,12 @@ livenessProbe:
   timeoutSeconds: 5
   failureThreshold: 6
 readinessProbe:
-  periodSeconds: 5
+  periodSeconds: 2
   timeoutSeconds: 5
   failureThreshold: 3
 
 # An upgrade stops the next pod when the last one has been ready for this time, so load balancers know it by then.
 minReadySeconds: 5
-# A stopping pod still accepts jobs for this time, while the service and its clients move to the others.
-# Raise it for a load balancer that needs longer.
-stopDelaySeconds: 5
-# Room for stopDelaySeconds, grapevine.jobs.drain-limit and two minutes to hand a full queue over. Most stops take 10 to 20 s.
-terminationGracePeriodSeconds: 180
-# Hooks of the peer's container. Stopping needs none.
-lifecycle: {}
-
-podDisruptionBudget:
-  enabled: true
-  maxUnavailable: 1
 
 # For the Prometheus Operator.
 serviceMonitor:
@@ -167,7 +192,7 @@ serviceMonitor:
 prometheusRule:
   enabled: false
   labels: {}
-  # Names of alerts to leave out, such as GrapevinePeerAlone with a single replica.
+  # Names of alerts to leave out, such as GrapevinePeerAlone if all pools may be at 0.
   disabledAlerts: []
 
 # The dashboard in monitoring/dashboard.json, as a ConfigMap with the label that Grafana's sidecar looks for.
@@ -204,13 +229,3 @@ securityContext:
   readOnlyRootFilesystem: true
   capabilities:
     drop: [ALL]
-
-priorityClassName: ""
-podAnnotations: {}
-podLabels: {}
-nodeSelector: {}
-tolerations: []
-affinity: {}
-# A constraint without a labelSelector selects the peers of this release.
-topologySpreadConstraints:
-  - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway}

@@ -2,14 +2,14 @@
 {{- default .Chart.Name .Values.nameOverride | trunc 63 | trimSuffix "-" }}
 {{- end }}
 
-{{/* Leaves room for "-peers-NN" and the hash that a StatefulSet appends. */}}
+{{/* Leaves room for "-requester" and the hash that a StatefulSet appends. */}}
 {{- define "grapevine.fullname" -}}
 {{- if .Values.fullnameOverride -}}
-{{- .Values.fullnameOverride | trunc 44 | trimSuffix "-" }}
+{{- .Values.fullnameOverride | trunc 42 | trimSuffix "-" }}
 {{- else if contains (include "grapevine.name" .) .Release.Name -}}
-{{- .Release.Name | trunc 44 | trimSuffix "-" }}
+{{- .Release.Name | trunc 42 | trimSuffix "-" }}
 {{- else -}}
-{{- printf "%s-%s" .Release.Name (include "grapevine.name" .) | trunc 44 | trimSuffix "-" }}
+{{- printf "%s-%s" .Release.Name (include "grapevine.name" .) | trunc 42 | trimSuffix "-" }}
 {{- end }}
 {{- end }}
 
@@ -21,9 +21,9 @@
 {{ default (include "grapevine.fullname" .) .Values.existingSecret }}
 {{- end }}
 
-{{/* Not empty if the configuration opens HTTP to every client. */}}
+{{/* Not empty if the given configuration opens HTTP to every client. */}}
 {{- define "grapevine.open" -}}
-{{- if dig "grapevine" "access" "open" false .Values.configuration }}true{{ end }}
+{{- if dig "grapevine" "access" "open" false (. | default dict) }}true{{ end }}
 {{- end }}
 
 {{- define "grapevine.selectorLabels" -}}
@@ -57,28 +57,69 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{/* The name of the peers of this release, then further addresses. */}}
 {{- define "grapevine.bootstrap" -}}
 {{- $own := printf "/dns/%s.%s.svc/tcp/4001" (include "grapevine.peersService" .) .Release.Namespace -}}
-{{- prepend .Values.peer.bootstrap $own | join "," }}
+{{- prepend .Values.bootstrap $own | join "," }}
 {{- end }}
 
-{{/* Empty leaves the number to the autoscaler. An upgrade repeats the running number, so it changes nothing. */}}
-{{- define "grapevine.replicas" -}}
-{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "grapevine.fullname" .) -}}
-{{- if and (not .Values.autoscaling.enabled) (not (kindIs "invalid" .Values.replicaCount)) -}}
-{{ int .Values.replicaCount }}
-{{- else if $running -}}
-{{ $running.spec.replicas }}
-{{- else if not .Values.autoscaling.enabled -}}
-3
-{{- end }}
-{{- end }}
-
-{{/* The names of the service and the ingress, and those in the configuration, which the variable would hide. */}}
+{{/*
+The names of the service and the ingress, and those in the configuration, which the variable would hide.
+The argument is a list of the chart's context and the configuration.
+*/}}
 {{- define "grapevine.allowedHosts" -}}
-{{- $name := include "grapevine.fullname" . -}}
-{{- $full := printf "%s.%s" $name .Release.Namespace -}}
-{{- $configuration := .Values.configuration | default dict -}}
+{{- $root := first . -}}
+{{- $configuration := last . | default dict -}}
+{{- $name := include "grapevine.fullname" $root -}}
+{{- $full := printf "%s.%s" $name $root.Release.Namespace -}}
 {{- $own := list $name $full (printf "%s.svc" $full) (printf "%s.svc.cluster.local" $full) -}}
 {{- $nested := dig "grapevine" "rest" "allowed-hosts" "" $configuration | join "," -}}
 {{- $flat := get $configuration "grapevine.rest.allowed-hosts" | join "," -}}
-{{- concat $own .Values.ingress.hosts (list $nested $flat) | compact | join "," -}}
+{{- concat $own $root.Values.ingress.hosts (list $nested $flat) | compact | join "," -}}
+{{- end }}
+
+{{/*
+A group is a set of equal pods: the requesters, or one pool of workers. This prints the values of a group, merged over
+the defaults, with its labels and its selector. The argument is a list of the chart's context, the labels that tell the
+group from the others, and its values.
+*/}}
+{{- define "grapevine.group" -}}
+{{- $root := first . }}
+{{- $own := index . 1 }}
+{{- $defaults := set (deepCopy $root.Values.podDefaults) "configuration" (deepCopy ($root.Values.configuration | default dict)) }}
+{{- $group := mergeOverwrite $defaults (deepCopy (last .)) }}
+{{- $_ := set $group "labels" (merge (include "grapevine.labels" $root | fromYaml) $own) }}
+{{- $_ := set $group "selector" (merge (include "grapevine.selectorLabels" $root | fromYaml) $own) }}
+{{- toYaml $group }}
+{{- end }}
+
+{{/* The groups of workers, as a list. A pool has volumes only if it runs commands, since trust goes by identity. */}}
+{{- define "grapevine.pools" -}}
+{{- $pools := list }}
+{{- range $name, $given := .Values.workers }}
+{{- /* A pool that is null has been removed. */}}
+{{- if kindIs "map" $given }}
+{{- $pool := mergeOverwrite (deepCopy $.Values.poolDefaults) (deepCopy $given) }}
+{{- $commands := not (empty $pool.commands) }}
+{{- $pool = mergeOverwrite $pool (dict
+      "role" "worker"
+      "pool" $name
+      "name" (printf "%s-worker-%s" (include "grapevine.fullname" $) $name)
+      "kind" (ternary "StatefulSet" "Deployment" $commands)
+      "persistence" (dict "enabled" $commands)) }}
+{{- $labels := dict "grapevine/role" "worker" "grapevine/pool" $name }}
+{{- $pools = append $pools (include "grapevine.group" (list $ $labels $pool) | fromYaml) }}
+{{- end }}
+{{- end }}
+{{- toYaml $pools }}
+{{- end }}
+
+{{/* The group of the requesters. They have the API for commands and for models if any pool has that feature. */}}
+{{- define "grapevine.requester" -}}
+{{- $requester := mergeOverwrite (deepCopy .Values.requester) (dict
+      "role" "requester"
+      "name" (printf "%s-requester" (include "grapevine.fullname" .))
+      "kind" "StatefulSet") }}
+{{- range include "grapevine.pools" . | fromYamlArray }}
+{{- $_ := set $requester "commands" (or $requester.commands .commands) }}
+{{- $_ := set $requester "models" (or $requester.models .models) }}
+{{- end }}
+{{- include "grapevine.group" (list . (dict "grapevine/role" "requester") $requester) }}
 {{- end }}

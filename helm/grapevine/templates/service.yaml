@@ -12,6 +12,7 @@ spec:
   type: {{ .Values.service.type }}
   selector:
     {{- include "grapevine.selectorLabels" . | nindent 4 }}
+    grapevine/role: requester
   ports:
     - name: http
       port: {{ .Values.service.port }}

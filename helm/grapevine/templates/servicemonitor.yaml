@@ -17,7 +17,7 @@ spec:
   endpoints:
     - port: management
       path: /actuator/prometheus
-      {{- if not (include "grapevine.open" .) }}
+      {{- if not (include "grapevine.open" .Values.configuration) }}
       authorization:
         credentials:
           name: {{ include "grapevine.secret" . }}

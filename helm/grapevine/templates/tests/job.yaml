@@ -1,5 +1,10 @@
-# For helm test: submits a job and waits for its result. Without workers it only checks that the requester answers.
-{{- if has "requester" .Values.peer.roles }}
+{{- $requester := include "grapevine.requester" . | fromYaml }}
+{{- $echo := false }}
+{{- range include "grapevine.pools" . | fromYamlArray }}
+{{- $echo = or $echo (and (or .replicas .autoscaling.enabled) (has "echo" (.workTypes | default (list "echo")))) }}
+{{- end }}
+{{- if $requester.replicas }}
+# For helm test: submits a job and waits for its result. If no worker does echo, it only checks that a requester answers.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -27,7 +32,7 @@ spec:
       imagePullPolicy: {{ .Values.image.pullPolicy }}
       command: [/grapevine/probe]
       args:
-        {{- if has "worker" .Values.peer.roles }}
+        {{- if $echo }}
         - /api/v1/jobs
         - '{"type": "echo", "payload": {"greeting": "hello from helm test"}}'
         {{- else }}
@@ -38,7 +43,7 @@ spec:
           value: {{ include "grapevine.fullname" . }}
         - name: PORT
           value: {{ .Values.service.port | quote }}
-        {{- if not (include "grapevine.open" .) }}
+        {{- if not (include "grapevine.open" $requester.configuration) }}
         - name: KEY
           valueFrom:
             secretKeyRef:

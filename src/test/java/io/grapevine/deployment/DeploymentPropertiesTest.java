@@ -22,7 +22,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** The chart and the composition speak of properties that the service has. */
 class DeploymentPropertiesTest {
   private static final String METADATA = "META-INF/spring-configuration-metadata.json";
-  private static final Path TEMPLATE = Helm.CHART.resolve("templates").resolve("statefulset.yaml");
+  private static final Path TEMPLATE = Helm.CHART.resolve("templates").resolve("_pod.tpl");
 
   @Test
   void chartSetsOnlyPropertiesThatExist() throws IOException {
@@ -33,6 +33,7 @@ class DeploymentPropertiesTest {
 
   @Test
   void composeFileSetsOnlyPropertiesThatExist() throws IOException {
+    Features.assumeAllAreBuilt();
     assertThat(properties())
         .containsAll(variables(Path.of("docker-compose.yml"), "(?m)^ +(GRAPEVINE_[A-Z_]+):"))
         .containsAll(

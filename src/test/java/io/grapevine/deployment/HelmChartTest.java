@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
@@ -28,7 +29,9 @@ import tools.jackson.databind.JsonNode;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class HelmChartTest {
 
-  private static final String CONTAINER = "/spec/template/spec/containers/0";
+  private static final String POD = "/spec/template/spec";
+  private static final String POD_LABELS = "/spec/template/metadata/labels";
+  private static final String CONTAINER = POD + "/containers/0";
 
   private Helm helm;
 
@@ -57,7 +60,7 @@ class HelmChartTest {
 
   @Test
   void podRunsTheEntryPointOfTheImage() {
-    JsonNode container = one(helm.render(), "StatefulSet").at(CONTAINER);
+    JsonNode container = requester().at(CONTAINER);
     assertThat(container.has("command")).isFalse();
     assertThat(container.has("args")).isFalse();
   }
@@ -67,8 +70,7 @@ class HelmChartTest {
     JsonNode chart = Helm.parse(read(Helm.CHART.resolve("Chart.yaml"))).getFirst();
     String version = first("<artifactId>grapevine</artifactId>\\s*<version>([^<]+)", "pom.xml");
     assertThat(chart.path("appVersion").asString()).isEqualTo(version);
-    assertThat(one(helm.render(), "StatefulSet").at(CONTAINER + "/image").asString())
-        .isEqualTo("grapevine:" + version);
+    assertThat(requester().at(CONTAINER + "/image").asString()).isEqualTo("grapevine:" + version);
   }
 
   @Test
@@ -90,7 +92,7 @@ class HelmChartTest {
   @Test
   void keyIsOnTheVolumeOfTheImage() throws IOException {
     String volume = first("(?m)^VOLUME (.+)$", "Dockerfile");
-    JsonNode peers = one(helm.render(), "StatefulSet");
+    JsonNode peers = requester();
     assertThat(peers.at("/spec/volumeClaimTemplates/0/metadata/name").asString()).isEqualTo("data");
     assertThat(peers.at(CONTAINER + "/volumeMounts/0/name").asString()).isEqualTo("data");
     assertThat(peers.at(CONTAINER + "/volumeMounts/0/mountPath").asString()).isEqualTo(volume);
@@ -111,7 +113,7 @@ class HelmChartTest {
 
   @Test
   void probesUseTheHealthGroupsOfTheService() {
-    JsonNode container = one(helm.render(), "StatefulSet").at(CONTAINER);
+    JsonNode container = requester().at(CONTAINER);
     assertThat(container.at("/livenessProbe/httpGet/path").asString())
         .isEqualTo("/actuator/health/liveness");
     assertThat(container.at("/startupProbe/httpGet/path").asString())
@@ -122,7 +124,7 @@ class HelmChartTest {
 
   @Test
   void podNeedsNoPrivilege() throws IOException {
-    JsonNode pod = one(helm.render(), "StatefulSet").at("/spec/template/spec");
+    JsonNode pod = requester().at("/spec/template/spec");
     assertThat(pod.at("/securityContext/runAsNonRoot").asBoolean()).isTrue();
     assertThat(pod.at("/securityContext/runAsUser").asString())
         .isEqualTo(first("(?m)^USER (\\d+)", "Dockerfile"));
@@ -138,16 +140,16 @@ class HelmChartTest {
     assertThat(kinds(helm.render()))
         .containsExactlyInAnyOrder(
             "StatefulSet",
+            "Deployment",
             "Service",
             "Service",
             "Secret",
             "ServiceAccount",
             "NetworkPolicy",
             "PodDisruptionBudget",
+            "PodDisruptionBudget",
             "Pod");
-    Path everything = Helm.CHART.resolve("ci").resolve("workers-values.yaml");
-    assertThat(kinds(helm.render("--values", everything.toString())))
-        .contains("ServiceMonitor", "ConfigMap", "Ingress", "HorizontalPodAutoscaler");
+    assertThat(kinds(render("workers"))).contains("ServiceMonitor", "ConfigMap", "Ingress");
   }
 
   @Test
@@ -208,24 +210,189 @@ class HelmChartTest {
   }
 
   @Test
-  void numberOfReplicasIsLeftToAnAutoscaler() {
-    assertThat(peers().at("/spec/replicas").asInt()).isEqualTo(3);
-    assertThat(peers("replicaCount=0").at("/spec/replicas").asString()).isEqualTo("0");
-    assertThat(peers("autoscaling.enabled=true").path("spec").has("replicas")).isFalse();
+  void defaultFormIsOneRequesterWithAVolumeAndTwoWorkersWithout() {
+    List<JsonNode> objects = helm.render();
+    JsonNode requester = one(objects, "StatefulSet");
+    JsonNode workers = one(objects, "Deployment");
+
+    assertThat(requester.at("/spec/replicas").asInt()).isEqualTo(1);
+    assertThat(requester.at("/spec/volumeClaimTemplates")).hasSize(1);
+    assertThat(environment(requester, "GRAPEVINE_ROLES")).isEqualTo("requester");
+    assertThat(workers.at("/spec/replicas").asInt()).isEqualTo(2);
+    assertThat(workers.at(POD + "/volumes").toString())
+        .contains("{\"name\":\"data\",\"emptyDir\":{}}");
+    assertThat(environment(workers, "GRAPEVINE_ROLES")).isEqualTo("worker");
+  }
+
+  @Test
+  void severalRequestersNeedPostgres() {
+    assertThat(refusal("requester.replicas=2")).contains("requester.replicas", "Set storage.url");
+    assertRefused("requester.replicas=2,storage.url=jdbc:sqlite:jobs.db", "/storage/url");
+    assertThat(one(render("postgres"), "StatefulSet").at("/spec/replicas").asInt()).isEqualTo(2);
+  }
+
+  @Test
+  void workersGetNeitherTheDatabaseNorTheAdministratorsKey() {
+    assertThat(one(render("postgres"), "Deployment").toString())
+        .contains("metrics-key")
+        .doesNotContain("GRAPEVINE_STORAGE", "access-key");
+  }
+
+  @Test
+  void httpServiceSelectsOnlyRequestersAndHeadlessServiceAllPeers() {
+    List<JsonNode> objects = render("laptop");
+
+    assertThat(selected(objects, service(objects, "demo-grapevine").at("/spec/selector")))
+        .containsExactly("demo-grapevine-requester");
+    assertThat(selected(objects, service(objects, "demo-grapevine-peers").at("/spec/selector")))
+        .containsExactlyInAnyOrder(
+            "demo-grapevine-requester",
+            "demo-grapevine-worker-default",
+            "demo-grapevine-worker-shell");
+  }
+
+  @Test
+  void workloadsAndTheirBudgetsSelectOnlyTheirOwnPods() {
+    List<JsonNode> objects = render("pools");
+    List<String> kinds = List.of("StatefulSet", "Deployment", "PodDisruptionBudget");
+
+    assertThat(objects)
+        .filteredOn(object -> kinds.contains(object.path("kind").asString()))
+        .hasSize(8)
+        .allSatisfy(
+            object ->
+                assertThat(selected(objects, object.at("/spec/selector/matchLabels")))
+                    .containsExactly(object.at("/metadata/name").asString()));
+  }
+
+  @Test
+  void addedPoolIsMergedOverTheDefaultsAndLeavesTheOthersAlone() {
+    List<JsonNode> objects = render("pools");
+    JsonNode scrapers = pool(objects, "scrapers");
+    JsonNode words = pool(objects, "words");
+
+    assertThat(scrapers.at(CONTAINER + "/resources/limits/memory").asString()).isEqualTo("2Gi");
+    assertThat(scrapers.at(CONTAINER + "/resources/requests/cpu").asString()).isEqualTo("250m");
+    assertThat(environment(scrapers, "GRAPEVINE_WORKER_WORKTYPES")).isEqualTo("web-scrape");
+    assertThat(environment(scrapers, "GRAPEVINE_WORKER_PROCESSORS")).isEqualTo("8");
+    assertThat(words.at("/spec/replicas").asInt()).isEqualTo(1);
+    assertThat(words.at(CONTAINER + "/resources/limits/memory").asString()).isEqualTo("1Gi");
+    assertThat(one(objects, "ConfigMap").at("/metadata/name"))
+        .isEqualTo(words.at("/metadata/name"));
+  }
+
+  @Test
+  void emptyValuesOfAPoolOverrideTheDefaults() {
+    List<JsonNode> objects =
+        helm.render(
+            "--set-json",
+            """
+            workers.default={"replicas": 0, "topologySpreadConstraints": [],
+              "podDisruptionBudget": {"enabled": false}, "resources": {"limits": null}}\
+            """);
+    JsonNode workers = one(objects, "Deployment");
+
+    assertThat(workers.at("/spec/replicas").asString()).isEqualTo("0");
+    assertThat(workers.at(POD).has("topologySpreadConstraints")).isFalse();
+    assertThat(workers.at(CONTAINER + "/resources").hasNonNull("limits")).isFalse();
+    assertThat(kinds(objects)).containsOnlyOnce("PodDisruptionBudget");
+  }
+
+  @Test
+  void helmTestSubmitsAJobOnlyIfAWorkerDoesEcho() {
+    String path = "/spec/containers/0/args/0";
+
+    assertThat(one(helm.render(), "Pod").at(path).asString()).isEqualTo("/api/v1/jobs");
+    assertThat(one(render("pools"), "Pod").at(path).asString()).isEqualTo("/api/v1/network");
+    assertThat(one(helm.render("--set", "workers.default.replicas=0"), "Pod").at(path).asString())
+        .isEqualTo("/api/v1/network");
+  }
+
+  @Test
+  void autoscalerOwnsTheNumberOfReplicasOfItsPool() {
+    List<JsonNode> objects = render("pools");
+    JsonNode autoscaler = one(objects, "HorizontalPodAutoscaler").path("spec");
+
+    assertThat(autoscaler.at("/scaleTargetRef/kind").asString()).isEqualTo("Deployment");
+    assertThat(autoscaler.at("/scaleTargetRef/name").asString())
+        .isEqualTo("demo-grapevine-worker-scrapers");
+    assertThat(autoscaler.path("maxReplicas").asInt()).isEqualTo(20);
+    assertThat(autoscaler.path("metrics")).isNotEmpty();
+    assertThat(pool(objects, "scrapers").path("spec").has("replicas")).isFalse();
+  }
+
+  @Test
+  void commandsAndModelsAreOffByDefault() {
+    List<JsonNode> objects = helm.render();
+
+    for (JsonNode peers : List.of(one(objects, "StatefulSet"), one(objects, "Deployment"))) {
+      assertThat(environment(peers, "GRAPEVINE_RUN_ENABLED")).isEqualTo("false");
+      assertThat(environment(peers, "GRAPEVINE_MODELS_ENABLED")).isEqualTo("false");
+    }
+  }
+
+  @Test
+  void modelsAreOnInTheirPoolAndAtTheRequester() {
+    List<JsonNode> objects = render("pools");
+    String models = "GRAPEVINE_MODELS_ENABLED";
+
+    assertThat(environment(pool(objects, "gpu"), models)).isEqualTo("true");
+    assertThat(environment(one(objects, "StatefulSet"), models)).isEqualTo("true");
+    assertThat(environment(pool(objects, "words"), models)).isEqualTo("false");
+    assertThat(environment(requester("requester.models=true"), models)).isEqualTo("true");
+  }
+
+  @Test
+  void poolThatRunsCommandsKeepsItsIdentitiesOnVolumes() {
+    List<JsonNode> objects = render("laptop");
+    JsonNode shell = named(objects, "StatefulSet", "demo-grapevine-worker-shell");
+    JsonNode requester = named(objects, "StatefulSet", "demo-grapevine-requester");
+    String size = "/spec/volumeClaimTemplates/0/spec/resources/requests/storage";
+
+    assertThat(shell.at(size).asString()).isEqualTo("20Gi");
+    assertThat(requester.at(size).asString()).isEqualTo("4Gi");
+    assertThat(environment(shell, "GRAPEVINE_RUN_LENDTO")).startsWith("12D3KooW");
+    assertThat(environment(shell, "GRAPEVINE_RUN_ENABLED")).isEqualTo("true");
+    assertThat(environment(requester, "GRAPEVINE_RUN_ENABLED")).isEqualTo("true");
+    assertThat(environment(pool(objects, "default"), "GRAPEVINE_RUN_ENABLED")).isEqualTo("false");
+  }
+
+  @Test
+  void poolThatCannotWorkIsRefusedWithAdvice() {
+    assertThat(refusal("workers.shell.lendTo={%s}".formatted("1".repeat(52))))
+        .contains("Set workers.shell.commands=true");
+    assertThat(refusal("workers.%s.commands=true".formatted("a".repeat(32))))
+        .contains("Shorten the name");
+  }
+
+  @Test
+  void valuesOnTheKubernetesPageRender(@TempDir Path folder) throws IOException {
+    List<String> examples =
+        Pattern.compile("(?s)```yaml\n(.*?)```")
+            .matcher(read(Path.of("docs/operate/kubernetes.md")))
+            .results()
+            .map(block -> block.group(1))
+            .toList();
+
+    assertThat(examples).isNotEmpty();
+    for (String example : examples) {
+      Path values = Files.writeString(folder.resolve("values.yaml"), example);
+      assertThat(helm.render("--values", values.toString())).isNotEmpty();
+    }
   }
 
   @Test
   void imageTagMayBeANumber() {
-    String values = Helm.CHART.resolve("ci/workers-values.yaml").toString();
-    JsonNode peers = one(helm.render("--values", values), "StatefulSet");
+    JsonNode peers = one(render("workers"), "Deployment");
 
     assertThat(peers.at(CONTAINER + "/image").asString()).isEqualTo("grapevine:20260101");
-    assertThat(peers("image.tag=1").at(CONTAINER + "/image").asString()).isEqualTo("grapevine:1");
+    assertThat(requester("image.tag=1").at(CONTAINER + "/image").asString())
+        .isEqualTo("grapevine:1");
   }
 
   @Test
-  void spreadSelectsThePeersOfTheRelease() {
-    JsonNode peers = peers();
+  void spreadSelectsThePodsOfThePool() {
+    JsonNode peers = one(helm.render(), "Deployment");
 
     assertThat(peers.at("/spec/template/spec/topologySpreadConstraints/0/labelSelector"))
         .isEqualTo(peers.at("/spec/selector"));
@@ -285,7 +452,8 @@ class HelmChartTest {
 
   @Test
   void hostOfTheIngressIsAllowed() {
-    assertThat(environment(peers("ingress.hosts={jobs.example}"), "GRAPEVINE_REST_ALLOWEDHOSTS"))
+    assertThat(
+            environment(requester("ingress.hosts={jobs.example}"), "GRAPEVINE_REST_ALLOWEDHOSTS"))
         .endsWith(",jobs.example");
   }
 
@@ -298,20 +466,21 @@ class HelmChartTest {
   }
 
   @Test
-  void changedConfigurationRestartsThePeers() {
-    String checksum = "/spec/template/metadata/annotations/checksum~1configuration";
-    String before = one(helm.render(), "StatefulSet").at(checksum).asString();
-    String after =
-        one(helm.render("--set", "configuration.grapevine.worker.processors=2"), "StatefulSet")
-            .at(checksum)
-            .asString();
-    assertThat(after).isNotEmpty().isNotEqualTo(before);
+  void configurationOfAPoolIsMergedOverTheCommonOneAndRestartsOnlyThatPool() {
+    String common = "configuration.grapevine.jobs.lease=9s";
+    String own = "workers.default.configuration.grapevine.worker.hours=22:00-07:00";
+    List<JsonNode> before = helm.render("--set", common);
+    List<JsonNode> after = helm.render("--set", common, "--set", own);
+
+    assertThat(named(after, "ConfigMap", "demo-grapevine-worker-default").toString())
+        .contains("lease: 9s", "22:00-07:00");
+    assertThat(one(after, "Deployment")).isNotEqualTo(one(before, "Deployment"));
+    assertThat(one(after, "StatefulSet")).isEqualTo(one(before, "StatefulSet"));
   }
 
   @Test
   void databasePasswordComesFromASecret() {
-    String values = Helm.CHART.resolve("ci/postgres-values.yaml").toString();
-    JsonNode peers = one(helm.render("--values", values), "StatefulSet");
+    JsonNode peers = one(render("postgres"), "StatefulSet");
     assertThat(environment(peers, "GRAPEVINE_STORAGE_URL")).startsWith("jdbc:postgresql://");
     JsonNode password =
         peers
@@ -323,13 +492,12 @@ class HelmChartTest {
     assertThat(password.at("/valueFrom/secretKeyRef/name").asString())
         .isEqualTo("grapevine-database");
     assertThat(password.has("value")).isFalse();
-    assertThat(one(helm.render(), "StatefulSet").toString()).doesNotContain("GRAPEVINE_STORAGE");
+    assertThat(requester().toString()).doesNotContain("GRAPEVINE_STORAGE");
   }
 
   @Test
   void sidecarsStopAfterThePeer() {
-    String values = Helm.CHART.resolve("ci/sidecar-values.yaml").toString();
-    JsonNode pod = one(helm.render("--values", values), "StatefulSet").at("/spec/template/spec");
+    JsonNode pod = pool(render("pools"), "words").at(POD);
     assertThat(names(pod.path("initContainers"))).containsExactly("dictionary", "word-count");
     assertThat(pod.at("/initContainers/0").has("restartPolicy")).isFalse();
     assertThat(pod.at("/initContainers/1/restartPolicy").asString()).isEqualTo("Always");
@@ -339,23 +507,53 @@ class HelmChartTest {
 
   @Test
   void unknownValuesAreRefused() {
-    assertRefused("peer.roles={boss}", "/peer/roles/0");
     assertRefused("peers.slots=3", "peers");
-    assertRefused("peer.lendTo={laptop}", "/peer/lendTo/0");
-    assertRefused("replicaCount=many", "/replicaCount");
-    assertRefused("sidecars[0].image=word-count", "/sidecars/0");
-    assertRefused("peer.bootstrap={10.0.0.5:4001}", "/peer/bootstrap/0");
+    assertRefused("workers.default.slots=3", "slots");
+    assertRefused("workers.Large.replicas=1", "Large");
+    assertRefused("workers.default.lendTo={laptop}", "/workers/default/lendTo/0");
+    assertRefused("workers.default.sidecars[0].image=word-count", "/workers/default/sidecars/0");
+    assertRefused("requester.replicas=many", "/requester/replicas");
+    assertRefused("requester.autoscaling.enabled=true", "/requester/autoscaling");
+    assertRefused("bootstrap={10.0.0.5:4001}", "/bootstrap/0");
   }
 
   private void assertRefused(String setting, String where) {
-    Helm.Run run = helm.run("template", "demo", Helm.CHART.toString(), "--set", setting);
-    assertThat(run.exitCode()).as(run.output()).isNotZero();
-    assertThat(run.output()).contains("schema", where);
+    assertThat(refusal(setting)).contains("schema", where);
   }
 
-  private JsonNode peers(String... settings) {
+  /** What helm prints when it refuses to render the chart with this setting. */
+  private String refusal(String setting) {
+    Helm.Run run = helm.run("template", "demo", Helm.CHART.toString(), "--set", setting);
+    assertThat(run.exitCode()).as(run.output()).isNotZero();
+    return run.output();
+  }
+
+  /** Renders the chart with one of the files in its folder ci. */
+  private List<JsonNode> render(String name) {
+    return helm.render("--values", Helm.CHART.resolve("ci/" + name + "-values.yaml").toString());
+  }
+
+  private JsonNode requester(String... settings) {
     String all = String.join(",", settings);
     return one(all.isEmpty() ? helm.render() : helm.render("--set", all), "StatefulSet");
+  }
+
+  private static JsonNode pool(List<JsonNode> objects, String name) {
+    return named(objects, "Deployment", "demo-grapevine-worker-" + name);
+  }
+
+  /** The names of the workloads whose pods have all these labels. */
+  private static List<String> selected(List<JsonNode> objects, JsonNode labels) {
+    return objects.stream()
+        .filter(
+            object ->
+                labels
+                    .propertyStream()
+                    .allMatch(
+                        label ->
+                            label.getValue().equals(object.at(POD_LABELS).path(label.getKey()))))
+        .map(object -> object.at("/metadata/name").asString())
+        .toList();
   }
 
   private static String environment(JsonNode peers, String name) {
@@ -376,11 +574,15 @@ class HelmChartTest {
   }
 
   private static JsonNode service(List<JsonNode> objects, String name) {
+    return named(objects, "Service", name);
+  }
+
+  private static JsonNode named(List<JsonNode> objects, String kind, String name) {
     return objects.stream()
-        .filter(object -> object.path("kind").asString().equals("Service"))
+        .filter(object -> object.path("kind").asString().equals(kind))
         .filter(object -> object.at("/metadata/name").asString().equals(name))
         .findFirst()
-        .orElseThrow(() -> new AssertionError("no service " + name));
+        .orElseThrow(() -> new AssertionError("no " + kind + " " + name));
   }
 
   private static List<String> names(JsonNode objects) {

@@ -1,0 +1,214 @@
+{{/* The pod of a requester or a worker. The argument is a list of the chart's context and a group from _helpers.tpl. */}}
+{{- define "grapevine.pod" -}}
+{{- $group := last . }}
+{{- $open := include "grapevine.open" $group.configuration }}
+{{- with first . -}}
+metadata:
+  labels:
+    {{- toYaml $group.labels | nindent 4 }}
+    {{- with $group.podLabels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  annotations:
+    checksum/configuration: {{ toYaml $group.configuration | sha256sum }}
+    {{- with $group.podAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  serviceAccountName: {{ include "grapevine.serviceAccountName" . }}
+  automountServiceAccountToken: false
+  enableServiceLinks: false
+  terminationGracePeriodSeconds: {{ $group.terminationGracePeriodSeconds }}
+  {{- with .Values.imagePullSecrets }}
+  imagePullSecrets:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  securityContext:
+    {{- toYaml .Values.podSecurityContext | nindent 4 }}
+  {{- with $group.priorityClassName }}
+  priorityClassName: {{ . | quote }}
+  {{- end }}
+  {{- if or $group.initContainers $group.sidecars }}
+  initContainers:
+    {{- with $group.initContainers }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+    {{- range $group.sidecars }}
+    - {{ merge (dict "restartPolicy" "Always") . | toYaml | nindent 6 | trim }}
+    {{- end }}
+  {{- end }}
+  containers:
+    - name: grapevine
+      image: {{ include "grapevine.image" . | quote }}
+      imagePullPolicy: {{ .Values.image.pullPolicy }}
+      securityContext:
+        {{- toYaml .Values.securityContext | nindent 8 }}
+      {{- with $group.lifecycle }}
+      lifecycle:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      ports:
+        - name: http
+          containerPort: 8080
+        - name: management
+          containerPort: 8081
+        - name: libp2p
+          containerPort: 4001
+      env:
+        - name: POD_IP
+          valueFrom:
+            fieldRef:
+              fieldPath: status.podIP
+        - name: SERVER_ADDRESS
+          value: 0.0.0.0
+        # A separate port, so that clients cannot use up the connections for health checks.
+        - name: MANAGEMENT_SERVER_PORT
+          value: "8081"
+        {{- if not $open }}
+        - name: GRAPEVINE_ACCESS_KEYS_METRICS_RIGHT
+          value: metrics
+        - name: GRAPEVINE_ACCESS_KEYS_METRICS_KEY
+          valueFrom:
+            secretKeyRef:
+              name: {{ include "grapevine.secret" . }}
+              key: metrics-key
+        {{- end }}
+        {{- if $group.configuration }}
+        - name: SPRING_CONFIG_IMPORT
+          value: /grapevine/config/application.yaml
+        {{- end }}
+        - name: GRAPEVINE_ROLES
+          value: {{ $group.role }}
+        - name: GRAPEVINE_IDENTITY_KEYFILE
+          value: /grapevine/data/peer.key
+        - name: GRAPEVINE_NETWORK_LISTEN
+          value: /ip4/0.0.0.0/tcp/4001
+        - name: GRAPEVINE_NETWORK_ANNOUNCE
+          value: /ip4/$(POD_IP)/tcp/4001
+        - name: GRAPEVINE_NETWORK_BOOTSTRAP
+          value: {{ include "grapevine.bootstrap" . | quote }}
+        - name: GRAPEVINE_NETWORK_KEYFILE
+          value: /grapevine/network/swarm.key
+        - name: GRAPEVINE_NETWORK_MDNS
+          value: "false"
+        - name: GRAPEVINE_RUN_ENABLED
+          value: {{ $group.commands | default false | quote }}
+        - name: GRAPEVINE_MODELS_ENABLED
+          value: {{ $group.models | default false | quote }}
+        {{- with $group.processors }}
+        - name: GRAPEVINE_WORKER_PROCESSORS
+          value: {{ . | quote }}
+        {{- end }}
+        {{- with $group.workTypes }}
+        - name: GRAPEVINE_WORKER_WORKTYPES
+          value: {{ join "," . | quote }}
+        {{- end }}
+        {{- with $group.lendTo }}
+        - name: GRAPEVINE_RUN_LENDTO
+          value: {{ join "," . | quote }}
+        {{- end }}
+        {{- /* Workers get neither the administrator's key nor the database. */}}
+        {{- if eq $group.role "requester" }}
+        {{- if not $open }}
+        - name: GRAPEVINE_ACCESS_KEYS_ADMIN_RIGHT
+          value: admin
+        - name: GRAPEVINE_ACCESS_KEYS_ADMIN_KEY
+          valueFrom:
+            secretKeyRef:
+              name: {{ include "grapevine.secret" . }}
+              key: access-key
+        {{- end }}
+        - name: GRAPEVINE_REST_ALLOWEDHOSTS
+          value: {{ include "grapevine.allowedHosts" (list . $group.configuration) | quote }}
+        {{- with .Values.storage.url }}
+        - name: GRAPEVINE_REST_STOPDELAY
+          value: {{ $group.stopDelaySeconds }}s
+        - name: GRAPEVINE_STORAGE_URL
+          value: {{ . | quote }}
+        {{- end }}
+        {{- if .Values.storage.existingSecret }}
+        - name: GRAPEVINE_STORAGE_USER
+          valueFrom:
+            secretKeyRef:
+              name: {{ .Values.storage.existingSecret }}
+              key: {{ .Values.storage.userKey }}
+        - name: GRAPEVINE_STORAGE_PASSWORD
+          valueFrom:
+            secretKeyRef:
+              name: {{ .Values.storage.existingSecret }}
+              key: {{ .Values.storage.passwordKey }}
+        {{- end }}
+        {{- end }}
+        {{- with $group.extraEnv }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      startupProbe:
+        httpGet: {path: /actuator/health/liveness, port: management}
+        {{- toYaml .Values.startupProbe | nindent 8 }}
+      livenessProbe:
+        httpGet: {path: /actuator/health/liveness, port: management}
+        {{- toYaml .Values.livenessProbe | nindent 8 }}
+      readinessProbe:
+        httpGet: {path: /actuator/health/readiness, port: management}
+        {{- toYaml .Values.readinessProbe | nindent 8 }}
+      resources:
+        {{- toYaml $group.resources | nindent 8 }}
+      volumeMounts:
+        - name: data
+          mountPath: /grapevine/data
+        - name: tmp
+          mountPath: /tmp
+        - name: network
+          mountPath: /grapevine/network
+          readOnly: true
+        {{- if $group.configuration }}
+        - name: configuration
+          mountPath: /grapevine/config
+          readOnly: true
+        {{- end }}
+        {{- with $group.extraVolumeMounts }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  volumes:
+    - name: tmp
+      emptyDir: {}
+    - name: network
+      secret:
+        secretName: {{ include "grapevine.secret" . }}
+        defaultMode: 0440
+        items:
+          - key: swarm.key
+            path: swarm.key
+    {{- if $group.configuration }}
+    - name: configuration
+      configMap:
+        name: {{ $group.name }}
+    {{- end }}
+    {{- if not $group.persistence.enabled }}
+    - name: data
+      emptyDir: {}
+    {{- end }}
+    {{- with $group.extraVolumes }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  {{- with $group.nodeSelector }}
+  nodeSelector:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- with $group.tolerations }}
+  tolerations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- with $group.affinity }}
+  affinity:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- with $group.topologySpreadConstraints }}
+  {{- $own := dict "matchLabels" $group.selector }}
+  topologySpreadConstraints:
+    {{- range . }}
+    - {{ set (deepCopy .) "labelSelector" (.labelSelector | default $own) | toYaml | nindent 6 | trim }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
