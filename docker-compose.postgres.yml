@@ -1,9 +1,12 @@
-# Adds a PostgreSQL and a second requester, at port 8081. Each requester takes over the jobs of the other if that one stops.
+# Adds a PostgreSQL and a second requester, at port 8081. Each requester answers for all jobs,
+# and continues those of the other if that one stops. The workers do not use the database.
 # Start: POSTGRES_PASSWORD=… docker compose -f docker-compose.yml -f docker-compose.postgres.yml up --build --wait
 x-environment: &environment
   GRAPEVINE_STORAGE_URL: jdbc:postgresql://postgres:5432/grapevine
   GRAPEVINE_STORAGE_USER: grapevine
   GRAPEVINE_STORAGE_PASSWORD: ${POSTGRES_PASSWORD:?a password for the database}
+  # The secret of webhooks is derived from this key. Both requesters need the same, since either may send a webhook.
+  GRAPEVINE_ACCESS_KEYFILE: /grapevine/network/access.key
 
 services:
   postgres:

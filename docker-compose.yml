@@ -1,6 +1,6 @@
-# One requester, with the page and the API at http://127.0.0.1:8080, and three workers.
+# One requester, with the page and the API at http://127.0.0.1:8080, and two workers.
 # Start:        docker compose up --build --wait
-# More workers: docker compose up --scale worker=10 --wait
+# More workers: docker compose up --scale worker=4 --wait
 # Variables: GRAPEVINE_IMAGE is the image to build and run. JDK_IMAGE and JRE_IMAGE are the base images of the build.
 name: grapevine
 
@@ -36,6 +36,9 @@ x-environment: &environment
   GRAPEVINE_NETWORK_MDNS: "false"
   # The first container makes the key of the private network, and all others read it.
   GRAPEVINE_NETWORK_KEYFILE: /grapevine/network/swarm.key
+  # Commands and language models are off, as in the Helm chart.
+  GRAPEVINE_RUN_ENABLED: "false"
+  GRAPEVINE_MODELS_ENABLED: "false"
 
 services:
   requester:
@@ -56,7 +59,7 @@ services:
     volumes: [requester:/grapevine/data, network:/grapevine/network]
   worker:
     <<: *peer
-    scale: 3
+    scale: 2
     environment:
       <<: *environment
       GRAPEVINE_ROLES: worker
