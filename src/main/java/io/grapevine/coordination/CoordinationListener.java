@@ -13,14 +13,6 @@ import java.util.List;
  * thread calls. Must not block. An exception is counted and has no other effect.
  */
 public interface CoordinationListener {
-  /**
-   * Whether this listener must hear of an award before its payload leaves, as a tracer must, whose
-   * span travels with the payload. Listeners hear only of durable events, so then no job starts
-   * speculatively.
-   */
-  default boolean needsAwardBeforePayload() {
-    return false;
-  }
 
   /**
    * A client submits a job. Called on the thread of the request, before the job's first {@link

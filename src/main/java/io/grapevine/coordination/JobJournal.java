@@ -48,16 +48,7 @@ public interface JobJournal extends JournalReader, AutoCloseable {
    *     known; failed with {@link JournalException} when it cannot be kept
    */
   CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, @Nullable Key key, @Nullable FirstAward award);
-
-  /**
-   * The award of a job that got a slot the moment it was submitted.
-   *
-   * @param isSpeculative whether the worker has the payload already, and the client waits for the
-   *     outcome. Then the journal may delay the commit for a few milliseconds, so that a short job
-   *     is stored in one transaction with its outcome
-   */
-  record FirstAward(JobEvent.Awarded event, boolean isSpeculative) {}
+      JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award);
 
   /** The answer of {@link #admit} for a request with this key, if the key was used before. */
   Optional<Submission> recall(Key key);

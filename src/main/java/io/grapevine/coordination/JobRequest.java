@@ -27,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  * @param client name of the client; quotas and idempotency keys are per client
  * @param idempotencyKey chosen by the client: the same key with the same request gives the same
  *     job; 1 to 255 characters
- * @param isAwaited whether the client waits for the outcome. Then a short job without a key may
- *     start before it is durable, and its acceptance may come a few milliseconds later
  * @param defaultWorkers for options that name none. A repeated request may have others
  */
 public record JobRequest(
@@ -37,22 +35,16 @@ public record JobRequest(
     JobOptions options,
     String client,
     @Nullable String idempotencyKey,
-    boolean isAwaited,
     Set<PeerId> defaultWorkers) {
-  /** A request that is not awaited. */
+  /** A request without default workers. */
   public JobRequest(
       WorkType type, Content payload, JobOptions options, String client, @Nullable String key) {
-    this(type, payload, options, client, key, false, Set.of());
-  }
-
-  /** The same request, from a client that waits for the outcome. */
-  public JobRequest awaited() {
-    return new JobRequest(type, payload, options, client, idempotencyKey, true, defaultWorkers);
+    this(type, payload, options, client, key, Set.of());
   }
 
   /** The same request, for these workers unless it names some. */
   public JobRequest withDefault(Set<PeerId> workers) {
-    return new JobRequest(type, payload, options, client, idempotencyKey, isAwaited, workers);
+    return new JobRequest(type, payload, options, client, idempotencyKey, workers);
   }
 
   /** Whether the request is for a batch: its payload has one item per line. */

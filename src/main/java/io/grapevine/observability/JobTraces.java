@@ -56,11 +56,6 @@ public final class JobTraces implements CoordinationListener, JobTracing {
   }
 
   @Override
-  public boolean needsAwardBeforePayload() {
-    return true;
-  }
-
-  @Override
   public void jobSubmitted(JobEvent.Submitted submitted) {
     if (requests.size() < JobMeters.JOBS_MAX) {
       spans.current().ifPresent(request -> requests.put(submitted.job(), request));

@@ -22,9 +22,6 @@ final class Effects {
   private long latestWrite;
   private int unwritten;
 
-  /** The job that the current event submits, if it may start before it is durable. */
-  private @Nullable JobId speculative;
-
   Effects(int writesMax) {
     this.writesMax = writesMax;
   }
@@ -32,17 +29,6 @@ final class Effects {
   /** Begins with the next event. */
   void begin(Instant instant) {
     now = instant;
-    speculative = null;
-  }
-
-  /** Lets the job that the current event submits start at once if this event also awards it. */
-  void allowSpeculation(JobId job) {
-    speculative = job;
-  }
-
-  /** Whether an award of this job that is written now need not be durable before the job starts. */
-  boolean maySpeculate(JobId job) {
-    return job.equals(speculative) && unanswered.getOrDefault(job, 0) == 1;
   }
 
   /** Removes and returns the collected effects. */

@@ -471,7 +471,7 @@ final class JobAttempts extends ActiveJob {
             && !isLongRunning
             && !attempts.has(each -> each.end == AttemptEnd.DIAL_FAILED)
             && spec.payload().size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
-    outbox.recordAward(
+    outbox.record(
         new JobEvent.Awarded(
             spec.id(),
             now(),
@@ -479,8 +479,7 @@ final class JobAttempts extends ActiveJob {
             attempt.worker,
             attempt.slot.reservation(),
             attempt.slot.origin(),
-            bids),
-        attempt.isEarly);
+            bids));
     detector.dial(attempt, waiting);
     if (attempt.isEarly) {
       outbox.sendPayload(attempt);

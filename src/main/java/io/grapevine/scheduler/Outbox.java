@@ -27,16 +27,6 @@ import org.jspecify.annotations.Nullable;
  *       too.
  *   <li>The result is acknowledged and the outcome published only when the outcome is durable.
  * </ul>
- *
- * <p>A <em>speculative</em> start is the one exception. If a slot is free when a job arrives, and
- * its client waits for the outcome and has no idempotency key, a small payload leaves with the
- * award, so that a short job needs one commit instead of two. The journal stores the submission and
- * this award atomically. So after a crash it either has both, and the restarted requester asks that
- * worker, or it has neither, and then the client was never told that the job is accepted. Its next
- * try is a new job in either case. With an idempotency key the next try would have to be the same
- * job, and with at-most-once delivery the job must not run unrecorded, so such jobs never start
- * speculatively. The exception covers that one attempt: its worker gets the payload again after a
- * reconnect, while the payload of any later attempt waits for the journal.
  */
 final class Outbox {
   private final JobSpec spec;
@@ -130,19 +120,6 @@ final class Outbox {
   void record(JobEvent event, Runnable whenDurable) {
     if (!isWithdrawn) {
       afterCommit(write(event, null), whenDurable);
-    }
-  }
-
-  /**
-   * Records an award.
-   *
-   * @param isEarly whether its payload may go ahead of the worker's confirmation
-   */
-  void recordAward(JobEvent.Awarded award, boolean isEarly) {
-    if (isEarly && effects.maySpeculate(spec.id())) {
-      write(award, null);
-    } else {
-      record(award);
     }
   }
 

@@ -58,8 +58,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The offer and the dial overlap with the fsync, because they do no harm if the job is lost. The
- * acknowledgement waits for it, and so does the payload of most jobs; {@link Outbox} has these
- * rules.
+ * acknowledgement waits for it, and so does the payload; {@link Outbox} has these rules.
  *
  * <p>The journal is the truth, and the state in memory is a cache of it. A write has no timeout:
  * its job waits for the answer, however slow the disk is. If a write fails, or this peer's lease on
@@ -250,9 +249,6 @@ public final class Scheduler {
       } else if (queue.enter(spec, account.name)) {
         account.open++;
         write(submission.entry());
-        if (submission.maySpeculate()) {
-          effects.allowSpeculation(spec.id());
-        }
       } else {
         reject(spec, Rejection.QUEUE_FULL, queue.retryAfter(now));
       }

@@ -32,16 +32,8 @@ public sealed interface SchedulerEvent {
    * SchedulerEffect.Rejected}, or by a {@link SchedulerEffect.Write} of the entry.
    *
    * @param client whose quota applies
-   * @param maySpeculate whether the job may start before its entry is durable. That needs a client
-   *     that waits for the outcome and has no idempotency key; see {@link Outbox}
    */
-  record Submitted(JobEvent.Submitted entry, String client, boolean maySpeculate)
-      implements SchedulerEvent {
-    /** A job that starts only when it is durable. */
-    public Submitted(JobEvent.Submitted entry, String client) {
-      this(entry, client, false);
-    }
-  }
+  record Submitted(JobEvent.Submitted entry, String client) implements SchedulerEvent {}
 
   /** The journal has stored an entry and all earlier ones of that job. */
   record Stored(JobId job, long write) implements SchedulerEvent {}

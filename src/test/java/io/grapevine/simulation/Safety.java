@@ -44,12 +44,6 @@ final class Safety {
   private final Set<Class<?>> seen = new LinkedHashSet<>();
   private long recovered;
 
-  /** The job that the current step submits, if it may start speculatively. */
-  private @Nullable JobId speculative;
-
-  /** The attempts whose payload left in the step that submitted their job. */
-  private final Set<AttemptId> speculativeStarts = new LinkedHashSet<>();
-
   void submitted(SimulatedPeer requester, JobSpec spec) {
     jobs.put(spec.id(), new ObservedJob(requester, spec));
   }
@@ -170,8 +164,6 @@ final class Safety {
   void schedulerStepped(
       SimulatedPeer requester, SchedulerEvent event, List<SchedulerEffect> effects) {
     seen.add(event.getClass());
-    speculative =
-        event instanceof SchedulerEvent.Submitted it && it.maySpeculate() ? it.entry().job() : null;
     effects.forEach(effect -> seen.add(effect.getClass()));
     if (event instanceof AttemptEvent news) {
       seen.add(news.getClass());
@@ -270,12 +262,9 @@ final class Safety {
       }
       case SchedulerEffect.SendPayload(AttemptId attempt, var _) -> {
         require(watched.cancelledIn != requester.life(), "no cancelled job starts", attempt);
-        if (attempt.job().equals(speculative)) {
-          speculativeStarts.add(attempt);
-        }
         require(
-            watched.awardsWritten.contains(attempt) || speculativeStarts.contains(attempt),
-            "an award is durable before its payload leaves, unless the start is speculative",
+            watched.awardsWritten.contains(attempt),
+            "an award is durable before its payload leaves",
             attempt);
         require(
             watched.job.spec().options().delivery() == Delivery.AT_LEAST_ONCE

@@ -58,19 +58,14 @@ public final class JournalWriter {
    *
    * @param key absent if the client gave none
    * @param award the write of its {@link JobEvent.Awarded}; absent if it has none yet
-   * @param isSpeculative see {@link JobJournal.FirstAward}
    * @return the journal's answer, which the scheduler gets first
    */
   public CompletableFuture<Submission> admit(
       long write,
       JobEvent.Submitted entry,
       JobJournal.@Nullable Key key,
-      SchedulerEffect.@Nullable Write award,
-      boolean isSpeculative) {
-    JobJournal.FirstAward first =
-        award == null
-            ? null
-            : new JobJournal.FirstAward((JobEvent.Awarded) award.event(), isSpeculative);
+      SchedulerEffect.@Nullable Write award) {
+    JobEvent.Awarded first = award == null ? null : (JobEvent.Awarded) award.event();
     CompletableFuture<Submission> written = attempt(() -> journal.admit(entry, key, first));
     Consumer<SchedulerEvent> receiver = receiver(written);
     return written.whenComplete(

@@ -57,13 +57,13 @@ public final class LiveJobJournal implements JobJournal {
 
   @Override
   public CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, @Nullable Key key, @Nullable FirstAward award) {
+      JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
     if (!event.spec().isLive()) {
       return lasting.admit(event, key, award);
     }
     JobInMemory job = new JobInMemory(event);
     if (award != null) {
-      job.append(award.event(), null);
+      job.append(award, null);
     }
     live.put(event.job(), job);
     return CompletableFuture.completedFuture(new Submission.Accepted(Job.submitted(event)));

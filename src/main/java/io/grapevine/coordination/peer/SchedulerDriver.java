@@ -96,7 +96,6 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private final Listeners listeners;
   private final InstantSource clock;
   private final EventLoop loop;
-  private final boolean allowsSpeculation;
 
   /** Submissions of clients that wait for the journal. */
   private final Map<JobId, Pending> submissions = new ConcurrentHashMap<>();
@@ -167,8 +166,6 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     this.batches = batches;
     this.listeners = listeners;
     this.loop = loop;
-    this.allowsSpeculation =
-        components.listeners().stream().noneMatch(CoordinationListener::needsAwardBeforePayload);
     this.load = scheduler.load();
   }
 
@@ -202,14 +199,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     CompletableFuture<Submission> answer = new CompletableFuture<>();
     files.share(entry.spec());
     submissions.put(entry.job(), new Pending(key, answer));
-    // While the store is known to fail, a speculative job would run only to be refused.
-    boolean maySpeculate =
-        allowsSpeculation
-            && request.isAwaited()
-            && !entry.spec().isLive()
-            && request.idempotencyKey() == null
-            && journal.health().works();
-    if (!post(new SchedulerEvent.Submitted(entry, request.client(), maySpeculate))) {
+    if (!post(new SchedulerEvent.Submitted(entry, request.client()))) {
       reject(entry.job(), SchedulerEffect.Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN);
     }
     return answer
@@ -395,15 +385,6 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     }
   }
 
-  /** Whether the current event sends the payload of this job. */
-  private boolean sendsPayload(JobId job) {
-    return effects.stream()
-        .anyMatch(
-            effect ->
-                effect instanceof SchedulerEffect.SendPayload sent
-                    && sent.attempt().job().equals(job));
-  }
-
   private void write(SchedulerEffect.Write write) {
     if (!(write.event() instanceof JobEvent.Submitted entry)) {
       if (!firstAwards.remove(write.write())) {
@@ -416,11 +397,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     award.ifPresent(first -> firstAwards.add(first.write()));
     var written =
         writer.admit(
-            write.write(),
-            entry,
-            client == null ? null : client.key(),
-            award.orElse(null),
-            sendsPayload(entry.job()));
+            write.write(), entry, client == null ? null : client.key(), award.orElse(null));
     if (client != null) {
       var _ =
           written

@@ -72,8 +72,7 @@ public final class Submissions {
   public <V> ResponseEntity<V> submit(
       JobRequest request, HttpServletRequest call, Function<Job, V> full, Function<Job, V> bare) {
     Optional<Duration> wait = WaitPreference.parse(Parameters.header(call, "Prefer"), waitMax);
-    Job accepted =
-        accept(wait.filter(Duration::isPositive).isPresent() ? request.awaited() : request);
+    Job accepted = accept(request);
     Job later = accepted;
     V view;
     try {

@@ -92,7 +92,6 @@ public final class SqlJobJournal implements JobJournal {
   private final SqlCallbackOutbox callbacks;
   private final SharedStore shared;
   private final DamagedJobs damagedJobs;
-  private final SpeculativeJobs speculative;
   private final InstantSource clock;
 
   /** Includes jobs whose submission is still queued. Admission control bounds its size. */
@@ -122,7 +121,6 @@ public final class SqlJobJournal implements JobJournal {
             ? new SqlSharedStore(self, database, unfinished::containsKey)
             : SharedStore.NONE;
     this.damagedJobs = new DamagedJobs(self, writer, tables, callbacks, lease);
-    this.speculative = new SpeculativeJobs(writer);
     this.clock = clock;
   }
 
@@ -168,7 +166,7 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, @Nullable Key key, @Nullable FirstAward award) {
+      JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
     if (key == null) {
       return insert(event, null, award);
     }
@@ -199,20 +197,16 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   private CompletableFuture<Submission> insert(
-      JobEvent.Submitted event, @Nullable Key key, @Nullable FirstAward award) {
+      JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
     String encoded = EventCodec.encode(event);
     UnfinishedJob job = UnfinishedJob.submitted(event);
-    Entry awarded = award == null ? null : job.next(award.event());
+    Entry awarded = award == null ? null : job.next(award);
 
     // Entries that are appended from now on are queued behind this write.
     synchronized (job) {
       if (unfinished.putIfAbsent(event.job(), job) != null) {
         return CompletableFuture.failedFuture(
             new IllegalStateException("job " + event.job() + " is in the journal already"));
-      }
-      boolean isSpeculative = award != null && award.isSpeculative();
-      if (isSpeculative) {
-        speculative.add(event.job());
       }
       return job.inTurn(
               contents.write(event.spec().payload(), () -> true),
@@ -228,12 +222,10 @@ public final class SqlJobJournal implements JobJournal {
                           addEntry(batch, job, awarded, null);
                         }
                       },
-                      encoded.length() + (long) payload.bytes().heapSize(),
-                      isSpeculative ? SpeculativeJobs.COMMIT_DELAY : Duration.ZERO),
+                      encoded.length() + (long) payload.bytes().heapSize()),
               () -> job.written(event, awarded))
           .handle(
               (_, failure) -> {
-                speculative.remove(event.job());
                 if (failure != null) {
                   unfinished.remove(event.job(), job);
                   throw journalException(failure);
@@ -281,9 +273,7 @@ public final class SqlJobJournal implements JobJournal {
           addEntry(batch, job, entry, result);
         };
     long bytes = ENTRY_BYTES + (result == null ? 0L : result.bytes().heapSize());
-    Duration lazy =
-        speculative.contains(event.job()) ? SpeculativeJobs.COMMIT_DELAY : GroupWriter.LAZY;
-    return writer.submit(write, bytes, entry.isAwaited() ? Duration.ZERO : lazy);
+    return writer.submit(write, bytes, entry.isAwaited() ? Duration.ZERO : GroupWriter.LAZY);
   }
 
   private void addEntry(WriteBatch batch, UnfinishedJob job, Entry entry, @Nullable Content result)
@@ -353,7 +343,6 @@ public final class SqlJobJournal implements JobJournal {
 
   /** An unfinished job that the database has. */
   private Optional<UnfinishedJob> stored(JobId id) {
-    speculative.flush(id);
     return Optional.ofNullable(unfinished.get(id)).filter(UnfinishedJob::isStored);
   }
 
@@ -423,7 +412,6 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public JobPage list(JobQuery query) {
-    speculative.flushAll();
     return read(
         () -> {
           List<JobId> ids = tables.page(query);

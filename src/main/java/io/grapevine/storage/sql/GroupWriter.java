@@ -138,13 +138,9 @@ public final class GroupWriter implements AutoCloseable {
     return submit(write, bytes, 1, delay);
   }
 
-  /**
-   * Submits a write that starts new work. It may fill only part of the queue.
-   *
-   * @param delay as in {@link #submit(Write, long, Duration)}
-   */
-  public CompletableFuture<Void> submitNew(Write write, long bytes, Duration delay) {
-    return submit(write, bytes, SHARE_OF_NEW_WORK, delay);
+  /** Submits a write that starts new work. It may fill only part of the queue. */
+  public CompletableFuture<Void> submitNew(Write write, long bytes) {
+    return submit(write, bytes, SHARE_OF_NEW_WORK, Duration.ZERO);
   }
 
   private CompletableFuture<Void> submit(Write write, long bytes, double share, Duration delay) {

@@ -32,7 +32,7 @@ public final class InMemoryJobJournal implements JobJournal {
 
   @Override
   public CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, @Nullable Key key, @Nullable FirstAward award) {
+      JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
     lock.lock();
     try {
       Optional<Submission> earlier = key == null ? Optional.empty() : recall(key);
@@ -49,7 +49,7 @@ public final class InMemoryJobJournal implements JobJournal {
       }
 
       if (award != null) {
-        file.append(award.event(), null);
+        file.append(award, null);
       }
       return CompletableFuture.completedFuture(new Submission.Accepted(Job.submitted(event)));
     } finally {

@@ -74,11 +74,11 @@ public abstract class JobJournalContract {
   @Test
   void firstAwardIsStoredWithItsSubmission() {
     List<JobEvent> later = historyOfASuccess(content("done"));
-    var award = new JobJournal.FirstAward((JobEvent.Awarded) later.getFirst(), false);
+    var award = (JobEvent.Awarded) later.getFirst();
 
     journal.admit(submitted(1), null, award).join();
 
-    assertThat(journal.history(job(1))).hasSize(2).endsWith(award.event());
+    assertThat(journal.history(job(1))).hasSize(2).endsWith(award);
     assertThat(journal.find(job(1)).orElseThrow().worker()).isEqualTo(peer(1));
   }
 

@@ -26,7 +26,7 @@ class JournalWriterTest {
 
   @Test
   void entryThatTheJournalDoesNotAcceptIsAnswered() {
-    writer.admit(1, submitted(1), null, null, false).join();
+    writer.admit(1, submitted(1), null, null).join();
     writer.write(new SchedulerEffect.Write(2, concluded(refused(job(1), SELF)), null));
     JobEvent.Awarded late =
         new JobEvent.Awarded(

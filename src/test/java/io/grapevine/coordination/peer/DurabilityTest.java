@@ -12,7 +12,6 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.Submission;
-import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -87,24 +86,8 @@ class DurabilityTest {
   }
 
   @Test
-  void awaitedJobWithoutAKeyStartsBeforeItIsDurableAndIsAcceptedAfterwards() throws Exception {
-    Future<Submission> answer = submitToAFreeSlot(request("second").awaited());
-    AttemptId attempt =
-        bench
-            .network
-            .sent(
-                SchedulerEffect.SendPayload.class, sent -> sent.payload().equals(content("second")))
-            .attempt();
-    assertThat(answer).isNotDone();
-    journal.admitting(HeldJournal.Admissions.KEEP);
-    assertThat(answer.get(60, TimeUnit.SECONDS)).isInstanceOf(Submission.Accepted.class);
-    assertThat(bench.peer.journal().history(attempt.job()))
-        .hasExactlyElementsOfTypes(JobEvent.Submitted.class, JobEvent.Awarded.class);
-  }
-
-  @Test
-  void awaitedJobWithAKeyStartsOnlyWhenItIsDurable() {
-    var _ = submitToAFreeSlot(request("second", "key").awaited());
+  void jobWithAFreeSlotStartsOnlyWhenItIsDurable() {
+    var _ = submitToAFreeSlot(request("second", "key"));
     JobId job =
         bench
             .network

@@ -132,7 +132,7 @@ final class HeldJournal implements JobJournal {
 
   @Override
   public synchronized CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, @Nullable Key key, @Nullable FirstAward award) {
+      JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
     if (admissions == Admissions.WAIT) {
       return nextAdmissions().thenCompose(_ -> admit(event, key, award));
     }

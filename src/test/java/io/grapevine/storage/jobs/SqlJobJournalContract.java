@@ -43,7 +43,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -95,37 +94,11 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   }
 
   @Test
-  void speculativeJobIsRecoveredWithItsAward() {
-    JobJournal.FirstAward award = speculativeAward(1);
+  void jobThatIsAdmittedWithAnAwardIsRecoveredWithIt() {
+    var award = (JobEvent.Awarded) StoredJobs.success(1, content("done")).getFirst();
     reopened().admit(submitted(1), null, award).join();
 
-    assertThat(reopened().unfinished().getFirst()).hasSize(2).endsWith(award.event());
-  }
-
-  @Test
-  void speculativeJobIsVisibleToReadersAtOnce() {
-    SqlJobJournal first = reopened();
-    // Readers wait for a limited time, so a machine that stalls gets further tries.
-    AtomicInteger numbers = new AtomicInteger();
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .pollInSameThread()
-        .untilAsserted(
-            () -> {
-              int found = numbers.incrementAndGet();
-              var _ = first.admit(submitted(found), null, speculativeAward(found));
-              assertThat(first.find(job(found))).isPresent();
-              int listed = numbers.incrementAndGet();
-              var _ = first.admit(submitted(listed), null, speculativeAward(listed));
-              assertThat(first.list(StoredJobs.query(new JobQuery.Scope.Jobs())).jobs())
-                  .extracting(Job::id)
-                  .contains(job(listed));
-            });
-  }
-
-  private static JobJournal.FirstAward speculativeAward(int number) {
-    JobEvent award = StoredJobs.success(number, content("done")).getFirst();
-    return new JobJournal.FirstAward((JobEvent.Awarded) award, true);
+    assertThat(reopened().unfinished().getFirst()).hasSize(2).endsWith(award);
   }
 
   @Test

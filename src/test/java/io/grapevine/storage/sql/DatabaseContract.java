@@ -172,10 +172,9 @@ abstract class DatabaseContract {
       CompletableFuture<Void> first = holdUp(small, gathered);
       List<CompletableFuture<Void>> fitting = new ArrayList<>();
       for (int i = 0; i < 2; i++) {
-        fitting.add(small.writer().submitNew(key("new" + i), 0, Duration.ZERO));
+        fitting.add(small.writer().submitNew(key("new" + i), 0));
       }
-      assertThat(small.writer().submitNew(key("late"), 0, Duration.ZERO))
-          .isCompletedExceptionally();
+      assertThat(small.writer().submitNew(key("late"), 0)).isCompletedExceptionally();
       for (int i = 0; i < 2; i++) {
         fitting.add(small.writer().submit(key("more" + i)));
       }
