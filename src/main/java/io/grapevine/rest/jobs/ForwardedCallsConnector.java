@@ -1,7 +1,6 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.os.OperatingSystem;
-import io.grapevine.rest.QuietHttpProtocol;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -15,6 +14,7 @@ import java.nio.file.Path;
 import org.apache.catalina.Lifecycle;
 import org.apache.catalina.connector.Connector;
 import org.apache.catalina.connector.Request;
+import org.apache.coyote.http11.Http11NioProtocol;
 import org.apache.tomcat.util.threads.VirtualThreadExecutor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
@@ -108,7 +108,7 @@ final class ForwardedCallsConnector
   /** Its requests have the local port 0, by which the filters know a forwarded call. */
   private static final class PortlessConnector extends Connector {
     PortlessConnector() {
-      super(new QuietHttpProtocol());
+      super(new Http11NioProtocol());
     }
 
     @Override

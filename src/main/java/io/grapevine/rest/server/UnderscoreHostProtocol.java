@@ -2,8 +2,8 @@ package io.grapevine.rest.server;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.grapevine.rest.QuietHttpProtocol;
 import org.apache.coyote.Processor;
+import org.apache.coyote.http11.Http11NioProtocol;
 import org.apache.coyote.http11.Http11Processor;
 import org.apache.tomcat.util.buf.MessageBytes;
 
@@ -14,7 +14,7 @@ import org.apache.tomcat.util.buf.MessageBytes;
  *
  * <p>Spring Boot creates this class by its name, so it is public and has no arguments.
  */
-public final class UnderscoreHostProtocol extends QuietHttpProtocol {
+public final class UnderscoreHostProtocol extends Http11NioProtocol {
 
   @Override
   protected Processor createProcessor() {
