@@ -29,10 +29,9 @@
     <quickJvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</quickJvm>
     <!-- Older versions load the tests in Maven's own JVM to share them out, which fails if that Java is older than 25. -->
     <maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
-    <!-- Files that are in target/grapevine.jar and not in the plain jar: settings and start-up hooks, content, generated bean definitions. -->
+    <!-- Files that are in target/grapevine.jar and not in the plain jar: settings and start-up hooks, and content. -->
     <service.settings>application*.yaml,META-INF/spring.factories,META-INF/spring/*ManagementContext*</service.settings>
     <service.content>static/**,python/**,META-INF/build-info.properties,META-INF/sbom/**</service.content>
-    <service.beans>org/**,**/*__*.class,**/*SpringCGLIB*.class</service.beans>
     <maven-failsafe-plugin.version>${maven-surefire-plugin.version}</maven-failsafe-plugin.version>
     <!-- Tests measure the live heap, so a full collection must leave no garbage. The export lets them count virtual threads. -->
     <testJvm>${quickJvm} -XX:ReservedCodeCacheSize=200m -XX:SweeperThreshold=100 -XX:MarkSweepDeadRatio=0 -XX:MetaspaceSize=256m
@@ -240,14 +239,14 @@
           <execution>
             <!-- The plain jar has nothing that Spring Boot would take for the application's own. Tests build against it, so it comes early. -->
             <id>default-jar</id><phase>process-test-classes</phase>
-            <configuration><excludes>${service.settings},${service.content},${service.beans}</excludes></configuration>
+            <configuration><excludes>${service.settings},${service.content}</excludes></configuration>
           </execution>
           <execution>
             <!-- The rest, which goes into target/grapevine.jar. -->
             <id>service</id><phase>package</phase><goals><goal>jar</goal></goals>
             <configuration>
               <classifier>service</classifier><attach>false</attach><outputDirectory>${project.build.directory}/service</outputDirectory>
-              <includes>${service.settings},${service.content},${service.beans}</includes>
+              <includes>${service.settings},${service.content}</includes>
             </configuration>
           </execution>
         </executions>
@@ -303,14 +302,6 @@
             <id>version</id><phase>process-classes</phase><goals><goal>exec</goal></goals>
             <configuration>
               <commandlineArgs>${quickJvm} src/build/java/WriteVersion.java ${project.version} "${project.build.directory}/version.mf"</commandlineArgs>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- Spring Boot's plugin would compile them with the JDK that runs Maven. -->
-            <id>bean-definitions</id><phase>prepare-package</phase><goals><goal>exec</goal></goals>
-            <configuration>
-              <commandlineArgs>${quickJvm} -classpath %classpath src/build/java/GenerateBeans.java
-                "${project.build.outputDirectory}" "${project.build.directory}/bean-definitions"</commandlineArgs>
             </configuration>
           </execution>
           <execution>

@@ -31,8 +31,7 @@ final class PeerCommand {
     Map<String, Path> entries = new TreeMap<>();
     collect(Path.of("target", "classes"), "", entries);
     collect(Path.of("target", "test-classes"), "io/grapevine/chaos", entries);
-    // Bean definitions that the build has generated lack the work type of these tests.
-    entries.keySet().removeIf(name -> name.isEmpty() || name.matches(".*__.*[.]class"));
+    entries.remove("");
     long cached = CACHE.toFile().lastModified();
     if (entries.values().stream().anyMatch(file -> file.toFile().lastModified() > cached)) {
       pack(entries);
