@@ -27,7 +27,7 @@ public interface LoginStore {
   /** Stores a new token. */
   void add(Token token);
 
-  /** Finds a token, unless the one from which it was derived is gone. It may have expired. */
+  /** Finds a token, which may have expired. */
   Optional<Token> find(Digest id);
 
   /** Removes a token. Of several callers that race, exactly one gets true. */

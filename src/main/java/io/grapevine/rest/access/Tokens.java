@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The tokens of browsers are in the {@link LoginStore}, so they work at every requester that has
  * the same store and the same key. A browser can make a link for another device. All tokens that
- * come about in this way belong to one <em>login</em>, and end together when any of them logs out.
- * Safe for use by many threads.
+ * come about in this way belong to one <em>login</em>, and end together when any of them logs out,
+ * or when the first one expires. Safe for use by many threads.
  */
 public final class Tokens {
   static final Duration LINK_LIFE = Duration.ofMinutes(10);
@@ -98,8 +98,8 @@ public final class Tokens {
     if (id.equals(digest(forCommands))) {
       return Optional.of(new KeyAuthentication(access.own(), Evidence.TOKEN, null));
     }
-    LoginStore.Token token = store.find(id).orElse(null);
-    if (token == null || !clock.instant().isBefore(token.expiresAt())) {
+    LoginStore.Token token = findValid(id).orElse(null);
+    if (token == null || (token.login() != null && findValid(token.login()).isEmpty())) {
       return Optional.empty();
     }
     Optional<HashedKey> key =
@@ -110,6 +110,10 @@ public final class Tokens {
         : key.map(
             one ->
                 new KeyAuthentication(one, Evidence.TOKEN, requireNonNullElse(token.login(), id)));
+  }
+
+  private Optional<LoginStore.Token> findValid(Digest id) {
+    return store.find(id).filter(token -> clock.instant().isBefore(token.expiresAt()));
   }
 
   /** Whether a text has the form of a token or link, and so is no key. */

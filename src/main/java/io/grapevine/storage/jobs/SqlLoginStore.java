@@ -61,9 +61,7 @@ public final class SqlLoginStore implements LoginStore {
         () ->
             database
                 .reads()
-                .sql(
-                    "SELECT seal, client, login, expires_at FROM login_tokens WHERE id = ?"
-                        + " AND (login IS NULL OR login IN (SELECT id FROM login_tokens))")
+                .sql("SELECT seal, client, login, expires_at FROM login_tokens WHERE id = ?")
                 .param(id.hex())
                 .query(
                     (row, _) ->

@@ -79,6 +79,15 @@ class TokensTest {
   }
 
   @Test
+  void derivedTokenDoesNotProlongItsLogin() {
+    String first = tokens.token(ann);
+    now = now.plus(Duration.ofDays(29));
+    String second = derivedFrom(first);
+    now = now.plus(Duration.ofDays(2));
+    assertThat(tokens.redeem(second)).isEmpty();
+  }
+
+  @Test
   void tokenWorksOnlyWhereItsKeyIsUnchanged() {
     String token = tokens.token(ann);
 
