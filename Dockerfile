@@ -30,7 +30,7 @@ RUN javac -d /tools /AotCache.java
 # Java reads an AOT cache only in the folder and with the JVM that made it.
 FROM ${JRE_IMAGE} AS trained
 WORKDIR /training
-COPY src/main/resources/io/grapevine/cli/options src/main/resources/io/grapevine/cli/options
+COPY src/cli/src/main/resources/io/grapevine/cli/options src/cli/src/main/resources/io/grapevine/cli/options
 COPY --from=tools /tools tools
 COPY --from=jar /grapevine.jar .
 RUN java -cp tools AotCache grapevine.jar /grapevine

@@ -38,7 +38,7 @@ x-environment: &environment
   GRAPEVINE_NETWORK_KEYFILE: /grapevine/network/swarm.key
   # Commands and language models are off, as in the Helm chart.
   GRAPEVINE_RUN_ENABLED: "false"
-  GRAPEVINE_MODELS_ENABLED: "false"
+  GRAPEVINE_LLM_ENABLED: "false"
 
 services:
   requester:

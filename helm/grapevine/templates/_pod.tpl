@@ -93,7 +93,7 @@ spec:
           value: "false"
         - name: GRAPEVINE_RUN_ENABLED
           value: {{ $group.commands | default false | quote }}
-        - name: GRAPEVINE_MODELS_ENABLED
+        - name: GRAPEVINE_LLM_ENABLED
           value: {{ $group.models | default false | quote }}
         {{- with $group.processors }}
         - name: GRAPEVINE_WORKER_PROCESSORS

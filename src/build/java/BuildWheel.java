@@ -18,7 +18,7 @@ import java.util.zip.CRC32;
  */
 final class BuildWheel {
   private static final String NAME = "grapevine_run-" + PythonArchives.VERSION;
-  private static final Path COMMAND = Path.of("src/main/python/grapevine_run/__init__.py");
+  private static final Path COMMAND = Path.of("src/run/src/main/python/grapevine_run/__init__.py");
 
   private static final String METADATA =
       """

@@ -21,7 +21,7 @@ import ollama
 import openai
 
 PROGRAM, WORK = sys.argv[1], pathlib.Path(sys.argv[2])
-OPTIONS = pathlib.Path("src/main/resources/io/grapevine/cli/options").resolve()
+OPTIONS = pathlib.Path("src/cli/src/main/resources/io/grapevine/cli/options").resolve()
 JAR = pathlib.Path("target/grapevine.jar").resolve()
 STORY = [{"role": "user", "content": "Tell a long story about a fox."}]
 QUESTION = [{"role": "user", "content": "What is the capital of France?"}]

@@ -2,7 +2,7 @@
 spring:
   config:
     # The settings of a feature are unknown in a build without it, so the feature brings its own.
-    import: optional:classpath:io/grapevine/web/local.yaml
+    import: optional:classpath:io/grapevine/scraper/local.yaml
 grapevine:
   roles: requester
   access:

@@ -37,7 +37,7 @@ logging:
   # There is one application in this log.
   include-application-name: false
   level:
-    # io.grapevine.config.ReadyMessage says where the service is.
+    # io.grapevine.service.ReadyMessage says where the service is.
     org.apache.catalina.core: warn
     org.springframework.boot.tomcat: warn
     org.springframework.boot.web.context.servlet: warn

@@ -10,7 +10,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.grapevine.cli.commands.Command;
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.testing.Features;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -203,7 +203,7 @@ class PackageArrows {
                       "tools.jackson..",
                       "org.jspecify..")
                   // A handler gets the same stream that the network and the command use.
-                  .or(JavaClass.Predicates.equivalentTo(Channel.class)));
+                  .or(JavaClass.Predicates.equivalentTo(JobChannel.class)));
 
   @ArchTest
   static final ArchRule runnerIsAnAdapterOnHandlers =

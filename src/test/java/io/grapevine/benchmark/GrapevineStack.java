@@ -1,6 +1,6 @@
 package io.grapevine.benchmark;
 
-import io.grapevine.libp2p.gossip.GossipConfig;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.PeerListener;
 import io.grapevine.libp2p.host.ProtocolBinding;

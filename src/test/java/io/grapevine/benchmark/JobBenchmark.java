@@ -2,8 +2,6 @@ package io.grapevine.benchmark;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.config.LocalNetwork;
-import io.grapevine.config.Peer;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
@@ -12,6 +10,8 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
+import io.grapevine.starter.LocalNetwork;
+import io.grapevine.starter.Peer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;

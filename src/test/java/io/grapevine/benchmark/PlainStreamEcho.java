@@ -1,9 +1,9 @@
 package io.grapevine.benchmark;
 
-import io.grapevine.config.Peer;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.starter.Peer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -30,7 +30,8 @@ public final class TransferBenchmark {
           "files", "10000",
           "outage-s", "60",
           "scenarios", "one,all,small,outage",
-          "jvm", "@src/main/resources/io/grapevine/cli/options,-XX:TieredStopAtLevel=1,-Xmx128m");
+          "jvm",
+              "@src/cli/src/main/resources/io/grapevine/cli/options,-XX:TieredStopAtLevel=1,-Xmx128m");
 
   private final KeyValueOptions options;
   private final String hub = "grapevine-" + ProcessHandle.current().pid();

@@ -6,7 +6,7 @@ import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;

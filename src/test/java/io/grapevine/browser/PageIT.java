@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.browser;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -17,6 +17,7 @@ import io.grapevine.membership.Invitation;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
+import io.grapevine.starter.Peer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;

@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.browser;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -7,6 +7,7 @@ import io.grapevine.coordination.JobQuery;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
+import io.grapevine.starter.Peer;
 import io.grapevine.testing.TcpRelay;
 import java.io.IOException;
 import java.net.URI;

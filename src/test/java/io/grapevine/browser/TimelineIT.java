@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.browser;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;

@@ -327,14 +327,14 @@ class HelmChartTest {
 
     for (JsonNode peers : List.of(one(objects, "StatefulSet"), one(objects, "Deployment"))) {
       assertThat(environment(peers, "GRAPEVINE_RUN_ENABLED")).isEqualTo("false");
-      assertThat(environment(peers, "GRAPEVINE_MODELS_ENABLED")).isEqualTo("false");
+      assertThat(environment(peers, "GRAPEVINE_LLM_ENABLED")).isEqualTo("false");
     }
   }
 
   @Test
   void modelsAreOnInTheirPoolAndAtTheRequester() {
     List<JsonNode> objects = render("pools");
-    String models = "GRAPEVINE_MODELS_ENABLED";
+    String models = "GRAPEVINE_LLM_ENABLED";
 
     assertThat(environment(pool(objects, "gpu"), models)).isEqualTo("true");
     assertThat(environment(one(objects, "StatefulSet"), models)).isEqualTo("true");

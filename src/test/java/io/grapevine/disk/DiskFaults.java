@@ -2,12 +2,12 @@ package io.grapevine.disk;
 
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.config.Peer;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
+import io.grapevine.starter.Peer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.disk.DiskFaults.Check;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Digest;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Digest;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;

@@ -1,7 +1,7 @@
 package io.grapevine.disk;
 
 import io.grapevine.GrapevineApplication;
-import io.grapevine.config.Peer;
+import io.grapevine.starter.Peer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package io.grapevine.interop;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.libp2p.gossip.GossipConfig;
 import io.grapevine.libp2p.gossip.GossipCounter;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.HostConfig;
 import io.grapevine.libp2p.host.HostObserver;

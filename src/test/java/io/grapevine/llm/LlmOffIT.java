@@ -1,4 +1,4 @@
-package io.grapevine.models;
+package io.grapevine.llm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,8 +7,8 @@ import org.junit.jupiter.api.Test;
 import org.springframework.test.context.TestPropertySource;
 
 /** The service with this feature switched off. */
-@TestPropertySource(properties = "grapevine.models.enabled=false")
-class ModelsOffIT extends FeatureOffFixture {
+@TestPropertySource(properties = "grapevine.llm.enabled=false")
+class LlmOffIT extends FeatureOffFixture {
   @Test
   void peerHasNeitherTheWorkNorTheCallsNorThePageModule() throws Exception {
     assertThat(get("/api/v1/work-types"))

@@ -1,4 +1,4 @@
-package io.grapevine.models;
+package io.grapevine.llm;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Collections.nCopies;
@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.GrapevineApplication;
-import io.grapevine.models.worker.FakeServer;
+import io.grapevine.llm.worker.FakeServer;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

@@ -1,17 +1,17 @@
-package io.grapevine.models;
+package io.grapevine.llm;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import io.grapevine.config.PageFixture;
-import io.grapevine.config.Peer;
+import io.grapevine.browser.PageFixture;
 import io.grapevine.coordination.UsageStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.models.worker.Model;
+import io.grapevine.llm.worker.Model;
+import io.grapevine.starter.Peer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

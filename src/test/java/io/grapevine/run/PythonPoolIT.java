@@ -7,9 +7,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.GrapevineApplication;
 import io.grapevine.cli.client.Json;
-import io.grapevine.config.Peer;
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.peer.PeerId;
@@ -21,6 +20,7 @@ import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Gpus;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.Lendings;
+import io.grapevine.starter.Peer;
 import io.grapevine.testing.Programs;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -279,7 +279,8 @@ class PythonPoolIT {
   private static ProcessBuilder python(String machine, String... words) {
     ProcessBuilder process = prepare(new ProcessBuilder("env", "python3", "-B"), machine);
     process.command().addAll(List.of(words));
-    String path = "%s/src/main/python:%<s/target/python".formatted(Path.of("").toAbsolutePath());
+    String path =
+        "%s/src/run/src/main/python:%<s/target/python".formatted(Path.of("").toAbsolutePath());
     process.environment().put("PYTHONPATH", path);
     return process;
   }
@@ -338,7 +339,7 @@ class PythonPoolIT {
 
     Notebook(String machine) throws Exception {
       Path project = Files.createDirectory(folder.resolve(machine));
-      Files.copy(Path.of("src/test/python/notebook.py"), project.resolve("notebook.py"));
+      Files.copy(Path.of("src/run/src/test/python/notebook.py"), project.resolve("notebook.py"));
       log = folder.resolve(machine + ".log");
       process =
           python(machine, "notebook.py")

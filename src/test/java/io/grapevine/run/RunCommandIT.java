@@ -10,10 +10,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.grapevine.GrapevineApplication;
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.launcher.Installer;
-import io.grapevine.config.Peer;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -32,6 +31,7 @@ import io.grapevine.run.folder.Folder;
 import io.grapevine.run.git.Shell;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.Lendings;
+import io.grapevine.starter.Peer;
 import io.grapevine.testing.Damage;
 import io.grapevine.testing.Programs;
 import java.io.IOException;
@@ -767,7 +767,7 @@ class RunCommandIT {
         python("-c", "import cloudpickle").exitCode() == 0,
         "needs: pip install --target target/python cloudpickle joblib");
 
-    Ended tests = python("src/test/python/test_executor.py", "--verbose");
+    Ended tests = python("src/run/src/test/python/test_executor.py", "--verbose");
 
     assertThat(tests.exitCode()).as(tests.errors()).isZero();
   }
@@ -799,7 +799,7 @@ class RunCommandIT {
     variables.put("GRAPEVINE_ACCESS_KEYFILE", data("laptop") + "/access.key");
     variables.put(
         "PYTHONPATH",
-        "%s/src/main/python:%<s/target/python".formatted(Path.of("").toAbsolutePath()));
+        "%s/src/run/src/main/python:%<s/target/python".formatted(Path.of("").toAbsolutePath()));
     commands.add(process.start());
     return new Ended(commands.getLast().waitFor(), "", Files.readString(log));
   }

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.GrapevineApplication;
-import io.grapevine.config.Peer;
 import io.grapevine.disk.DiskFaults;
 import io.grapevine.disk.DiskFaults.Check;
 import io.grapevine.disk.DiskFaults.Trial;
@@ -15,6 +14,7 @@ import io.grapevine.disk.Machine;
 import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.Lendings;
+import io.grapevine.starter.Peer;
 import io.grapevine.testing.Programs;
 import java.io.IOException;
 import java.io.UncheckedIOException;

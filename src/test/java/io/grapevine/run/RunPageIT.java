@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.config.PageFixture;
-import io.grapevine.config.Peer;
+import io.grapevine.browser.PageFixture;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.Lendings;
+import io.grapevine.starter.Peer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
-package io.grapevine.web;
+package io.grapevine.scraper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.config.PageFixture;
-import io.grapevine.config.Peer;
+import io.grapevine.browser.PageFixture;
+import io.grapevine.starter.Peer;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

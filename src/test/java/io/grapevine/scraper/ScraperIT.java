@@ -1,12 +1,12 @@
-package io.grapevine.web;
+package io.grapevine.scraper;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.GrapevineApplication;
-import io.grapevine.config.Peer;
 import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.job.JobId;
+import io.grapevine.starter.Peer;
 import io.grapevine.testing.Ports;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -36,9 +36,9 @@ import tools.jackson.databind.json.JsonMapper;
     properties = {
       "grapevine.access.open=false",
       "grapevine.access.key-file=target/web-it/access.key",
-      "grapevine.access.keys.ann.key=" + WebIT.ANN,
+      "grapevine.access.keys.ann.key=" + ScraperIT.ANN,
       "grapevine.access.keys.ann.right=submit",
-      "grapevine.access.keys.bob.key=" + WebIT.BOB,
+      "grapevine.access.keys.bob.key=" + ScraperIT.BOB,
       "grapevine.access.keys.bob.right=submit",
       "grapevine.identity.key-file=target/web-it/peer.key",
       "grapevine.storage.url=memory",
@@ -46,7 +46,7 @@ import tools.jackson.databind.json.JsonMapper;
     })
 @ActiveProfiles("local")
 @DirtiesContext
-class WebIT {
+class ScraperIT {
   static final String ANN = "ann-0123456789abcdef";
   static final String BOB = "bob-0123456789abcdef";
   private static final List<String> WORKERS = List.of("worker-1", "worker-2", "worker-3");

@@ -1,4 +1,4 @@
-package io.grapevine.web;
+package io.grapevine.scraper;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,8 +7,8 @@ import org.junit.jupiter.api.Test;
 import org.springframework.test.context.TestPropertySource;
 
 /** The service with this feature switched off. */
-@TestPropertySource(properties = "grapevine.web.enabled=false")
-class WebOffIT extends FeatureOffFixture {
+@TestPropertySource(properties = "grapevine.scraper.enabled=false")
+class ScraperOffIT extends FeatureOffFixture {
   @Test
   void peerHasNeitherTheWorkNorTheCallsNorThePageModule() throws Exception {
     assertThat(get("/api/v1/work-types")).contains("echo").doesNotContain("web-scrape");

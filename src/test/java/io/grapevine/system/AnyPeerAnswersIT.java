@@ -1,9 +1,10 @@
-package io.grapevine.config;
+package io.grapevine.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.GrapevineApplication;
+import io.grapevine.starter.Peer;
 import io.grapevine.testing.ItemLines;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,11 +1,11 @@
-package io.grapevine.config;
+package io.grapevine.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.GrapevineApplication;
-import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Variant;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;

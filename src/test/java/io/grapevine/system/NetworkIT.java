@@ -1,19 +1,21 @@
-package io.grapevine.config;
+package io.grapevine.system;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import io.grapevine.job.Bytes;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeQuery;
-import io.grapevine.libp2p.gossip.GossipConfig;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
+import io.grapevine.starter.LocalNetwork;
+import io.grapevine.starter.Peer;
 import io.grapevine.testing.DocumentedCode;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.system;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,6 +9,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.GrapevineApplication;
+import io.grapevine.starter.Peer;
 import io.micrometer.tracing.Tracer;
 import java.io.IOException;
 import java.net.InetAddress;

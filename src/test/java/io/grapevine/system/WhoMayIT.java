@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -14,8 +14,8 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.grapevine.GrapevineApplication;
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.PeerHttp;
-import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.channel.PeerHttp;
+import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
@@ -27,6 +27,7 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
 import io.grapevine.rest.access.KeyProofs;
+import io.grapevine.starter.Peer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;

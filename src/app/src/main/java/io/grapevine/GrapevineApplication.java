@@ -1,7 +1,7 @@
 package io.grapevine;
 
 import io.grapevine.cli.CommandLine;
-import io.grapevine.config.ServiceConfiguration;
+import io.grapevine.service.ServiceConfiguration;
 import java.security.Security;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;

@@ -7,13 +7,12 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.GrapevineApplication;
-import io.grapevine.config.Peer;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.NetworkMembers;
@@ -25,6 +24,7 @@ import io.grapevine.run.consent.Consent;
 import io.grapevine.run.consent.ConsentFile;
 import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.StandardStream;
+import io.grapevine.starter.Peer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -370,7 +370,8 @@ class LendingIT {
     // Another process, since closing a file here would give up the locks of the database.
     await()
         .atMost(PATIENCE)
-        .until(() -> Programs.ask("grep", "-rl", SECRET, data.toString()), Optional::isEmpty);
+        .until(
+            () -> InstalledPrograms.ask("grep", "-rl", SECRET, data.toString()), Optional::isEmpty);
   }
 
   private static Path key(String name) {

@@ -1,4 +1,4 @@
-package io.grapevine.web.page;
+package io.grapevine.scraper.page;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -4,7 +4,7 @@ import static io.grapevine.libp2p.LoopbackPeers.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.libp2p.LoopbackPeers.LoopbackPeer;
-import io.grapevine.libp2p.gossip.GossipConfig;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.identity.KeyPair;
 import java.io.IOException;
 import java.security.SecureRandom;

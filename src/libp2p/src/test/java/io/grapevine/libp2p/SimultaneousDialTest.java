@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.libp2p.LoopbackPeers.LoopbackPeer;
 import io.grapevine.libp2p.fuzz.Records;
-import io.grapevine.libp2p.gossip.GossipConfig;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.host.ConnectionSnapshot;
 import io.grapevine.libp2p.host.HostConfig;
 import io.grapevine.libp2p.identity.KeyPair;

@@ -2,7 +2,7 @@ package io.grapevine.libp2p;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.libp2p.gossip.GossipConfig;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.host.HostConfig;
 import io.grapevine.libp2p.resources.ResourceLimits;
 import io.grapevine.libp2p.yamux.YamuxConfig;

@@ -1,8 +1,8 @@
-package io.grapevine.models;
+package io.grapevine.llm;
 
-import io.grapevine.config.PeerAutoConfiguration;
-import io.grapevine.models.api.ModelPolicies;
-import io.grapevine.models.worker.InferenceProperties;
+import io.grapevine.llm.api.ModelPolicies;
+import io.grapevine.llm.worker.InferenceProperties;
+import io.grapevine.starter.PeerAutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Import;
@@ -12,6 +12,6 @@ import org.springframework.context.annotation.Import;
  * off.
  */
 @AutoConfiguration(after = PeerAutoConfiguration.class)
-@EnableConfigurationProperties({InferenceProperties.class, ModelsProperties.class})
-@Import({ModelsConfiguration.class, ModelPolicies.class})
-public class ModelsAutoConfiguration {}
+@EnableConfigurationProperties({InferenceProperties.class, LlmProperties.class})
+@Import({LlmConfiguration.class, ModelPolicies.class})
+public class LlmAutoConfiguration {}

@@ -1,17 +1,17 @@
-package io.grapevine.models;
+package io.grapevine.llm;
 
-import io.grapevine.config.ConditionalOnFeature;
-import io.grapevine.config.OptionalLibrary;
-import io.grapevine.config.PeerProperties;
-import io.grapevine.config.Role;
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.doctor.EndpointCheck;
-import io.grapevine.models.api.ModelsApi;
-import io.grapevine.models.worker.FreeMemory;
-import io.grapevine.models.worker.InferenceHandler;
-import io.grapevine.models.worker.InferenceProperties;
-import io.grapevine.models.worker.PullHandler;
-import io.grapevine.models.worker.RecentModels;
+import io.grapevine.llm.api.ModelsApi;
+import io.grapevine.llm.worker.FreeMemory;
+import io.grapevine.llm.worker.InferenceHandler;
+import io.grapevine.llm.worker.InferenceProperties;
+import io.grapevine.llm.worker.PullHandler;
+import io.grapevine.llm.worker.RecentModels;
+import io.grapevine.service.ConditionalOnFeature;
+import io.grapevine.starter.OptionalLibrary;
+import io.grapevine.starter.PeerProperties;
+import io.grapevine.starter.Role;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
 import java.util.List;
@@ -25,7 +25,7 @@ import org.springframework.core.env.Environment;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnFeature("models")
 @Import(ModelsApi.class)
-class ModelsConfiguration {
+class LlmConfiguration {
   /** An answer that is not streamed is parsed on the heap. */
   private static final int ANSWER_SIZE_MAX = 8 << 20;
 
@@ -40,7 +40,7 @@ class ModelsConfiguration {
       ObjectProvider<BoundedHttpClient> client,
       RecentModels recent,
       Environment environment) {
-    OptionalLibrary.require("grapevine.models.enabled", OptionalLibrary.HTTP_CLIENT);
+    OptionalLibrary.require("grapevine.llm.enabled", OptionalLibrary.HTTP_CLIENT);
     return new InferenceHandler(
         client.getObject(),
         properties.urls(),

@@ -1,4 +1,4 @@
-package io.grapevine.models;
+package io.grapevine.llm;
 
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -9,5 +9,5 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param enabled whether this peer offers the models of its machine, and has the APIs of OpenAI,
  *     Anthropic and Ollama; in an application that embeds a peer, the default is false
  */
-@ConfigurationProperties("grapevine.models")
-public record ModelsProperties(@DefaultValue("true") boolean enabled) {}
+@ConfigurationProperties("grapevine.llm")
+public record LlmProperties(@DefaultValue("true") boolean enabled) {}

@@ -1,7 +1,7 @@
 package io.grapevine.coordination;
 
-import io.grapevine.job.BatchProgress;
 import io.grapevine.job.JobId;
+import io.grapevine.job.batch.BatchProgress;
 import java.util.Optional;
 
 /**

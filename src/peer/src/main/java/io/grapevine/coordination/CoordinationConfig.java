@@ -1,8 +1,8 @@
 package io.grapevine.coordination;
 
-import io.grapevine.job.SelectionPolicy;
+import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.scheduler.ClientLimits;
-import io.grapevine.scheduler.JobQueueLimits;
+import io.grapevine.scheduler.queue.JobQueueLimits;
 import java.time.Duration;
 
 /**

@@ -1,10 +1,10 @@
 package io.grapevine.coordination;
 
 import io.grapevine.job.Content;
-import io.grapevine.job.Digest;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.StopSignal;
+import io.grapevine.job.data.Digest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,8 +1,8 @@
 package io.grapevine.coordination;
 
-import io.grapevine.job.Announcement;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.Announcement;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.worker.Assignment;

@@ -4,12 +4,12 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
-import io.grapevine.job.Digest;
 import io.grapevine.job.HeadStart;
 import io.grapevine.job.JobOptions;
-import io.grapevine.job.Requirement;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.selection.Requirement;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;

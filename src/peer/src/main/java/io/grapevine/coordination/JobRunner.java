@@ -1,15 +1,15 @@
 package io.grapevine.coordination;
 
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
-import io.grapevine.job.Readiness;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.Usage;
-import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.Variant;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect.StartRun;

@@ -1,6 +1,6 @@
 package io.grapevine.coordination;
 
-import io.grapevine.job.Announcement;
+import io.grapevine.job.message.Announcement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

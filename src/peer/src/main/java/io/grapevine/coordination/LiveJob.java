@@ -1,8 +1,8 @@
 package io.grapevine.coordination;
 
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.Optional;

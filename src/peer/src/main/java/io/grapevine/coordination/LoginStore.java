@@ -1,6 +1,6 @@
 package io.grapevine.coordination;
 
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

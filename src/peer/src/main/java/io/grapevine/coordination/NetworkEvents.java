@@ -1,12 +1,12 @@
 package io.grapevine.coordination;
 
 import io.grapevine.files.FileExchange;
-import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.Offer;
-import io.grapevine.job.OutcomeEnvelope;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.message.Offer;
+import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.worker.WorkerEvent;

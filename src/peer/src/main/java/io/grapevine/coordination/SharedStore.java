@@ -1,8 +1,8 @@
 package io.grapevine.coordination;
 
-import io.grapevine.job.BatchProgress;
 import io.grapevine.job.JobId;
 import io.grapevine.job.StopSignal;
+import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.Optional;
 import java.util.function.Consumer;

@@ -1,9 +1,9 @@
 package io.grapevine.coordination;
 
-import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.batch.BatchPlan;
+import io.grapevine.job.selection.Requirements;
 import java.util.List;
 import java.util.Set;
 

@@ -1,6 +1,6 @@
 package io.grapevine.doctor;
 
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;

@@ -1,6 +1,6 @@
 package io.grapevine.doctor;
 
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.Proxy;

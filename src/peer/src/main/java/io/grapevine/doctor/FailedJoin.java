@@ -1,6 +1,6 @@
 package io.grapevine.doctor;
 
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import java.io.IOException;
 import java.nio.file.Files;

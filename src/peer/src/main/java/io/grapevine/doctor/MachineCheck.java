@@ -1,7 +1,7 @@
 package io.grapevine.doctor;
 
-import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.job.WorkType;
 import java.io.IOException;
 import java.nio.file.Files;

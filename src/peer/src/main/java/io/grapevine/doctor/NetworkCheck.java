@@ -3,9 +3,9 @@ package io.grapevine.doctor;
 import static java.util.function.Predicate.not;
 import static java.util.stream.Collectors.groupingBy;
 
-import io.grapevine.coordination.Finding;
-import io.grapevine.coordination.Finding.Severity;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.monitoring.Finding;
+import io.grapevine.coordination.monitoring.Finding.Severity;
 import io.grapevine.doctor.Diagnosis.Cause;
 import io.grapevine.job.Version;
 import io.grapevine.libp2p.host.DialException;

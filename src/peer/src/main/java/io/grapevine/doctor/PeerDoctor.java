@@ -1,6 +1,6 @@
 package io.grapevine.doctor;
 
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.grapevine.files;
 
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Bytes;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -2,9 +2,9 @@ package io.grapevine.files;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Bytes;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
 import java.io.ByteArrayInputStream;

@@ -1,7 +1,7 @@
 package io.grapevine.files;
 
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 

@@ -1,7 +1,7 @@
 package io.grapevine.files;
 
 import io.grapevine.files.BlockIndex.Usage;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

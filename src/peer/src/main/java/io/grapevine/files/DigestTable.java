@@ -1,6 +1,6 @@
 package io.grapevine.files;
 
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntConsumer;
 

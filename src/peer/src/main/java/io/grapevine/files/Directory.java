@@ -1,8 +1,8 @@
 package io.grapevine.files;
 
 import io.grapevine.files.Tree.Entry;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Digest;
 import io.grapevine.limits.BoundedMap;
 import java.io.IOException;
 import java.lang.ref.SoftReference;

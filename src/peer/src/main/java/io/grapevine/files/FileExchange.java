@@ -1,9 +1,9 @@
 package io.grapevine.files;
 
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.util.List;

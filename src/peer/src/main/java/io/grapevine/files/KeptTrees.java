@@ -1,6 +1,6 @@
 package io.grapevine.files;
 
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.File;
 import java.io.IOException;

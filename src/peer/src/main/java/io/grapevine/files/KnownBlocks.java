@@ -1,7 +1,7 @@
 package io.grapevine.files;
 
 import io.grapevine.files.DigestTable.DigestKey;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

@@ -1,6 +1,6 @@
 package io.grapevine.files;
 
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.limits.BoundedMap;
 import java.time.InstantSource;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package io.grapevine.files;
 
 import io.grapevine.files.BlockIndex.Place;
 import io.grapevine.files.DigestTable.DigestKey;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Digest;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.File;

@@ -1,7 +1,7 @@
 package io.grapevine.files;
 
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Bytes;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Bytes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;

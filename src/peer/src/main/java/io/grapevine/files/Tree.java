@@ -2,8 +2,8 @@ package io.grapevine.files;
 
 import io.grapevine.files.Directory.Block;
 import io.grapevine.files.Directory.Child;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;

@@ -1,6 +1,6 @@
 package io.grapevine.files;
 
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Predicate;

@@ -2,7 +2,7 @@ package io.grapevine.network;
 
 import io.grapevine.coordination.JournalException;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.DamagedDataException;
+import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.peer.PeerId;

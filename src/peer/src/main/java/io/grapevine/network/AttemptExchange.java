@@ -1,7 +1,7 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.Spool;
-import io.grapevine.job.Bytes;
+import io.grapevine.coordination.machine.Spool;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * other methods may be called by any thread and never block, except {@link #awaitEnd} and {@link
  * #sendOutput}.
  */
-interface WorkChannel {
+interface AttemptExchange {
   /** Messages that may wait. An attempt has a handful, and heartbeats come seconds apart. */
   int QUEUE_MAX = 16;
 

@@ -1,7 +1,7 @@
 package io.grapevine.network;
 
-import io.grapevine.job.Bid;
 import io.grapevine.job.Refusal;
+import io.grapevine.job.message.Bid;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.BidCodec;

@@ -1,8 +1,8 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
-import io.grapevine.coordination.JobChannels;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.job.AttemptId;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
@@ -50,7 +50,7 @@ public final class ChannelStreams implements JobChannels {
 
   /** The worker's end of one channel. */
   public interface Handler {
-    void serve(Channel channel) throws IOException;
+    void serve(JobChannel channel) throws IOException;
   }
 
   private final Swarm host;
@@ -64,13 +64,13 @@ public final class ChannelStreams implements JobChannels {
   }
 
   @Override
-  public Channel open(PeerId worker, AttemptId attempt, String name) throws IOException {
+  public JobChannel open(PeerId worker, AttemptId attempt, String name) throws IOException {
     return worker.equals(host.peerId())
         ? openLocal(name, channel -> server.serve(worker, attempt, channel))
         : awaitAcceptance(dial(worker, attempt, name));
   }
 
-  private static Channel awaitAcceptance(FramedChannel channel) throws IOException {
+  private static JobChannel awaitAcceptance(FramedJobChannel channel) throws IOException {
     CompletableFuture<Void> accepted = closeUnlessDone(channel, ACCEPT_LIMIT);
     try {
       channel.awaitAcceptance();
@@ -83,7 +83,7 @@ public final class ChannelStreams implements JobChannels {
     }
   }
 
-  private static CompletableFuture<Void> closeUnlessDone(Channel channel, Duration limit) {
+  private static CompletableFuture<Void> closeUnlessDone(JobChannel channel, Duration limit) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     var _ =
         done.orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
@@ -95,7 +95,7 @@ public final class ChannelStreams implements JobChannels {
     return done;
   }
 
-  private FramedChannel dial(PeerId worker, AttemptId attempt, String name) throws IOException {
+  private FramedJobChannel dial(PeerId worker, AttemptId attempt, String name) throws IOException {
     Stream stream = host.open(worker, List.of(Topics.CHANNEL_PROTOCOL), DIAL_LIMIT);
     try {
       WireFields.send(
@@ -111,27 +111,27 @@ public final class ChannelStreams implements JobChannels {
     }
   }
 
-  private static FramedChannel channelOn(Stream stream, String name, boolean isWorker) {
+  private static FramedJobChannel channelOn(Stream stream, String name, boolean isWorker) {
     // A channel lives long, and someone waits for each burst of bytes on it.
     Libcrypto.linkInBackground();
     stream.readTimeout(UNLIMITED);
     stream.writeTimeout(UNLIMITED);
-    return new FramedChannel(
+    return new FramedJobChannel(
         name, isWorker, stream.input(), stream.output(), stream::reset, stream::close);
   }
 
   /** Opens a channel to a handler in this process, which runs on a virtual thread. */
-  public static Channel openLocal(String name, Handler handler) throws IOException {
+  public static JobChannel openLocal(String name, Handler handler) throws IOException {
     Pipe up = Pipe.open();
     Pipe down = Pipe.open();
     // The way back closes first, so the handler cannot answer the abort with an error.
     Runnable abort = () -> closeAll(down.sink(), down.source(), up.sink(), up.source());
     Runnable finish = () -> closeAll(up.sink(), down.source());
     InputStream in = inputOf(up);
-    FramedChannel served = new FramedChannel(name, true, in, outputOf(down), abort, abort);
+    FramedJobChannel served = new FramedJobChannel(name, true, in, outputOf(down), abort, abort);
     Thread.ofVirtual().name("grapevine-channel").start(() -> serve(handler, served, in));
     return awaitAcceptance(
-        new FramedChannel(name, false, inputOf(down), outputOf(up), abort, finish));
+        new FramedJobChannel(name, false, inputOf(down), outputOf(up), abort, finish));
   }
 
   private static InputStream inputOf(Pipe pipe) {
@@ -156,7 +156,7 @@ public final class ChannelStreams implements JobChannels {
     stream.readTimeout(DIAL_LIMIT);
     ChannelRequest request = WireFields.read(stream.input(), ChannelRequest.parser(), REQUEST_MAX);
     String name = request.getName();
-    WireFields.require(Channel.NAME.matcher(name).matches(), "a channel has a malformed name");
+    WireFields.require(JobChannel.NAME.matcher(name).matches(), "a channel has a malformed name");
     AttemptId attempt = WireFields.attemptId(request.getJobId(), request.getAttempt());
     serve(
         channel -> server.serve(stream.remotePeer(), attempt, channel),
@@ -165,7 +165,7 @@ public final class ChannelStreams implements JobChannels {
   }
 
   /** The requester closes first, since a reset from here would destroy what it has not read. */
-  private static void serve(Handler handler, FramedChannel channel, InputStream raw) {
+  private static void serve(Handler handler, FramedJobChannel channel, InputStream raw) {
     try (channel) {
       ChannelException error = null;
       try {
@@ -183,7 +183,7 @@ public final class ChannelStreams implements JobChannels {
         } else {
           channel.fail(error);
         }
-        if (raw.readNBytes(FramedChannel.END_SIZE + 1).length > FramedChannel.END_SIZE) {
+        if (raw.readNBytes(FramedJobChannel.END_SIZE + 1).length > FramedJobChannel.END_SIZE) {
           discard(raw, channel);
         }
       } finally {
@@ -195,7 +195,7 @@ public final class ChannelStreams implements JobChannels {
   }
 
   /** Only a reset tells a sender that its bytes are lost, as in TCP. */
-  private static void discard(InputStream raw, Channel channel) throws IOException {
+  private static void discard(InputStream raw, JobChannel channel) throws IOException {
     CompletableFuture<Void> discarded = closeUnlessDone(channel, DISCARD_LIMIT);
     try {
       raw.transferTo(OutputStream.nullOutputStream());

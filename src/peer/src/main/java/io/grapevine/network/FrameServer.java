@@ -1,7 +1,7 @@
 package io.grapevine.network;
 
 import com.google.protobuf.MessageLite;
-import io.grapevine.coordination.MonotonicClock;
+import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.StreamHandler;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;

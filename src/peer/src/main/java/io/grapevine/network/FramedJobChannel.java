@@ -2,8 +2,8 @@ package io.grapevine.network;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.UnsignedVarint;
 import java.io.EOFException;
@@ -20,7 +20,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * cannot be mistaken for a lost connection, and errors with a text. Flow control is left to the
  * streams, so this class holds no buffer.
  */
-final class FramedChannel implements Channel {
+final class FramedJobChannel implements JobChannel {
   /** Most bytes in the body of a frame. */
   static final int BODY_MAX = 64 << 10;
 
@@ -55,7 +55,7 @@ final class FramedChannel implements Channel {
    * @param abort ends both streams without blocking
    * @param finish does the same after both directions have ended, and spares the bytes in transit
    */
-  FramedChannel(
+  FramedJobChannel(
       String name,
       boolean isWorker,
       InputStream in,

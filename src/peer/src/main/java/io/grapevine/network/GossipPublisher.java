@@ -1,10 +1,10 @@
 package io.grapevine.network;
 
-import io.grapevine.job.Announcement;
-import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.message.Offer;
+import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.network.wire.AnnouncementCodec;
 import io.grapevine.network.wire.OfferCodec;
 import io.grapevine.network.wire.OutcomeCodec;

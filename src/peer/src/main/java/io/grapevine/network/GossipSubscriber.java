@@ -2,9 +2,9 @@ package io.grapevine.network;
 
 import static io.grapevine.network.wire.WireFields.require;
 
-import io.grapevine.job.Offer;
-import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Offer;
+import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;

@@ -2,8 +2,8 @@ package io.grapevine.network;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.grapevine.coordination.PeerHttp;
-import io.grapevine.coordination.TunnelSecret;
+import io.grapevine.coordination.channel.PeerHttp;
+import io.grapevine.coordination.channel.TunnelSecret;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.Swarm;

@@ -2,20 +2,20 @@ package io.grapevine.network;
 
 import static io.grapevine.files.FileExchange.Listener.until;
 
-import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.files.DiskException;
 import io.grapevine.files.FileExchange;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.DeclineReason;
-import io.grapevine.job.Digest;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.KeyedDigest;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.data.KeyedDigest;
+import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.ReceiptCodec;
@@ -89,7 +89,7 @@ final class IncomingAttempt {
   private final PeerId requester;
   private final Assignment assignment;
   private final WorkMessage.Award award;
-  private final WorkChannel channel;
+  private final AttemptExchange channel;
   private final KeyedDigest digest;
   private final boolean takesBlocks;
   private volatile boolean needsPayload;
@@ -114,7 +114,10 @@ final class IncomingAttempt {
   private boolean replaced;
 
   IncomingAttempt(
-      NetworkContext context, Assignment assignment, WorkMessage.Award award, WorkChannel channel) {
+      NetworkContext context,
+      Assignment assignment,
+      WorkMessage.Award award,
+      AttemptExchange channel) {
     this.context = context;
     this.files = context.config().files();
     this.requester = assignment.requester();
@@ -173,7 +176,7 @@ final class IncomingAttempt {
           : end();
     } catch (IOException lost) {
       if (channel.isFinishing()) {
-        channel.awaitEnd(WorkChannel.END_LIMIT);
+        channel.awaitEnd(AttemptExchange.END_LIMIT);
         return null;
       }
       reportRequesterLost();
@@ -330,7 +333,7 @@ final class IncomingAttempt {
   }
 
   void decline(DeclineReason reason, String detail) {
-    channel.send(new WorkChannel.Outbound(new WorkMessage.Decline(reason, detail), null, true));
+    channel.send(new AttemptExchange.Outbound(new WorkMessage.Decline(reason, detail), null, true));
   }
 
   /** Skips the heartbeat if other messages wait to be sent, since these are signs of life, too. */
@@ -395,7 +398,7 @@ final class IncomingAttempt {
       slotFor = slot;
       failed = true;
       WorkMessage message = new WorkMessage.WorkFailure(failure, begun, slot);
-      channel.send(new WorkChannel.Outbound(message, null, slot.isZero()));
+      channel.send(new AttemptExchange.Outbound(message, null, slot.isZero()));
     }
   }
 
@@ -462,10 +465,10 @@ final class IncomingAttempt {
     }
   }
 
-  private WorkChannel.Outbound withReceipt(
+  private AttemptExchange.Outbound withReceipt(
       Content result, WorkerEffect.SendResult done, @Nullable Bytes reference) {
     Receipt receipt = sign(digest.finish(), done.usage());
-    return new WorkChannel.Outbound(
+    return new AttemptExchange.Outbound(
         new WorkMessage.Result(
             result.mediaType(),
             result.size(),

@@ -38,13 +38,13 @@ final class IncomingAttempts {
             new ProtocolBinding(
                 Topics.WORK_PROTOCOL,
                 STREAMS_PER_PEER,
-                stream -> serve(new StreamChannel(stream))));
+                stream -> serve(new StreamAttemptExchange(stream))));
   }
 
   /** Opens a channel from this peer to its own worker. */
-  WorkChannel openLocal() {
-    LocalChannel requester = new LocalChannel(context.host().peerId());
-    LocalChannel worker = requester.otherEnd();
+  AttemptExchange openLocal() {
+    LocalAttemptExchange requester = new LocalAttemptExchange(context.host().peerId());
+    LocalAttemptExchange worker = requester.otherEnd();
     Thread.ofVirtual()
         .name("grapevine-own-attempt")
         .start(
@@ -59,7 +59,7 @@ final class IncomingAttempts {
   }
 
   /** Serves the attempts of one stream. */
-  void serve(WorkChannel channel) throws IOException {
+  void serve(AttemptExchange channel) throws IOException {
     try {
       if (closed || attempts.size() >= ATTEMPTS_MAX) {
         throw new IOException("this worker has too many attempts, or stops");
@@ -78,7 +78,7 @@ final class IncomingAttempts {
     }
   }
 
-  private void serve(WorkChannel channel, WorkMessage.Award first) throws IOException {
+  private void serve(AttemptExchange channel, WorkMessage.Award first) throws IOException {
     // Not the attempt, which may have a second stream before the first one ends.
     String purpose = "work " + Thread.currentThread().threadId();
     context.host().protect(channel.remotePeer(), purpose);
@@ -94,7 +94,7 @@ final class IncomingAttempts {
   }
 
   /** Serves one attempt; returns the award of the next one, if there is one. */
-  private WorkMessage.@Nullable Award serveOne(WorkChannel channel, WorkMessage.Award award)
+  private WorkMessage.@Nullable Award serveOne(AttemptExchange channel, WorkMessage.Award award)
       throws IOException {
     Assignment assignment =
         new Assignment(channel.remotePeer(), award.attempt(), award.reservation());

@@ -1,15 +1,15 @@
 package io.grapevine.network;
 
 import io.grapevine.coordination.JobNetwork;
-import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.NetworkSnapshot;
-import io.grapevine.coordination.PeerHttp;
-import io.grapevine.job.Announcement;
-import io.grapevine.job.Bytes;
-import io.grapevine.job.SharedPace;
+import io.grapevine.coordination.channel.PeerHttp;
+import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.message.SharedPace;
 import io.grapevine.libp2p.host.PeerListener;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.BidMessage;
@@ -78,7 +78,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
                 (worker, limit) ->
                     worker.equals(self())
                         ? incoming.openLocal()
-                        : new StreamChannel(
+                        : new StreamAttemptExchange(
                             network.host().open(worker, List.of(Topics.WORK_PROTOCOL), limit))),
             incoming,
             new AttemptChecks(context),

@@ -1,7 +1,7 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.Spool;
-import io.grapevine.job.Bytes;
+import io.grapevine.coordination.machine.Spool;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.transport.Sockets;
 import io.grapevine.network.wire.WorkCodec;
@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A channel from this peer to itself, so that its own worker takes part like any other. */
-final class LocalChannel implements WorkChannel {
+final class LocalAttemptExchange implements AttemptExchange {
   private static final Entry END = new Entry(null);
 
   private final PeerId self;
@@ -41,7 +41,7 @@ final class LocalChannel implements WorkChannel {
    */
   private record Entry(@Nullable Supplier<Outbound> outbound) {}
 
-  private LocalChannel(
+  private LocalAttemptExchange(
       PeerId self,
       BlockingQueue<Entry> incoming,
       BlockingQueue<Entry> outgoing,
@@ -53,7 +53,7 @@ final class LocalChannel implements WorkChannel {
   }
 
   /** The end of the requester. */
-  LocalChannel(PeerId self) {
+  LocalAttemptExchange(PeerId self) {
     this(
         self,
         new ArrayBlockingQueue<>(QUEUE_MAX),
@@ -62,8 +62,9 @@ final class LocalChannel implements WorkChannel {
   }
 
   /** The end of the worker. */
-  LocalChannel otherEnd() {
-    return new LocalChannel(self, /* incoming= */ outgoing, /* outgoing= */ incoming, reset);
+  LocalAttemptExchange otherEnd() {
+    return new LocalAttemptExchange(
+        self, /* incoming= */ outgoing, /* outgoing= */ incoming, reset);
   }
 
   @Override

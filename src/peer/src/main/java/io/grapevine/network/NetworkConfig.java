@@ -1,6 +1,6 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;

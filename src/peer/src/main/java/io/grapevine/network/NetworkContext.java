@@ -1,12 +1,12 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.NetworkEvents;
-import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.files.Blobs;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WireFields;
@@ -33,7 +33,7 @@ record NetworkContext(
   }
 
   /** Reads the reference to a blob that follows a message, if the content may come in blocks. */
-  Bytes readReference(WorkChannel channel, long size, boolean isAllowed, Spool.Scope spool)
+  Bytes readReference(AttemptExchange channel, long size, boolean isAllowed, Spool.Scope spool)
       throws IOException {
     WireFields.require(isAllowed && fitsBlocks(size), "blocks are not allowed here");
     return channel.readContent(Blobs.ID_SIZE, spool, () -> {});

@@ -4,20 +4,20 @@ import static io.grapevine.files.FileExchange.Listener.until;
 import static io.grapevine.network.wire.WireFields.require;
 
 import io.grapevine.coordination.LiveJob;
-import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.AttemptEnd;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
-import io.grapevine.job.Digest;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.KeyedDigest;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.TraceParent;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.data.KeyedDigest;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.transport.Sockets;
 import io.grapevine.network.wire.ReceiptCodec;
@@ -104,8 +104,8 @@ final class OutgoingAttempt {
   private long fetched;
 
   // Guarded by this: one thread opens the channel while another may end the attempt.
-  private @Nullable WorkChannel channel;
-  private WorkChannel.@Nullable Outbound payload;
+  private @Nullable AttemptExchange channel;
+  private AttemptExchange.@Nullable Outbound payload;
   private boolean delivered;
   private final CountDownLatch over = new CountDownLatch(1);
 
@@ -134,12 +134,12 @@ final class OutgoingAttempt {
    *
    * @return false if the attempt has ended meanwhile
    */
-  synchronized boolean present(WorkChannel open) {
+  synchronized boolean present(AttemptExchange open) {
     if (isOver()) {
       return false;
     }
     channel = open;
-    open.sendLater(() -> new WorkChannel.Outbound(signedAward(), null, false));
+    open.sendLater(() -> new AttemptExchange.Outbound(signedAward(), null, false));
     send(payload);
     return true;
   }
@@ -171,7 +171,7 @@ final class OutgoingAttempt {
       Thread.ofVirtual().name("grapevine-payload").start(() -> share(content, trace));
     } else {
       var message = new WorkMessage.Payload(content.mediaType(), content.size(), trace, false);
-      payload = new WorkChannel.Outbound(message, content.bytes(), false);
+      payload = new AttemptExchange.Outbound(message, content.bytes(), false);
       send(payload);
     }
   }
@@ -186,7 +186,7 @@ final class OutgoingAttempt {
           files.shareContent(
               this, content, award.worker(), until(this::isOver, this::sendHeartbeat));
       var message = new WorkMessage.Payload(content.mediaType(), content.size(), trace, true);
-      send(new WorkChannel.Outbound(message, reference, false));
+      send(new AttemptExchange.Outbound(message, reference, false));
       over.await();
     } catch (IOException | InterruptedException failed) {
       fail(new IOException("the payload cannot be read: " + failed.getMessage(), failed));
@@ -201,11 +201,11 @@ final class OutgoingAttempt {
    */
   private synchronized void sendHeartbeat() {
     if (channel != null && !channel.isBusy()) {
-      send(new WorkChannel.Outbound(new WorkMessage.Heartbeat(null), null, false));
+      send(new AttemptExchange.Outbound(new WorkMessage.Heartbeat(null), null, false));
     }
   }
 
-  private synchronized void send(WorkChannel.@Nullable Outbound outbound) {
+  private synchronized void send(AttemptExchange.@Nullable Outbound outbound) {
     if (!isOver() && channel != null && outbound != null) {
       channel.send(outbound);
     }
@@ -217,18 +217,18 @@ final class OutgoingAttempt {
    * @param isLast whether the stream ends
    */
   synchronized void acknowledge(boolean isLast) {
-    send(new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, isLast));
+    send(new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, isLast));
     over.countDown();
   }
 
   /** Asks the worker to end the work, and to deliver what it has. */
   void signal(StopSignal signal) {
-    send(new WorkChannel.Outbound(new WorkMessage.Signal(signal), null, false));
+    send(new AttemptExchange.Outbound(new WorkMessage.Signal(signal), null, false));
   }
 
   /** Tells the worker to stop. The stream ends. */
   synchronized void abandon(AttemptEnd reason) {
-    send(new WorkChannel.Outbound(new WorkMessage.Cancel(reason.name()), null, true));
+    send(new AttemptExchange.Outbound(new WorkMessage.Cancel(reason.name()), null, true));
     over.countDown();
   }
 
@@ -254,7 +254,7 @@ final class OutgoingAttempt {
    * @param onLast gets how long the worker holds the slot for the next award, zero if it does not,
    *     before the scheduler hears that the attempt is over
    */
-  void receive(WorkChannel open, WorkMessage message, Consumer<Duration> onLast)
+  void receive(AttemptExchange open, WorkMessage message, Consumer<Duration> onLast)
       throws IOException {
     if (lastReceived) {
       throw outOfTurn(message);
@@ -306,7 +306,7 @@ final class OutgoingAttempt {
     }
   }
 
-  private void receiveOutput(WorkChannel open, WorkMessage.Output output) throws IOException {
+  private void receiveOutput(AttemptExchange open, WorkMessage.Output output) throws IOException {
     digest.add(output.piece());
     var piece = new LiveJob.Step.Output(award.worker(), output.mediaType(), output.piece());
     try {
@@ -365,7 +365,8 @@ final class OutgoingAttempt {
     }
   }
 
-  private void receiveResult(WorkChannel open, WorkMessage.Result result, Consumer<Duration> onLast)
+  private void receiveResult(
+      AttemptExchange open, WorkMessage.Result result, Consumer<Duration> onLast)
       throws IOException {
     lastReceived = true;
     try {
@@ -429,7 +430,7 @@ final class OutgoingAttempt {
     renewLease(leasePart(), null);
   }
 
-  private Bytes read(WorkChannel open, WorkMessage.Result result, Runnable onProgress)
+  private Bytes read(AttemptExchange open, WorkMessage.Result result, Runnable onProgress)
       throws IOException, InterruptedException {
     if (!result.inBlocks()) {
       return open.readContent(result.size(), spool(), onProgress);
@@ -497,7 +498,7 @@ final class OutgoingAttempt {
   private void pass(AttemptEvent event) {
     if (!context.events().schedulerEvent(event)) {
       LOG.warn("Attempt {} ends because this peer is overloaded", award.attempt());
-      WorkChannel open;
+      AttemptExchange open;
       synchronized (this) {
         over.countDown();
         open = channel;

@@ -30,7 +30,7 @@ final class OutgoingAttempts {
   /** Opens channels to workers, this peer included. */
   @FunctionalInterface
   interface ChannelOpener {
-    WorkChannel open(PeerId worker, Duration limit) throws IOException;
+    AttemptExchange open(PeerId worker, Duration limit) throws IOException;
   }
 
   private record Placed(OutgoingAttempt attempt, SlotStream stream) {}

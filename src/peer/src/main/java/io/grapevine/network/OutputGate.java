@@ -11,7 +11,7 @@ import java.util.function.Supplier;
  * of the channel for other messages.
  */
 final class OutputGate {
-  private static final int WAITING_MAX = WorkChannel.QUEUE_MAX / 2;
+  private static final int WAITING_MAX = AttemptExchange.QUEUE_MAX / 2;
 
   private final Semaphore room = new Semaphore(WAITING_MAX);
 
@@ -21,7 +21,8 @@ final class OutputGate {
    * @param isOver whether the channel has ended, so that nothing leaves the queue any more
    * @return the message, which makes room again when it leaves the queue
    */
-  Supplier<WorkChannel.Outbound> enter(WorkChannel.Outbound outbound, BooleanSupplier isOver)
+  Supplier<AttemptExchange.Outbound> enter(
+      AttemptExchange.Outbound outbound, BooleanSupplier isOver)
       throws IOException, InterruptedException {
     boolean entered = false;
     while (!entered) {

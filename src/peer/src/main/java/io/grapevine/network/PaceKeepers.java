@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.grapevine.coordination.KnownPeer;
-import io.grapevine.coordination.MonotonicClock;
-import io.grapevine.job.Digest;
-import io.grapevine.job.SharedPace;
+import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.message.SharedPace;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.Swarm;

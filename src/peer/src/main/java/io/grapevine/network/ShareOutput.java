@@ -2,9 +2,9 @@ package io.grapevine.network;
 
 import static io.grapevine.network.wire.WireFields.require;
 
-import io.grapevine.coordination.Spool;
-import io.grapevine.job.Bytes;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.data.Bytes;
 import java.io.IOException;
 import java.util.Optional;
 

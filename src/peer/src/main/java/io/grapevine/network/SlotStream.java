@@ -20,7 +20,7 @@ final class SlotStream {
 
   private final OutgoingAttempt first;
   private final OutgoingAttempts owner;
-  private @Nullable WorkChannel channel;
+  private @Nullable AttemptExchange channel;
   private OutgoingAttempt current;
 
   /** The attempt that waits for the acknowledgement of the current one. */
@@ -42,7 +42,7 @@ final class SlotStream {
   void run(OutgoingAttempts.ChannelOpener opener) {
     long deadline = System.nanoTime() + first.award().timeout().toNanos();
     try {
-      WorkChannel open = opener.open(first.award().worker(), first.award().timeout());
+      AttemptExchange open = opener.open(first.award().worker(), first.award().timeout());
       if (begin(open)) {
         receive(open, Duration.ofNanos(Math.max(1, deadline - System.nanoTime())));
       }
@@ -51,16 +51,16 @@ final class SlotStream {
     } finally {
       current().discardLines();
       // The end of the worker's direction does not cut off a last message to it.
-      endChannel(WorkChannel.END_LIMIT);
+      endChannel(AttemptExchange.END_LIMIT);
     }
   }
 
-  private synchronized boolean begin(WorkChannel open) {
+  private synchronized boolean begin(AttemptExchange open) {
     channel = open;
     return !isClosed && current.present(open);
   }
 
-  private void receive(WorkChannel open, Duration answerLimit) throws IOException {
+  private void receive(AttemptExchange open, Duration answerLimit) throws IOException {
     Duration silenceMax = first.award().lease().multipliedBy(SILENCE_LEASES);
     WorkMessage message = open.read(answerLimit);
     while (true) {
@@ -105,7 +105,7 @@ final class SlotStream {
 
   private void advance() {
     OutgoingAttempt attempt = next;
-    WorkChannel open = channel;
+    AttemptExchange open = channel;
     if (attempt != null && open != null) {
       next = null;
       current = attempt;
@@ -169,7 +169,7 @@ final class SlotStream {
   }
 
   private void endChannel(Duration limit) {
-    WorkChannel open;
+    AttemptExchange open;
     synchronized (this) {
       isClosed = true;
       open = channel;

@@ -1,7 +1,7 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.Spool;
-import io.grapevine.job.Bytes;
+import io.grapevine.coordination.machine.Spool;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;
@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * room, which is enough for a small job. What is larger, or takes time to make, is written by a
  * thread of the channel.
  */
-final class StreamChannel implements WorkChannel {
-  private static final Logger LOG = LoggerFactory.getLogger(StreamChannel.class);
+final class StreamAttemptExchange implements AttemptExchange {
+  private static final Logger LOG = LoggerFactory.getLogger(StreamAttemptExchange.class);
 
   /** Longest wait of the channel's thread for room. */
   private static final Duration WAIT_MAX = Duration.ofSeconds(30);
@@ -45,7 +45,7 @@ final class StreamChannel implements WorkChannel {
   private volatile boolean over;
   private final OutputGate gate = new OutputGate();
 
-  StreamChannel(Stream stream) {
+  StreamAttemptExchange(Stream stream) {
     this.stream = stream;
     this.promptBytes = stream.promptBytes();
     // There is no room if the remote peer holds too much memory. Callers must not wait for that.

@@ -5,7 +5,7 @@
  * <ul>
  *   <li>{@code GossipPublisher} and {@code GossipSubscriber}: offers, outcomes and announcements
  *   <li>{@code BidSenders} and {@code BidReceiver}: bids, refusals and rejections
- *   <li>{@code OutgoingAttempts} and {@code IncomingAttempts}: one {@code WorkChannel} for each
+ *   <li>{@code OutgoingAttempts} and {@code IncomingAttempts}: one {@code AttemptExchange} for each
  *       attempt, seen by the requester and by the worker
  *   <li>{@code HttpTunnel}: HTTP between peers
  *   <li>{@code wire}: codecs; {@code ledgersync}: outcomes that gossip did not deliver; {@code

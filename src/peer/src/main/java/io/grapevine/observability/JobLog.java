@@ -1,8 +1,7 @@
 package io.grapevine.observability;
 
-import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.job.Announcement;
+import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobEvent;
@@ -10,6 +9,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Announcement;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
 import java.time.Duration;

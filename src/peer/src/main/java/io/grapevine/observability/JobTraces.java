@@ -1,8 +1,7 @@
 package io.grapevine.observability;
 
-import io.grapevine.coordination.CoordinationListener;
-import io.grapevine.coordination.JobTracing;
-import io.grapevine.job.Announcement;
+import io.grapevine.coordination.monitoring.CoordinationListener;
+import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobEvent;
@@ -10,6 +9,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Announcement;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.worker.Assignment;
 import io.micrometer.tracing.Span;

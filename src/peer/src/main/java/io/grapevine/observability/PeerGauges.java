@@ -15,7 +15,7 @@ import static io.grapevine.observability.GrapevineMeter.WORKER_RUNNING;
 import static io.grapevine.observability.GrapevineMeter.WORKER_SLOTS;
 import static io.grapevine.observability.GrapevineMeter.tag;
 
-import io.grapevine.coordination.CoordinationSnapshot;
+import io.grapevine.coordination.monitoring.CoordinationSnapshot;
 import io.grapevine.job.Priority;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;

@@ -1,7 +1,7 @@
 package io.grapevine.work;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
 import java.io.IOException;
 import java.time.Duration;
 
@@ -9,14 +9,15 @@ import java.time.Duration;
 @FunctionalInterface
 public interface ChannelHandler {
   /**
-   * Serves one channel, on a platform thread of its own. The first call of {@link Channel#input} or
-   * {@link Channel#output} accepts the channel; the client waits for that for 30 seconds at most.
-   * Returning ends the output in order, and discards further input, so do not close the channel.
+   * Serves one channel, on a platform thread of its own. The first call of {@link JobChannel#input}
+   * or {@link JobChannel#output} accepts the channel; the client waits for that for 30 seconds at
+   * most. Returning ends the output in order, and discards further input, so do not close the
+   * channel.
    *
    * @throws ChannelException to refuse the channel, or to end it later, with a message
    * @throws IOException ends the channel with an error, too
    */
-  void serve(Channel channel) throws IOException, InterruptedException;
+  void serve(JobChannel channel) throws IOException, InterruptedException;
 
   /**
    * How long a channel may outlast its job, to deliver its last bytes. Then it is closed, and its

@@ -1,6 +1,6 @@
 package io.grapevine.work;
 
-import io.grapevine.job.BatchPlan;
+import io.grapevine.job.batch.BatchPlan;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 

@@ -110,7 +110,7 @@ public interface JobContext {
   /**
    * Waits before the work begins, for something that only time brings. An item of a batch does not
    * keep its slot meanwhile: this throws, and the handler runs again after the pause. The other
-   * items of its {@linkplain io.grapevine.job.BatchPlan#group group} wait with it.
+   * items of its {@linkplain io.grapevine.job.batch.BatchPlan#group group} wait with it.
    *
    * @param time in a batch a minute at most; the handler may have to wait again
    * @throws WorkException for the handler to pass on

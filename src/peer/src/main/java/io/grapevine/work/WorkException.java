@@ -51,7 +51,7 @@ public final class WorkException extends Exception {
 
   /**
    * Like {@link #throttled}, but only this job pauses, or the {@linkplain
-   * io.grapevine.job.BatchPlan#group group} of this item.
+   * io.grapevine.job.batch.BatchPlan#group group} of this item.
    */
   public static WorkException deferred(String detail) {
     return new WorkException(Failure.transientFailure(FailureCode.DEFERRED, detail));

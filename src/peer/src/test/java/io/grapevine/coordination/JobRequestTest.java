@@ -3,13 +3,13 @@ package io.grapevine.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.grapevine.job.Comparison;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.Priority;
-import io.grapevine.job.Requirement;
-import io.grapevine.job.Requirements;
-import io.grapevine.job.SelectionPolicy;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
+import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;

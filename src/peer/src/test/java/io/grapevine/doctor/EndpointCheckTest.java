@@ -2,7 +2,7 @@ package io.grapevine.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.doctor.EndpointCheck.Server;
 import java.io.IOException;
 import java.net.InetAddress;

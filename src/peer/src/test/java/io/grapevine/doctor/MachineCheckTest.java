@@ -2,9 +2,9 @@ package io.grapevine.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.Finding;
-import io.grapevine.coordination.Finding.Severity;
 import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.monitoring.Finding;
+import io.grapevine.coordination.monitoring.Finding.Severity;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

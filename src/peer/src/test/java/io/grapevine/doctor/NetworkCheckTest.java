@@ -3,9 +3,9 @@ package io.grapevine.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.Finding;
-import io.grapevine.coordination.Finding.Severity;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.monitoring.Finding;
+import io.grapevine.coordination.monitoring.Finding.Severity;
 import io.grapevine.job.Version;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyPair;

@@ -2,7 +2,7 @@ package io.grapevine.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;

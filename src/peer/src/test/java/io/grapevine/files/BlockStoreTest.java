@@ -1,11 +1,11 @@
 package io.grapevine.files;
 
-import static io.grapevine.job.BlobId.BLOCK_SIZE;
+import static io.grapevine.job.data.BlobId.BLOCK_SIZE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Digest;
 import io.grapevine.testing.Damage;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.io.ByteArrayInputStream;

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.grapevine.files.Tree.Change;
 import io.grapevine.files.Tree.Entry;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;

@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.journal.InMemoryJobJournal;
-import io.grapevine.job.DamagedDataException;
+import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.libp2p.identity.KeyPair;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationHandler;

@@ -11,7 +11,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Priority;
-import io.grapevine.job.SelectionPolicy;
+import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.echo.EchoHandler;
 import java.io.IOException;

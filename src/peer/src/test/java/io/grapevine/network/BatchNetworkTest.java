@@ -3,11 +3,11 @@ package io.grapevine.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.echo.EchoHandler;
 import java.io.IOException;

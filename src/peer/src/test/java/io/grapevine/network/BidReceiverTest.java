@@ -2,10 +2,10 @@ package io.grapevine.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JobTracing;
-import io.grapevine.job.Bid;
+import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
+import io.grapevine.job.message.Bid;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.BidMessage;
 import io.grapevine.network.wire.RandomValues;

@@ -3,19 +3,19 @@ package io.grapevine.network;
 import static io.grapevine.network.RawPeer.NEVER_BID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JobTracing;
-import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.FileExchange.Listener;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.Digest;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Usage;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
@@ -61,8 +61,8 @@ class BlockAttemptTest extends NoFiles {
           events,
           NetworkObserver.NONE,
           JobTracing.NONE);
-  private final LocalChannel requester = new LocalChannel(OTHER);
-  private final LocalChannel worker = requester.otherEnd();
+  private final LocalAttemptExchange requester = new LocalAttemptExchange(OTHER);
+  private final LocalAttemptExchange worker = requester.otherEnd();
   private final CountDownLatch mayEnd = new CountDownLatch(1);
   private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
   private final CompletableFuture<Object> released = new CompletableFuture<>();
@@ -108,7 +108,7 @@ class BlockAttemptTest extends NoFiles {
     var _ = serve(attempt);
 
     requester.send(new WorkMessage.Heartbeat(null));
-    requester.send(new WorkChannel.Outbound(IN_BLOCKS, REFERENCE, false));
+    requester.send(new AttemptExchange.Outbound(IN_BLOCKS, REFERENCE, false));
     assertThat(events.nextOfWorker()).isEqualTo(new WorkerEvent.PayloadArriving(ASSIGNMENT));
     assertThat(events.nextOfWorker()).isEqualTo(new WorkerEvent.PayloadArriving(ASSIGNMENT));
 
@@ -136,7 +136,7 @@ class BlockAttemptTest extends NoFiles {
   void payloadOfALiveJobMustNotComeInBlocks() throws Exception {
     FutureTask<?> served = serve(incoming(true));
 
-    requester.send(new WorkChannel.Outbound(IN_BLOCKS, REFERENCE, false));
+    requester.send(new AttemptExchange.Outbound(IN_BLOCKS, REFERENCE, false));
 
     assertThat(served)
         .failsWithin(LIMIT)
@@ -148,7 +148,7 @@ class BlockAttemptTest extends NoFiles {
   void digestOfAHugePayloadEndsWithItsAttempt() throws Exception {
     fetchesRepeatedBlocks();
     var _ = serve(incoming(false));
-    requester.send(new WorkChannel.Outbound(IN_BLOCKS, REFERENCE, false));
+    requester.send(new AttemptExchange.Outbound(IN_BLOCKS, REFERENCE, false));
     Thread digesting = reader.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
 
     requester.send(new WorkMessage.Cancel(""));
@@ -161,7 +161,7 @@ class BlockAttemptTest extends NoFiles {
     OutgoingAttempt attempt = confirmedBy(new WorkMessage.Confirmation(false));
     fetchesRepeatedBlocks();
     var result = new WorkMessage.Result("text/plain", LARGE.size(), REFERENCE, Duration.ZERO, true);
-    worker.send(new WorkChannel.Outbound(result, REFERENCE, false));
+    worker.send(new AttemptExchange.Outbound(result, REFERENCE, false));
     WorkMessage message = requester.read(LIMIT);
     FutureTask<?> received =
         new FutureTask<>(
@@ -234,7 +234,7 @@ class BlockAttemptTest extends NoFiles {
     return served;
   }
 
-  private static WorkMessage afterHeartbeats(WorkChannel channel) throws IOException {
+  private static WorkMessage afterHeartbeats(AttemptExchange channel) throws IOException {
     WorkMessage message = channel.read(LIMIT);
     return message instanceof WorkMessage.Heartbeat ? afterHeartbeats(channel) : message;
   }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hamcrest.Matchers.equalTo;
 
-import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.JobTracing;
+import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.DeclineReason;
 import io.grapevine.job.JobId;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.MalformedException;
@@ -51,7 +51,7 @@ class EarlyPayloadTest {
 
   private void serve(Stream accepted) throws IOException {
     try {
-      attempts.serve(new StreamChannel(accepted));
+      attempts.serve(new StreamAttemptExchange(accepted));
       served.complete(null);
     } catch (IOException ended) {
       served.completeExceptionally(ended);

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Requirements;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.network.wire.Comparison;
 import io.grapevine.network.wire.OfferCodec;

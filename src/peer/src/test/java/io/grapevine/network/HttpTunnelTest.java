@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.PeerHttp;
-import io.grapevine.coordination.TunnelSecret;
+import io.grapevine.coordination.channel.PeerHttp;
+import io.grapevine.coordination.channel.TunnelSecret;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.ByteArrayInputStream;

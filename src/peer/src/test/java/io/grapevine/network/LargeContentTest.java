@@ -1,18 +1,18 @@
 package io.grapevine.network;
 
-import static io.grapevine.job.BlobId.BLOCK_SIZE;
+import static io.grapevine.job.data.BlobId.BLOCK_SIZE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptEnd;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.testing.Settings;
 import java.io.IOException;
 import java.nio.ByteBuffer;

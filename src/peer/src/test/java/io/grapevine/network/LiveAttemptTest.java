@@ -4,17 +4,17 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.JobTracing;
+import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.KeyedDigest;
-import io.grapevine.job.ReservationId;
 import io.grapevine.job.Usage;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.KeyedDigest;
+import io.grapevine.job.selection.ReservationId;
 import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
@@ -35,8 +35,8 @@ class LiveAttemptTest {
 
   private final RecordedEvents events = new RecordedEvents();
   private final PeerNetwork network = Networks.OWN.start();
-  private final LocalChannel requester = new LocalChannel(network.host().peerId());
-  private final LocalChannel worker = requester.otherEnd();
+  private final LocalAttemptExchange requester = new LocalAttemptExchange(network.host().peerId());
+  private final LocalAttemptExchange worker = requester.otherEnd();
   private Bytes digestKey;
 
   LiveAttemptTest() throws IOException {}
@@ -97,7 +97,7 @@ class LiveAttemptTest {
             .envelope();
     worker.send(OUTPUT);
     worker.send(
-        new WorkChannel.Outbound(
+        new AttemptExchange.Outbound(
             new WorkMessage.Result("text/plain", PIECE.size(), receipt, Duration.ZERO, false),
             PIECE,
             false));

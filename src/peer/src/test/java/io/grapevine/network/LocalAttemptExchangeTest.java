@@ -3,7 +3,7 @@ package io.grapevine.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.Bytes;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.testing.Settings;
@@ -16,19 +16,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-class LocalChannelTest {
+class LocalAttemptExchangeTest {
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
-  private final LocalChannel requester = new LocalChannel(PeerId.ofPublicKey(new byte[36]));
-  private final LocalChannel worker = requester.otherEnd();
+  private final LocalAttemptExchange requester =
+      new LocalAttemptExchange(PeerId.ofPublicKey(new byte[36]));
+  private final LocalAttemptExchange worker = requester.otherEnd();
 
   @Test
   void messagesArriveInOrderWithTheirContent() throws IOException {
     Bytes content = Bytes.wrap(new byte[1_000_000]);
     WorkMessage payload = new WorkMessage.Payload("text/plain", content.size(), null, false);
-    requester.send(new WorkChannel.Outbound(payload, content, false));
+    requester.send(new AttemptExchange.Outbound(payload, content, false));
     requester.sendLater(
-        () -> new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, false));
+        () -> new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, false));
     assertThat(worker.read(LIMIT)).isEqualTo(payload);
     assertThat(worker.readContent(content.size(), Settings.spool().open(), () -> {}))
         .isSameAs(content);
@@ -44,7 +45,7 @@ class LocalChannelTest {
   @Test
   void lastMessageArrivesAndEndsBothDirections() throws IOException {
     requester.send(new WorkMessage.Heartbeat(null));
-    worker.send(new WorkChannel.Outbound(new WorkMessage.Confirmation(false), null, true));
+    worker.send(new AttemptExchange.Outbound(new WorkMessage.Confirmation(false), null, true));
     assertThat(worker.isFinishing()).isTrue();
     assertThat(requester.read(LIMIT)).isEqualTo(new WorkMessage.Confirmation(false));
     assertThatThrownBy(() -> requester.read(LIMIT)).isInstanceOf(EOFException.class);
@@ -69,7 +70,7 @@ class LocalChannelTest {
 
   @Test
   void fullQueueCutsTheChannel() {
-    for (int i = 0; i <= WorkChannel.QUEUE_MAX; i++) {
+    for (int i = 0; i <= AttemptExchange.QUEUE_MAX; i++) {
       requester.send(new WorkMessage.Heartbeat(null));
     }
     assertThatThrownBy(() -> worker.read(LIMIT)).isInstanceOf(SocketException.class);

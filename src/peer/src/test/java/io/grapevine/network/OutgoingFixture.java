@@ -2,15 +2,15 @@ package io.grapevine.network;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.coordination.JobTracing;
+import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.KeyedDigest;
-import io.grapevine.job.ReservationId;
 import io.grapevine.job.Usage;
+import io.grapevine.job.data.KeyedDigest;
+import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkMessage;
@@ -40,7 +40,8 @@ final class OutgoingFixture implements AutoCloseable {
           new NetworkContext(
               network, Networks.CONFIG, events, NetworkObserver.NONE, JobTracing.NONE),
           (peer, limit) ->
-              new StreamChannel(network.host().open(peer, List.of(Topics.WORK_PROTOCOL), limit)));
+              new StreamAttemptExchange(
+                  network.host().open(peer, List.of(Topics.WORK_PROTOCOL), limit)));
 
   /** The streams that were opened to the worker and not taken yet. */
   final BlockingQueue<Stream> opened = new LinkedBlockingQueue<>();

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.KnownPeer;
-import io.grapevine.job.Announcement;
-import io.grapevine.job.Attributes;
-import io.grapevine.job.SharedPace;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.message.SharedPace;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.network.wire.TurnRequest;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.DeclineReason;
+import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;

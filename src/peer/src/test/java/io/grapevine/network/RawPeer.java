@@ -1,15 +1,15 @@
 package io.grapevine.network;
 
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Bid;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.Digest;
-import io.grapevine.job.Load;
-import io.grapevine.job.Offer;
-import io.grapevine.job.ReservationId;
-import io.grapevine.libp2p.gossip.GossipConfig;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.message.Bid;
+import io.grapevine.job.message.Offer;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Load;
+import io.grapevine.job.selection.ReservationId;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;

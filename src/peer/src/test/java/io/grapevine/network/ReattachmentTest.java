@@ -3,14 +3,14 @@ package io.grapevine.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.JobTracing;
+import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bytes;
-import io.grapevine.job.Digest;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
-import io.grapevine.job.ReservationId;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.worker.Assignment;

@@ -2,10 +2,10 @@ package io.grapevine.network;
 
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkEvents;
-import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Offer;
-import io.grapevine.job.OutcomeEnvelope;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.message.Offer;
+import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.Bytes;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.testing.Settings;
 import java.io.IOException;
 import java.util.Optional;

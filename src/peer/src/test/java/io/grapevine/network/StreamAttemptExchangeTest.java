@@ -3,7 +3,7 @@ package io.grapevine.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.Bytes;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
@@ -24,16 +24,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
-class StreamChannelTest {
+class StreamAttemptExchangeTest {
   private static final int ROOM = 1_000;
 
   private final FakeStream stream = new FakeStream();
-  private final WorkChannel channel = new StreamChannel(stream);
+  private final AttemptExchange channel = new StreamAttemptExchange(stream);
 
   @Test
   void smallMessagesAreWrittenOnTheThreadOfTheSender() throws Exception {
     channel.send(payload(400));
-    channel.send(new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
+    channel.send(new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, true));
 
     assertThat(stream.written.get()).isGreaterThan(400);
     assertThat(stream.threads).containsExactly(Thread.currentThread().threadId());
@@ -46,7 +46,7 @@ class StreamChannelTest {
     assertThat(stream.waits).containsExactly(Duration.ZERO);
 
     channel.send(payload(ROOM));
-    channel.send(new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
+    channel.send(new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, true));
     assertThat(stream.closed.await(10, TimeUnit.SECONDS)).isTrue();
     assertThat(stream.waits).containsExactlyInAnyOrder(Duration.ZERO, Duration.ofSeconds(30));
   }
@@ -55,7 +55,7 @@ class StreamChannelTest {
   void largeMessagesAreWrittenOnAnotherThread() throws Exception {
     channel.send(payload(600));
     channel.send(payload(600));
-    channel.send(new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
+    channel.send(new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, true));
 
     assertThat(stream.closed.await(10, TimeUnit.SECONDS)).isTrue();
     assertThat(stream.written.get()).isGreaterThan(1_200);
@@ -65,8 +65,8 @@ class StreamChannelTest {
   @Test
   void delayedMessagesAreCreatedOnAnotherThread() throws Exception {
     channel.sendLater(
-        () -> new WorkChannel.Outbound(new WorkMessage.Confirmation(false), null, false));
-    channel.send(new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
+        () -> new AttemptExchange.Outbound(new WorkMessage.Confirmation(false), null, false));
+    channel.send(new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, true));
 
     assertThat(stream.closed.await(10, TimeUnit.SECONDS)).isTrue();
     assertThat(stream.writtenBy(Thread.currentThread())).isZero();
@@ -75,7 +75,7 @@ class StreamChannelTest {
   @Test
   void outputWaitsForAClientThatPauses() throws Exception {
     channel.sendOutput(new WorkMessage.Output("text/plain", Bytes.wrap(new byte[1])));
-    channel.send(new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
+    channel.send(new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, true));
     assertThat(stream.closed.await(10, TimeUnit.SECONDS)).isTrue();
     assertThat(stream.waits).contains(Duration.ofMinutes(10));
   }
@@ -88,8 +88,8 @@ class StreamChannelTest {
         .hasMessageContaining("10 of");
   }
 
-  private static WorkChannel.Outbound payload(int size) {
-    return new WorkChannel.Outbound(
+  private static AttemptExchange.Outbound payload(int size) {
+    return new AttemptExchange.Outbound(
         new WorkMessage.Payload("application/json", size, null, false),
         Bytes.wrap(new byte[size]),
         false);

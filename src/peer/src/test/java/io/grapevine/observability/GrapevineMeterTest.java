@@ -3,7 +3,7 @@ package io.grapevine.observability;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.CoordinationSnapshot;
+import io.grapevine.coordination.monitoring.CoordinationSnapshot;
 import io.grapevine.job.Job;
 import io.grapevine.job.Priority;
 import io.grapevine.job.WorkType;

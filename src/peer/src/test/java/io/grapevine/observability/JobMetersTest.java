@@ -2,7 +2,7 @@ package io.grapevine.observability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.CoordinationListener.Dropped;
+import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Job;
@@ -10,8 +10,8 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.ReservationId;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.ReservationId;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobSamples;

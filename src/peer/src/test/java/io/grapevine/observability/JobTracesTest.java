@@ -2,14 +2,14 @@ package io.grapevine.observability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.CoordinationListener;
-import io.grapevine.coordination.JobTracing;
+import io.grapevine.coordination.monitoring.CoordinationListener;
+import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
-import io.grapevine.job.ReservationId;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.ReservationId;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobSamples;

@@ -2,13 +2,13 @@ package io.grapevine.observability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.CoordinationSnapshot;
+import io.grapevine.coordination.monitoring.CoordinationSnapshot;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.DeclineReason;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Priority;
 import io.grapevine.job.RefusalReason;
-import io.grapevine.job.ReservationId;
+import io.grapevine.job.message.DeclineReason;
+import io.grapevine.job.selection.ReservationId;
 import io.grapevine.ledger.LedgerStats;
 import io.grapevine.libp2p.gossip.GossipCounter;
 import io.grapevine.libp2p.host.HostRefusal;

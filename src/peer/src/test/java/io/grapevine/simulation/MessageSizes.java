@@ -2,16 +2,16 @@ package io.grapevine.simulation;
 
 import static java.util.Collections.nCopies;
 
-import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.message.Offer;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.fuzz.TestKeys;
 import io.grapevine.libp2p.gossip.MessageSigner;
 import io.grapevine.libp2p.identity.KeyPair;

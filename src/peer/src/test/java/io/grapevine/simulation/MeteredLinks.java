@@ -4,7 +4,7 @@ import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.Outcome;
-import io.grapevine.job.Sample;
+import io.grapevine.job.message.Sample;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.OutcomeIntervals;
 import io.grapevine.network.wire.OutcomeCodec;

@@ -1,6 +1,6 @@
 package io.grapevine.simulation;
 
-import io.grapevine.job.Announcement;
+import io.grapevine.job.message.Announcement;
 import io.grapevine.simulation.ScaleRun.Arrivals;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.grapevine.simulation;
 
-import io.grapevine.job.Readiness;
+import io.grapevine.job.selection.Readiness;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;

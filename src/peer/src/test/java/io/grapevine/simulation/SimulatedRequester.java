@@ -1,14 +1,14 @@
 package io.grapevine.simulation;
 
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.Offer;
-import io.grapevine.job.Readiness;
 import io.grapevine.job.StopSignal;
+import io.grapevine.job.batch.BatchPlan;
+import io.grapevine.job.message.Offer;
+import io.grapevine.job.selection.Readiness;
 import io.grapevine.scheduler.Scheduler;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEffect;

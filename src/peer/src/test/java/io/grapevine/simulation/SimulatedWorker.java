@@ -1,20 +1,20 @@
 package io.grapevine.simulation;
 
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Attributes;
 import io.grapevine.job.BatchItem;
-import io.grapevine.job.Bid;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.ItemResult;
 import io.grapevine.job.Job;
-import io.grapevine.job.Load;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
+import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.message.Bid;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;

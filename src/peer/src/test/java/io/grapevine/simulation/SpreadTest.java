@@ -4,13 +4,13 @@ import static io.grapevine.simulation.SpreadWorld.COMPUTE;
 import static java.util.Collections.nCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Comparison;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.Priority;
-import io.grapevine.job.Requirement;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.simulation.SpreadWorld.Machine;
 import io.grapevine.simulation.SpreadWorld.Requester;

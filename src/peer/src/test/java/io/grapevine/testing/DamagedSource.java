@@ -1,8 +1,8 @@
 package io.grapevine.testing;
 
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.DamagedDataException;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.DamagedDataException;
 import java.io.IOException;
 
 /** Stored bytes whose damage is known. */

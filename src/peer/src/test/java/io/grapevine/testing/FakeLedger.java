@@ -1,9 +1,9 @@
 package io.grapevine.testing;
 
-import io.grapevine.job.Bytes;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.OutcomeEnvelope;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.LedgerStats;
 import io.grapevine.ledger.OutcomeLedger;

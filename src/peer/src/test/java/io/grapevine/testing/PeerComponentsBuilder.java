@@ -1,16 +1,16 @@
 package io.grapevine.testing;
 
 import io.grapevine.coordination.CoordinationConfig;
-import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JobRunner;
-import io.grapevine.coordination.LoadProbe;
-import io.grapevine.coordination.MachineLoad;
-import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.coordination.machine.LoadProbe;
+import io.grapevine.coordination.machine.MachineLoad;
+import io.grapevine.coordination.machine.MonotonicClock;
+import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.peer.JobFiles;
 import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.files.FileExchange;

@@ -1,6 +1,6 @@
 package io.grapevine.testing;
 
-import io.grapevine.coordination.JobTracing;
+import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.WorkType;
 import io.grapevine.work.runner.Availability;
 import io.grapevine.work.runner.HandlerCatalog;

@@ -1,5 +1,7 @@
 package io.grapevine.job;
 
+import io.grapevine.job.data.Bytes;
+
 /**
  * An item of a batch, as a worker gets it.
  *

@@ -1,5 +1,7 @@
 package io.grapevine.job;
 
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.security.MessageDigest;
 

@@ -1,5 +1,6 @@
 package io.grapevine.job;
 
+import io.grapevine.job.data.WellFormedText;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,6 @@
 package io.grapevine.job;
 
+import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.List;

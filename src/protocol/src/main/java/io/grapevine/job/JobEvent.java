@@ -1,5 +1,10 @@
 package io.grapevine.job;
 
+import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.selection.ReservationId;
+import io.grapevine.job.selection.ScoredBid;
+import io.grapevine.job.selection.SlotOrigin;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,5 +1,7 @@
 package io.grapevine.job;
 
+import io.grapevine.job.selection.Requirements;
+import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.Collections;

@@ -1,5 +1,6 @@
 package io.grapevine.job;
 
+import io.grapevine.job.selection.Requirement;
 import java.util.List;
 
 /** Jobs for which the same slots are good: of one type, with the same hard requirements. */

@@ -1,5 +1,7 @@
 package io.grapevine.job;
 
+import io.grapevine.job.data.WellFormedText;
+
 /** The rules for labels of jobs and in filters. */
 public final class Labels {
   public static final int COUNT_MAX = 32;

@@ -1,5 +1,6 @@
 package io.grapevine.job;
 
+import io.grapevine.job.data.Bytes;
 import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.Objects;

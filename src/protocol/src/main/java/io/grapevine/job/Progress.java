@@ -1,5 +1,7 @@
 package io.grapevine.job;
 
+import io.grapevine.job.data.WellFormedText;
+
 /**
  * The progress of a handler.
  *

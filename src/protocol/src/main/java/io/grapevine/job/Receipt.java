@@ -1,5 +1,7 @@
 package io.grapevine.job;
 
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 
 /**

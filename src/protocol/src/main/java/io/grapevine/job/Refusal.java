@@ -1,5 +1,6 @@
 package io.grapevine.job;
 
+import io.grapevine.job.selection.Readiness;
 import io.grapevine.libp2p.peer.PeerId;
 
 /**

@@ -3,6 +3,9 @@ package io.grapevine.job;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.grapevine.job.batch.BatchPlan;
+import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.data.Bytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

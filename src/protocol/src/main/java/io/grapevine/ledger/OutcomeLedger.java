@@ -1,8 +1,8 @@
 package io.grapevine.ledger;
 
-import io.grapevine.job.Bytes;
 import io.grapevine.job.JobId;
-import io.grapevine.job.OutcomeEnvelope;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.List;

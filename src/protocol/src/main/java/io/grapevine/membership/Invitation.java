@@ -2,8 +2,8 @@ package io.grapevine.membership;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.job.Digest;
 import io.grapevine.job.Version;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;

@@ -2,7 +2,7 @@ package io.grapevine.membership;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.PublicKey;
 import io.grapevine.libp2p.multiformats.MalformedException;

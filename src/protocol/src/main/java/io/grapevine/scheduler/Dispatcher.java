@@ -2,26 +2,29 @@ package io.grapevine.scheduler;
 
 import static io.grapevine.limits.Comparables.min;
 
-import io.grapevine.job.Bid;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
-import io.grapevine.job.Offer;
-import io.grapevine.job.OfferAnswer;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
-import io.grapevine.job.Requirements;
-import io.grapevine.job.Sample;
-import io.grapevine.job.ScoredBid;
-import io.grapevine.job.SlotOrigin;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WaitReason.AwaitedWorker;
 import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Bid;
+import io.grapevine.job.message.Offer;
+import io.grapevine.job.message.Sample;
+import io.grapevine.job.selection.OfferAnswer;
+import io.grapevine.job.selection.Requirements;
+import io.grapevine.job.selection.ScoredBid;
+import io.grapevine.job.selection.SlotOrigin;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
+import io.grapevine.scheduler.queue.FairQueue;
+import io.grapevine.scheduler.queue.JobQueue;
+import io.grapevine.scheduler.queue.KindQueue;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -46,8 +49,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>There is no auction for each job. An offer asks for capacity for all waiting jobs of one
  * {@link Kind}, which is a work type with its requirements. The slots that workers bid go into the
- * {@link WorkerPool} of that kind, and a slot returns there when its job has finished. So a steady
- * stream of jobs needs hardly any gossip.
+ * {@link WorkerRegistry} of that kind, and a slot returns there when its job has finished. So a
+ * steady stream of jobs needs hardly any gossip.
  *
  * <p>Whenever a job arrives or a slot appears, {@link #dispatch} makes one pass. It takes the next
  * job in the order of the {@link FairQueue} and lets {@link Matching} choose a worker. If there is
@@ -91,7 +94,7 @@ final class Dispatcher {
   private final Effects effects;
   private final Function<JobId, WaitingJob> jobs;
   private final Awarder awarder;
-  private final SequencedMap<Kind, WorkerPool> pools = new LinkedHashMap<>();
+  private final SequencedMap<Kind, WorkerRegistry> pools = new LinkedHashMap<>();
   private final Map<Long, Asked> offers = new BoundedMap<>(OFFERS_MAX);
   private long latestOffer;
 
@@ -156,16 +159,16 @@ final class Dispatcher {
   }
 
   /** The workers for a kind of job. */
-  WorkerPool pool(Kind kind) {
+  WorkerRegistry pool(Kind kind) {
     for (int looks = 0;
         pools.size() >= KINDS_MAX && !pools.containsKey(kind) && looks < LOOKS_MAX;
         looks++) {
-      Map.Entry<Kind, WorkerPool> oldest = pools.pollFirstEntry();
+      Map.Entry<Kind, WorkerRegistry> oldest = pools.pollFirstEntry();
       if (fairQueue.size(oldest.getKey()) > 0) {
         pools.putLast(oldest.getKey(), oldest.getValue());
       }
     }
-    return pools.computeIfAbsent(kind, _ -> new WorkerPool());
+    return pools.computeIfAbsent(kind, _ -> new WorkerRegistry());
   }
 
   // What changes
@@ -206,7 +209,7 @@ final class Dispatcher {
   }
 
   private void answered(
-      long offer, PeerId worker, boolean isSuitable, BiConsumer<Asked, WorkerPool> answer) {
+      long offer, PeerId worker, boolean isSuitable, BiConsumer<Asked, WorkerRegistry> answer) {
     Asked known = offers.get(offer);
     if (known != null) {
       pool(known.kind()).offers().answered(worker, isSuitable);
@@ -281,7 +284,7 @@ final class Dispatcher {
   }
 
   private boolean award(JobId id, Kind kind, int waiting, Instant now) {
-    WorkerPool pool = pool(kind);
+    WorkerRegistry pool = pool(kind);
     if (pool.offers().isRefreshDue(now)) {
       publish(kind, waiting, id, now);
     }
@@ -292,7 +295,7 @@ final class Dispatcher {
   }
 
   /** The workers as the decision saw them: the chosen one, then the others by expected time. */
-  private List<ScoredBid> bids(JobId id, WorkerPool pool, KnownWorker chosen, Instant now) {
+  private List<ScoredBid> bids(JobId id, WorkerRegistry pool, KnownWorker chosen, Instant now) {
     Set<KnownWorker> eligible = new LinkedHashSet<>(matching.eligible(jobs.apply(id), pool, now));
     double usual = pool.usualSeconds();
     List<ScoredBid> bids = new ArrayList<>();

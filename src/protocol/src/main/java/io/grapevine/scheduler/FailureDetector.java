@@ -53,7 +53,7 @@ final class FailureDetector {
   private final JobSpec spec;
   private final SchedulerConfig config;
   private final AttemptBudget attempts;
-  private final WorkerPool pool;
+  private final WorkerRegistry pool;
   private final Outbox outbox;
   private final Supplier<Instant> clock;
   private final Supplier<Instant> deadline;
@@ -76,7 +76,7 @@ final class FailureDetector {
       JobSpec spec,
       SchedulerConfig config,
       AttemptBudget attempts,
-      WorkerPool pool,
+      WorkerRegistry pool,
       Outbox outbox,
       Supplier<Instant> clock,
       Supplier<Instant> deadline) {

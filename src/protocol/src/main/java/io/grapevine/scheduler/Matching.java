@@ -4,9 +4,9 @@ import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.Requirement;
-import io.grapevine.job.Sample;
-import io.grapevine.job.SelectionPolicy;
+import io.grapevine.job.message.Sample;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
@@ -126,7 +126,7 @@ final class Matching {
    * @return empty if the job has to wait, or is better off if it waits
    */
   Optional<KnownWorker> choose(
-      WaitingJob job, WorkerPool pool, int waiting, Instant askedAt, Instant now) {
+      WaitingJob job, WorkerRegistry pool, int waiting, Instant askedAt, Instant now) {
     if (pool.workers().stream().allMatch(worker -> worker.free(now) == 0)) {
       return Optional.empty();
     }
@@ -187,7 +187,7 @@ final class Matching {
   }
 
   /** The workers that may have this job now, whether they are free or busy. */
-  List<KnownWorker> eligible(WaitingJob job, WorkerPool pool, Instant now) {
+  List<KnownWorker> eligible(WaitingJob job, WorkerRegistry pool, Instant now) {
     List<KnownWorker> workers = new ArrayList<>(pool.workers());
     workers.removeIf(one -> !(one.isPresent(now) || one.hasRoom()) || !job.mayStartAt(one, now));
     workers.removeIf(one -> isHeldUntil(pool.throttle().nextAt(one.id()), now));
@@ -201,7 +201,7 @@ final class Matching {
     return workers;
   }
 
-  private List<Option> options(WaitingJob job, WorkerPool pool, Instant now) {
+  private List<Option> options(WaitingJob job, WorkerRegistry pool, Instant now) {
     List<Requirement> soft = job.spec().options().requirements().soft();
     double usual = pool.usualSeconds();
     List<Option> options = new ArrayList<>();

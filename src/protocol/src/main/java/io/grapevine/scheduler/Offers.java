@@ -5,7 +5,7 @@ import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.Job;
 import io.grapevine.job.Refusal;
-import io.grapevine.job.Sample;
+import io.grapevine.job.message.Sample;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
@@ -196,7 +196,7 @@ final class Offers {
    */
   void answered(PeerId worker, boolean isSuitable) {
     forgetRefusal(worker);
-    if (answers.size() < WorkerPool.WORKERS_MAX) {
+    if (answers.size() < WorkerRegistry.WORKERS_MAX) {
       answers.put(worker, isSuitable);
     }
   }

@@ -1,7 +1,5 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.job.BatchPlan;
-import io.grapevine.job.DamagedDataException;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -9,13 +7,19 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Refusal;
-import io.grapevine.job.ScoredBid;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.batch.BatchPlan;
+import io.grapevine.job.data.DamagedDataException;
+import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.Rejection;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
+import io.grapevine.scheduler.queue.FairQueue;
+import io.grapevine.scheduler.queue.JobQueue;
+import io.grapevine.scheduler.queue.JobQueueLimits;
+import io.grapevine.scheduler.queue.KindQueue;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -688,7 +692,7 @@ public final class Scheduler {
 
   /** Cuts a share of a batch for a slot. It is written together with its award. */
   private JobId startShare(ActiveBatch batch, KnownWorker worker) {
-    WorkerPool pool = dispatcher.pool(Kind.of(batch.spec()));
+    WorkerRegistry pool = dispatcher.pool(Kind.of(batch.spec()));
     int itemsMax = pool.throttle().itemsMax(worker.id(), effects.now());
     JobSpec share = batch.cut(ids.get(), worker.id(), pool.slots(effects.now()), itemsMax);
     JobEvent.Submitted entry =

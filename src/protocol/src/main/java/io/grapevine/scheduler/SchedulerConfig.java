@@ -1,9 +1,10 @@
 package io.grapevine.scheduler;
 
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.SelectionPolicy;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.queue.JobQueueLimits;
 import java.time.Duration;
 import java.util.Set;
 

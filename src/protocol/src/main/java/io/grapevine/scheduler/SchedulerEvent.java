@@ -1,10 +1,7 @@
 package io.grapevine.scheduler;
 
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bid;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -13,6 +10,9 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.StopSignal;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.Bid;
+import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.batch.FoundItems;
 import io.grapevine.scheduler.batch.ShareResult;

@@ -1,7 +1,7 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.job.ReservationId;
-import io.grapevine.job.SlotOrigin;
+import io.grapevine.job.selection.ReservationId;
+import io.grapevine.job.selection.SlotOrigin;
 
 /**
  * A worker's place for one job at a time.

@@ -27,7 +27,7 @@ final class Throttle {
   /** The items of a share begin at once, so it has only those whose turns are within this time. */
   private static final Duration BURST = Duration.ofMillis(100);
 
-  private final Map<PeerId, Report> reports = new BoundedMap<>(WorkerPool.WORKERS_MAX);
+  private final Map<PeerId, Report> reports = new BoundedMap<>(WorkerRegistry.WORKERS_MAX);
   private Pace<Attempt> pace = new Pace<>(Duration.ZERO);
 
   /**

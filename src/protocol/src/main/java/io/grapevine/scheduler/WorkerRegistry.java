@@ -4,10 +4,10 @@ import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
-import io.grapevine.job.Requirement;
 import io.grapevine.job.RunTimes;
-import io.grapevine.job.Sample;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.message.Sample;
+import io.grapevine.job.selection.Requirement;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
 import java.time.Instant;
@@ -19,7 +19,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The known workers for one kind of job. */
-final class WorkerPool {
+final class WorkerRegistry {
   /** Most workers; the one that was found first is forgotten. */
   static final int WORKERS_MAX = 1_024;
 

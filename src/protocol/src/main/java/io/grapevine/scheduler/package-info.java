@@ -1,8 +1,8 @@
 /**
  * The requester as a pure state machine. {@link io.grapevine.scheduler.Scheduler} takes {@link
  * io.grapevine.scheduler.SchedulerEvent}s with the time and returns {@link
- * io.grapevine.scheduler.SchedulerEffect}s. {@link io.grapevine.scheduler.JobQueue} decides whose
- * turn it is, {@link io.grapevine.scheduler.Matching} chooses the worker, and {@link
+ * io.grapevine.scheduler.SchedulerEffect}s. {@link io.grapevine.scheduler.queue.JobQueue} decides
+ * whose turn it is, {@link io.grapevine.scheduler.Matching} chooses the worker, and {@link
  * io.grapevine.scheduler.Offers} asks for slots. {@link io.grapevine.scheduler.JobAttempts} runs
  * the attempts of one job, {@link io.grapevine.scheduler.FailureDetector} decides when a worker is
  * lost, {@link io.grapevine.scheduler.Outbox} delays its messages until the journal has what they

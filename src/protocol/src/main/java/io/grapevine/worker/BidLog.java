@@ -1,7 +1,7 @@
 package io.grapevine.worker;
 
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.ReservationId;
+import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,8 +1,8 @@
 package io.grapevine.worker;
 
-import io.grapevine.job.Offer;
-import io.grapevine.job.Readiness;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Offer;
+import io.grapevine.job.selection.Readiness;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.Map;

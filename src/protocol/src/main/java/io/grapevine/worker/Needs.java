@@ -1,8 +1,8 @@
 package io.grapevine.worker;
 
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Comparison;
-import io.grapevine.job.Requirement;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Requirement;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.grapevine.worker;
 
 import io.grapevine.job.Kind;
-import io.grapevine.job.ReservationId;
+import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
 
 /** The slots of a bid. It says for whom and for which jobs they are. */

@@ -1,8 +1,8 @@
 package io.grapevine.worker;
 
-import io.grapevine.job.Digest;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Usage;
+import io.grapevine.job.data.Digest;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

@@ -3,9 +3,9 @@ package io.grapevine.worker;
 import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.Content;
-import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.message.DeclineReason;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package io.grapevine.worker;
 
-import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.Set;

@@ -1,6 +1,6 @@
 package io.grapevine.worker;
 
-import io.grapevine.job.DeclineReason;
+import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,15 +1,15 @@
 package io.grapevine.worker;
 
-import io.grapevine.job.Bid;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
-import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Bid;
+import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

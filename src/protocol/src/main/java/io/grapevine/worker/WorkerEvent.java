@@ -1,15 +1,15 @@
 package io.grapevine.worker;
 
 import io.grapevine.job.Content;
-import io.grapevine.job.Digest;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
-import io.grapevine.job.Offer;
 import io.grapevine.job.Progress;
-import io.grapevine.job.Readiness;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.message.Offer;
+import io.grapevine.job.selection.Readiness;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.List;

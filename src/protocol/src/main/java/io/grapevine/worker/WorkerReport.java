@@ -1,7 +1,7 @@
 package io.grapevine.worker;
 
-import io.grapevine.job.DeclineReason;
 import io.grapevine.job.RefusalReason;
+import io.grapevine.job.message.DeclineReason;
 
 /** An action of a {@link Worker}, for meters and logs. */
 public sealed interface WorkerReport {

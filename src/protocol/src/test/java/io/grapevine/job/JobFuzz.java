@@ -2,6 +2,10 @@ package io.grapevine.job;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Requirement;
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.DecoderFuzz;
 import io.grapevine.libp2p.fuzz.FuzzTarget;

@@ -9,12 +9,14 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
-import io.grapevine.job.Offer;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
-import io.grapevine.job.Sample;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Offer;
+import io.grapevine.job.message.Sample;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.queue.JobQueue;
+import io.grapevine.scheduler.queue.KindQueue;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Settings;
 import java.time.Instant;
@@ -33,8 +35,8 @@ class DispatcherTest {
   @Test
   void kindsWithoutWaitingJobsAreForgottenWhenThereAreMany() {
     Dispatcher dispatcher = dispatcher(job);
-    WorkerPool waiting = dispatcher.pool(Kind.of(job));
-    WorkerPool idle = dispatcher.pool(kind(0));
+    WorkerRegistry waiting = dispatcher.pool(Kind.of(job));
+    WorkerRegistry idle = dispatcher.pool(kind(0));
 
     for (int number = 1; number < 3 * Dispatcher.KINDS_MAX; number++) {
       dispatcher.pool(kind(number));
@@ -47,7 +49,7 @@ class DispatcherTest {
   @Test
   void kindsWithWaitingJobsAreAllKept() {
     Dispatcher dispatcher = dispatcher(job);
-    List<WorkerPool> pools = new ArrayList<>();
+    List<WorkerRegistry> pools = new ArrayList<>();
     for (int number = 2; number < 2 * Dispatcher.KINDS_MAX; number++) {
       waits(number);
       pools.add(dispatcher.pool(kind(number)));

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.fail;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
-import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -22,7 +21,9 @@ import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.StopSignal;
+import io.grapevine.job.message.DeclineReason;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.scheduler.queue.JobQueue;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Settings;
 import java.time.Duration;
@@ -43,7 +44,7 @@ final class JobFixture {
   final JobSpec spec;
   final SchedulerConfig config;
   final JobAttempts attempts;
-  final WorkerPool pool;
+  final WorkerRegistry pool;
   Instant now = START;
   private final int requester;
   private final List<JobEvent> history;

@@ -6,10 +6,10 @@ import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Bid;
-import io.grapevine.job.Load;
-import io.grapevine.job.ReservationId;
+import io.grapevine.job.message.Bid;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Load;
+import io.grapevine.job.selection.ReservationId;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;

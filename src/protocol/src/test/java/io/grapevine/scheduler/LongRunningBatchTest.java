@@ -4,11 +4,11 @@ import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.BatchPlan;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.StopSignal;
+import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerFixture.Machine;
 import io.grapevine.testing.Settings;

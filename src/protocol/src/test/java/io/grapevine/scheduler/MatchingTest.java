@@ -8,16 +8,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Bid;
-import io.grapevine.job.Comparison;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.HeadStart;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.Load;
-import io.grapevine.job.Requirement;
-import io.grapevine.job.Requirements;
-import io.grapevine.job.SelectionPolicy;
+import io.grapevine.job.message.Bid;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Load;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
+import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 class MatchingTest {
   private static final Instant ALL_ANSWERED = Instant.EPOCH;
 
-  private final WorkerPool pool = new WorkerPool();
+  private final WorkerRegistry pool = new WorkerRegistry();
   private final Set<Integer> tried = new LinkedHashSet<>();
   private final Map<Integer, Double> workDone = new LinkedHashMap<>();
   private final Matching matching =

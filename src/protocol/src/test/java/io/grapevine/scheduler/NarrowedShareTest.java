@@ -11,15 +11,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BatchItem;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
-import io.grapevine.job.ItemResult;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.SchedulerFixture.Machine;
 import io.grapevine.testing.Settings;

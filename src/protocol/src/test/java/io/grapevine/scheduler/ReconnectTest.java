@@ -3,9 +3,9 @@ package io.grapevine.scheduler;
 import static io.grapevine.testing.JobSamples.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.message.DeclineReason;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * The network between the peers of a {@link SpreadWorld}. The defaults describe a local network, in
+ * The network between the peers of a {@code SpreadWorld}. The defaults describe a local network, in
  * which all peers are connected and nothing is counted.
  */
 interface Links {

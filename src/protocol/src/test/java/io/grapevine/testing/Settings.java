@@ -1,14 +1,14 @@
 package io.grapevine.testing;
 
 import io.grapevine.coordination.CoordinationConfig;
-import io.grapevine.coordination.Spool;
-import io.grapevine.job.SelectionPolicy;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.ClientLimits;
-import io.grapevine.scheduler.JobQueueLimits;
 import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.SchedulerConfig;
+import io.grapevine.scheduler.queue.JobQueueLimits;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.grapevine.testing;
 
-import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.worker.AllowedRequester;
 import io.grapevine.worker.WorkerConfig;

@@ -7,11 +7,11 @@ import static io.grapevine.worker.WorkerFixture.REQUESTER;
 import static io.grapevine.worker.WorkerFixture.SCRAPE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Comparison;
-import io.grapevine.job.Readiness;
-import io.grapevine.job.Requirement;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirement;
 import io.grapevine.testing.Settings;
 import java.util.List;
 import java.util.Map;

@@ -9,8 +9,8 @@ import static io.grapevine.worker.WorkerFixture.TIME_LEFT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.DeclineReason;
-import io.grapevine.job.Readiness;
+import io.grapevine.job.message.DeclineReason;
+import io.grapevine.job.selection.Readiness;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Settings;
 import java.util.Map;

@@ -8,11 +8,11 @@ import static io.grapevine.worker.WorkerFixture.REQUESTER;
 import static io.grapevine.worker.WorkerFixture.SCRAPE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Bid;
-import io.grapevine.job.Comparison;
-import io.grapevine.job.Readiness;
-import io.grapevine.job.Requirement;
+import io.grapevine.job.message.Bid;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirement;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.Settings;
 import java.time.Duration;

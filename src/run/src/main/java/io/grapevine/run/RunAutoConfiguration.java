@@ -1,7 +1,7 @@
 package io.grapevine.run;
 
-import io.grapevine.config.PeerAutoConfiguration;
 import io.grapevine.run.api.RunsRefused;
+import io.grapevine.starter.PeerAutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Import;

@@ -1,7 +1,7 @@
 package io.grapevine.testing;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.JobChannels;
+import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.job.AttemptId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.ChannelStreams;
@@ -18,10 +18,10 @@ public final class FakeChannels implements JobChannels {
   /** The worker of an attempt without a handler cannot be reached. */
   public final Map<AttemptId, ChannelHandler> handlers = new ConcurrentHashMap<>();
 
-  private final Map<AttemptId, Queue<Channel>> opened = new ConcurrentHashMap<>();
+  private final Map<AttemptId, Queue<JobChannel>> opened = new ConcurrentHashMap<>();
 
   @Override
-  public Channel open(PeerId worker, AttemptId attempt, String name) throws IOException {
+  public JobChannel open(PeerId worker, AttemptId attempt, String name) throws IOException {
     ChannelHandler handler = handlers.get(attempt);
     if (handler == null) {
       throw new IOException("the worker is off");
@@ -36,11 +36,11 @@ public final class FakeChannels implements JobChannels {
 
   /** Breaks the open channels of an attempt, as a lost connection does. */
   public void disconnect(AttemptId attempt) {
-    opened.getOrDefault(attempt, new ConcurrentLinkedQueue<>()).forEach(Channel::close);
+    opened.getOrDefault(attempt, new ConcurrentLinkedQueue<>()).forEach(JobChannel::close);
   }
 
   /** Opens a channel to a handler. */
-  public static Channel connect(String name, ChannelHandler handler) throws IOException {
+  public static JobChannel connect(String name, ChannelHandler handler) throws IOException {
     return ChannelStreams.openLocal(
         name,
         channel -> {

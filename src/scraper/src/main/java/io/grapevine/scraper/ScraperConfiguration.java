@@ -1,12 +1,12 @@
-package io.grapevine.web;
+package io.grapevine.scraper;
 
-import io.grapevine.config.ConditionalOnFeature;
-import io.grapevine.config.LocalMachine;
-import io.grapevine.config.OptionalLibrary;
-import io.grapevine.config.Peer;
-import io.grapevine.web.api.CrawlsApi;
-import io.grapevine.web.worker.WebScrapeHandler;
-import io.grapevine.web.worker.WebScrapeProperties;
+import io.grapevine.scraper.api.CrawlsApi;
+import io.grapevine.scraper.worker.WebScrapeHandler;
+import io.grapevine.scraper.worker.WebScrapeProperties;
+import io.grapevine.service.ConditionalOnFeature;
+import io.grapevine.starter.LocalMachine;
+import io.grapevine.starter.OptionalLibrary;
+import io.grapevine.starter.Peer;
 import io.grapevine.work.http.NameResolver;
 import java.security.NoSuchAlgorithmException;
 import javax.net.ssl.SSLContext;
@@ -19,13 +19,13 @@ import org.springframework.context.annotation.Import;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnFeature("web")
 @Import(CrawlsApi.class)
-class WebConfiguration {
+class ScraperConfiguration {
   /** The peer needs its handlers, so the handler asks for its peer only when it runs. */
   @Bean
   WebScrapeHandler grapevineWebScrapeHandler(
       WebScrapeProperties properties, ObjectProvider<Peer> peer) throws NoSuchAlgorithmException {
     OptionalLibrary.require(
-        "grapevine.web.enabled",
+        "grapevine.scraper.enabled",
         OptionalLibrary.HTTP_CLIENT,
         new OptionalLibrary(
             "com.github.albfernandez:juniversalchardet",

@@ -1,4 +1,4 @@
-package io.grapevine.web;
+package io.grapevine.scraper;
 
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -9,5 +9,5 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param enabled whether this peer has the work type web-scrape and the calls for crawls; in an
  *     application that embeds a peer, the default is false
  */
-@ConfigurationProperties("grapevine.web")
-public record WebProperties(@DefaultValue("true") boolean enabled) {}
+@ConfigurationProperties("grapevine.scraper")
+public record ScraperProperties(@DefaultValue("true") boolean enabled) {}

@@ -1,9 +1,9 @@
-package io.grapevine.web;
+package io.grapevine.scraper;
 
-import io.grapevine.web.page.Body;
-import io.grapevine.web.page.DocumentReader;
-import io.grapevine.web.page.HtmlContent;
-import io.grapevine.web.page.MediaType;
+import io.grapevine.scraper.page.Body;
+import io.grapevine.scraper.page.DocumentReader;
+import io.grapevine.scraper.page.MediaType;
+import io.grapevine.scraper.page.html.HtmlContent;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,7 +26,7 @@ import tools.jackson.databind.json.JsonMapper;
 /**
  * How much of the main text of real pages is found, and how much else. The pages and their texts
  * are those of three public benchmarks, which are cloned first; each has its own measure. Run with
- * {@code ./mvnw -q -Pbenchmark -Dbenchmark.class=io.grapevine.web.MainTextBenchmark
+ * {@code ./mvnw -q -Pbenchmark -Dbenchmark.class=io.grapevine.scraper.MainTextBenchmark
  * -Dbenchmark.options="DIRECTORY…"}.
  */
 public final class MainTextBenchmark {

@@ -2,7 +2,7 @@ package io.grapevine.rest;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.job.JsonText;
+import io.grapevine.job.data.JsonText;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.nio.ByteBuffer;

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Client;
-import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Labels;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.problem.ProblemException;

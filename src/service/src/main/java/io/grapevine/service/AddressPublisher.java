@@ -1,6 +1,6 @@
-package io.grapevine.config;
+package io.grapevine.service;
 
-import io.grapevine.cli.client.AddressFile;
+import io.grapevine.coordination.machine.AddressFile;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.Tokens;
 import java.io.Closeable;

@@ -1,5 +1,7 @@
-package io.grapevine.config;
+package io.grapevine.service;
 
+import io.grapevine.starter.Peer;
+import io.grapevine.starter.PeerAutoConfiguration;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;

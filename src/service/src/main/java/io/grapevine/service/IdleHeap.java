@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.service;
 
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;

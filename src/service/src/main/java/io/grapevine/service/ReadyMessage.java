@@ -1,8 +1,11 @@
-package io.grapevine.config;
+package io.grapevine.service;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.Tokens;
+import io.grapevine.starter.Peer;
+import io.grapevine.starter.PeerProperties;
+import io.grapevine.starter.Role;
 import java.io.Console;
 import java.lang.management.ManagementFactory;
 import java.util.Optional;

@@ -1,6 +1,11 @@
-package io.grapevine.config;
+package io.grapevine.service;
 
 import io.grapevine.rest.access.Access;
+import io.grapevine.starter.CallbackSecrets;
+import io.grapevine.starter.DuplicatePeerShutdown;
+import io.grapevine.starter.NetworkProperties;
+import io.grapevine.starter.Peer;
+import io.grapevine.starter.PeerHealth;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.ApplicationContext;
@@ -10,7 +15,7 @@ import org.springframework.context.annotation.Import;
 
 /**
  * What Grapevine does only as a service with a process of its own: it prints where it listens, lets
- * the command line find it, and may end the process. {@link EmbeddedConfiguration} is the
+ * the command line find it, and may end the process. {@code EmbeddedConfiguration} is the
  * counterpart for a peer inside another application.
  */
 @Configuration(proxyBeanMethods = false)

@@ -1,6 +1,7 @@
-package io.grapevine.config;
+package io.grapevine.service;
 
-import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.starter.StartupException;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;

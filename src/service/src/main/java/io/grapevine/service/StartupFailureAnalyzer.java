@@ -1,7 +1,8 @@
-package io.grapevine.config;
+package io.grapevine.service;
 
-import io.grapevine.coordination.UnsafeFileException;
+import io.grapevine.coordination.machine.UnsafeFileException;
 import io.grapevine.libp2p.identity.KeyFileException;
+import io.grapevine.starter.StartupException;
 import io.grapevine.storage.sql.StoreException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

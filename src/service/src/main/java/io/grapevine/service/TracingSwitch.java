@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.service;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.EnvironmentPostProcessor;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.BatchService;
-import io.grapevine.job.BatchProgress;
 import io.grapevine.job.JobId;
+import io.grapevine.job.batch.BatchProgress;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;

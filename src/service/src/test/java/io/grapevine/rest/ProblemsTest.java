@@ -2,8 +2,8 @@ package io.grapevine.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Job;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.rest.problem.ProblemType;
 import java.io.ByteArrayInputStream;
 import java.net.http.HttpRequest.BodyPublishers;

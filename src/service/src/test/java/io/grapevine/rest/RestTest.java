@@ -3,12 +3,12 @@ package io.grapevine.rest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.config.PeerAutoConfiguration;
-import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.LoginStore;
-import io.grapevine.coordination.PeerHttp;
-import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.channel.PeerHttp;
+import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.starter.PeerAutoConfiguration;
 import io.grapevine.storage.jobs.SqlLoginStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;

@@ -1,9 +1,11 @@
-package io.grapevine.config;
+package io.grapevine.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.grapevine.coordination.LocalHostName;
+import io.grapevine.coordination.machine.LocalHostName;
+import io.grapevine.starter.LocalMachine;
+import io.grapevine.starter.StartupException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,7 +1,9 @@
-package io.grapevine.config;
+package io.grapevine.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.starter.SettingsCheck;
+import io.grapevine.starter.StartupException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;

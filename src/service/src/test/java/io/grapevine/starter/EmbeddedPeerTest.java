@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -52,7 +52,7 @@ import org.springframework.core.convert.support.DefaultConversionService;
 
 /**
  * A peer inside another application. The contexts are made without {@link SpringApplication}, which
- * would find the service's own settings on this class path. {@link ExampleApplicationIT} covers the
+ * would find the service's own settings on this class path. {@code ExampleApplicationIT} covers the
  * real class path of an application.
  */
 @Tag("slow")

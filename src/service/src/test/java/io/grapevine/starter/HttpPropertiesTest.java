@@ -1,9 +1,10 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.config.HttpProperties.Endpoint;
+import io.grapevine.service.SettingsCheckTest;
+import io.grapevine.starter.HttpProperties.Endpoint;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -2,7 +2,7 @@ package io.grapevine.testing;
 
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Node;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import java.util.List;
 import java.util.stream.Stream;

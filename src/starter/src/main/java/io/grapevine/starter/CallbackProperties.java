@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import io.grapevine.work.http.AllowedTarget;
 import java.util.List;

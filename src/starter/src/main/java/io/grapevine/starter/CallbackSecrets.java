@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 /**
  * Gives the secrets that sign the callbacks of each client. Only the service has this bean, because

@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

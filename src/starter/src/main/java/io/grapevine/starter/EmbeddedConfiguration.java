@@ -1,9 +1,10 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Client;
+import io.grapevine.service.ServiceConfiguration;
 import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

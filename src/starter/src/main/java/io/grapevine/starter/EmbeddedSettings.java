@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import java.util.Map;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;

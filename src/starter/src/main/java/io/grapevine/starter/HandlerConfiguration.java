@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import io.grapevine.job.WorkType;
 import io.grapevine.work.WorkException;

@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import java.nio.file.Path;
 import org.springframework.boot.context.properties.ConfigurationProperties;

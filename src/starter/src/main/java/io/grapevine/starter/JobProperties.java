@@ -1,10 +1,10 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import io.grapevine.coordination.CoordinationConfig;
-import io.grapevine.job.SelectionPolicy;
+import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.ClientLimits;
-import io.grapevine.scheduler.JobQueueLimits;
+import io.grapevine.scheduler.queue.JobQueueLimits;
 import jakarta.validation.constraints.AssertTrue;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;

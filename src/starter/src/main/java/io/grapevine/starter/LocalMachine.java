@@ -1,9 +1,9 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.grapevine.coordination.LocalHostName;
-import io.grapevine.job.Announcement;
-import io.grapevine.job.Attributes;
+import io.grapevine.coordination.machine.LocalHostName;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.os.Platform;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;

@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

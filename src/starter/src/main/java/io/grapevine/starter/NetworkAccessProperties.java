@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.AccessList;

@@ -1,4 +1,4 @@
-package io.grapevine.observability;
+package io.grapevine.starter;
 
 import io.grapevine.coordination.NetworkSnapshot;
 import java.time.Duration;

@@ -1,8 +1,8 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.job.Attributes;
+import io.grapevine.job.selection.Attributes;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,13 +1,13 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import static io.grapevine.observability.GrapevineMeter.STORE_COMMITS;
 import static io.grapevine.observability.GrapevineMeter.STORE_WRITES;
 import static io.grapevine.observability.GrapevineMeter.STORE_WRITES_FAILED;
 import static io.grapevine.observability.GrapevineMeter.STORE_WRITES_WAITING;
 
-import io.grapevine.coordination.CoordinationListener;
-import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.monitoring.CoordinationListener;
+import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.observability.CallbackMeters;
 import io.grapevine.observability.HostGauges;

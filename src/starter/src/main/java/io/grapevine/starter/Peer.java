@@ -1,12 +1,12 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import io.grapevine.callback.CallbackSender;
-import io.grapevine.coordination.JobChannels;
 import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.PeerHttp;
+import io.grapevine.coordination.channel.JobChannels;
+import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.files.FileExchange;
-import io.grapevine.job.SharedPace;
+import io.grapevine.job.message.SharedPace;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.Swarm;

@@ -1,15 +1,15 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.Finding;
-import io.grapevine.coordination.JobChannels;
 import io.grapevine.coordination.LoginStore;
-import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.PrivateFiles;
-import io.grapevine.coordination.Spool;
 import io.grapevine.coordination.UsageStore;
+import io.grapevine.coordination.channel.JobChannels;
+import io.grapevine.coordination.channel.PeerHttp;
+import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.coordination.machine.Spool;
+import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.doctor.BootstrapCheck;
 import io.grapevine.doctor.EndpointCheck;

@@ -1,8 +1,7 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.MonotonicClock;
-import io.grapevine.observability.NetworkHealthIndicator;
+import io.grapevine.coordination.machine.MonotonicClock;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 

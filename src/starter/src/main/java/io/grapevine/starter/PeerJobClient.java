@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
@@ -17,8 +17,8 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.Labels;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.WellFormedText;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.WellFormedText;
 import java.time.Duration;
 import java.util.List;
 import java.util.NoSuchElementException;

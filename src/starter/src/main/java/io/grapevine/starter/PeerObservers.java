@@ -1,7 +1,7 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
-import io.grapevine.coordination.CoordinationListener;
-import io.grapevine.coordination.JobTracing;
+import io.grapevine.coordination.monitoring.CoordinationListener;
+import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.network.NetworkObserver;
 import java.util.List;
 

@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 /** What a peer does for others. */
 public enum Role {

@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.sql.DatabaseConfig;

@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ResultStore;

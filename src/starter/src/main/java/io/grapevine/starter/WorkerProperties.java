@@ -1,8 +1,8 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import io.grapevine.coordination.Pause;
-import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.work.runner.Availability;
 import io.grapevine.worker.AllowedRequester;
 import io.grapevine.worker.WorkerConfig;

@@ -1,8 +1,8 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Attributes;
+import io.grapevine.job.selection.Attributes;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

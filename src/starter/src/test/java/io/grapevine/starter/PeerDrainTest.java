@@ -1,4 +1,4 @@
-package io.grapevine.config;
+package io.grapevine.starter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -2,7 +2,7 @@ package io.grapevine.cli.client;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -47,7 +47,7 @@ public final class ChannelClient {
    *     is {@linkplain PeerException#isTemporary temporary} if the job has not begun or a
    *     connection is lost, and has the status 409 if the handler refuses or the job is over.
    */
-  public Channel open(String job, String name) throws IOException {
+  public JobChannel open(String job, String name) throws IOException {
     String service = peer.service();
     URI uri =
         URI.create(service + "/api/v1/jobs/" + job + "/channel?name=" + PeerClient.encode(name));
@@ -65,7 +65,7 @@ public final class ChannelClient {
       if (code != SWITCHING_PROTOCOLS) {
         throw peer.refusal(service, code, Json.read(body(in, headers)), "");
       }
-      return new WebSocketChannel(name, service, plain, in, socket.getOutputStream());
+      return new WebSocketJobChannel(name, service, plain, in, socket.getOutputStream());
     } catch (IOException failed) {
       plain.close();
       throw failed instanceof CommandException ? failed : PeerClient.silent(service, failed);

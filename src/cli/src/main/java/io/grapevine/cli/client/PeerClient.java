@@ -2,7 +2,8 @@ package io.grapevine.cli.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.UnsafeFileException;
+import io.grapevine.coordination.machine.AddressFile;
+import io.grapevine.coordination.machine.UnsafeFileException;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,7 @@
 package io.grapevine.cli.client;
 
-import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.machine.AddressFile;
+import io.grapevine.coordination.machine.PrivateFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

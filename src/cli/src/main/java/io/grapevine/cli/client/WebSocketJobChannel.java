@@ -1,6 +1,6 @@
 package io.grapevine.cli.client;
 
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -16,7 +16,7 @@ import tools.jackson.databind.JsonNode;
  * The client's end of a channel: the frames of RFC 6455 after the handshake. A binary message
  * carries bytes, an empty one ends its direction, and a text message reports an error.
  */
-final class WebSocketChannel implements Channel {
+final class WebSocketJobChannel implements JobChannel {
   /** The longest body whose length fits into two bytes. */
   private static final int BODY_MAX = 0xffff;
 
@@ -43,7 +43,7 @@ final class WebSocketChannel implements Channel {
   /**
    * @param service the URL of the peer, for messages
    */
-  WebSocketChannel(
+  WebSocketJobChannel(
       String name, String service, Closeable socket, InputStream in, OutputStream out) {
     this.name = name;
     this.service = service;

@@ -2,7 +2,7 @@ package io.grapevine.cli.commands;
 
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Terminal;
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Terminal;
-import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.libp2p.identity.SecretFile;
 import io.grapevine.os.OperatingSystem;
 import java.io.IOException;

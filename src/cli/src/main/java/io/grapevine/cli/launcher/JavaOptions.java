@@ -2,8 +2,8 @@ package io.grapevine.cli.launcher;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.cli.client.AddressFile;
-import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.machine.AddressFile;
+import io.grapevine.coordination.machine.PrivateFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

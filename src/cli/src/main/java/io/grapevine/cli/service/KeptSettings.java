@@ -3,7 +3,7 @@ package io.grapevine.cli.service;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.cli.client.UsageException;
-import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.libp2p.identity.SecretFile;
 import java.io.IOException;
 import java.nio.file.Files;

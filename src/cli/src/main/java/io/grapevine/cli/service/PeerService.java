@@ -7,7 +7,7 @@ import io.grapevine.cli.client.Settings;
 import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.launcher.Installer;
-import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.nio.file.Files;

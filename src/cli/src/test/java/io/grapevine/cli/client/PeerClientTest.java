@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.cli.commands.MemberCommands;
+import io.grapevine.coordination.machine.AddressFile;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.cli.CommandLine;
-import io.grapevine.cli.client.AddressFile;
 import io.grapevine.cli.client.FakeTerminal;
 import io.grapevine.cli.client.PeerFolders;
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.coordination.machine.AddressFile;
 import io.grapevine.job.Version;
 import java.io.Closeable;
 import java.io.IOException;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Terminal;
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;

@@ -2,9 +2,9 @@ package io.grapevine.cli.launcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.cli.client.AddressFile;
 import io.grapevine.cli.client.FakeTerminal;
 import io.grapevine.cli.client.PeerFolders;
+import io.grapevine.coordination.machine.AddressFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
-import io.grapevine.cli.client.AddressFile;
 import io.grapevine.cli.client.FakeTerminal;
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.coordination.machine.AddressFile;
 import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.net.InetAddress;

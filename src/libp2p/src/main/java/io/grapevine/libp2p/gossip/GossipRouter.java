@@ -5,6 +5,7 @@ import static io.grapevine.libp2p.gossip.GossipCounter.PROMISE_BROKEN;
 import static io.grapevine.libp2p.gossip.GossipCounter.SLOW_PEER;
 import static io.grapevine.libp2p.gossip.GossipCounter.SUBSCRIPTION_REFUSED;
 
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;

@@ -3,6 +3,7 @@ package io.grapevine.libp2p.gossip;
 import static io.grapevine.libp2p.gossip.GossipCounter.CONTROL_EXCESS;
 
 import io.grapevine.libp2p.gossip.PeerState.Quota;
+import io.grapevine.libp2p.gossip.config.GossipLimits;
 import java.time.Instant;
 import java.util.LinkedHashSet;
 import java.util.List;

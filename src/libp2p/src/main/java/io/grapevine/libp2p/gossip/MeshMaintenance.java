@@ -2,6 +2,8 @@ package io.grapevine.libp2p.gossip;
 
 import static io.grapevine.libp2p.gossip.GossipCounter.GRAFT_REFUSED;
 
+import io.grapevine.libp2p.gossip.config.GossipTimes;
+import io.grapevine.libp2p.gossip.config.MeshSizes;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,5 +1,6 @@
 package io.grapevine.libp2p.gossip;
 
+import io.grapevine.libp2p.gossip.config.ScoreConfig;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.LinkedHashMap;

@@ -1,5 +1,8 @@
 package io.grapevine.libp2p.gossip;
 
+import io.grapevine.libp2p.gossip.config.GossipConfig;
+import io.grapevine.libp2p.gossip.config.GossipLimits;
+import io.grapevine.libp2p.gossip.config.GossipTimes;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,5 +1,6 @@
 package io.grapevine.libp2p.gossip;
 
+import io.grapevine.libp2p.gossip.config.RpcLimits;
 import io.grapevine.libp2p.multiformats.UnsignedVarint;
 import io.grapevine.libp2p.protobuf.ProtobufWriter;
 import java.nio.ByteBuffer;

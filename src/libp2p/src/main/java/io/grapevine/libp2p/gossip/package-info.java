@@ -12,7 +12,7 @@
  *   <li>{@link io.grapevine.libp2p.gossip.RpcDecoder}, {@link
  *       io.grapevine.libp2p.gossip.RpcEncoder}, {@link io.grapevine.libp2p.gossip.MessageSigner}:
  *       the wire format and signatures
- *   <li>{@link io.grapevine.libp2p.gossip.GossipConfig}: all settings
+ *   <li>{@link io.grapevine.libp2p.gossip.config.GossipConfig}: all settings
  * </ul>
  *
  * <p>Letters such as D or P4 are those of the specification (libp2p specs, "pubsub/gossipsub").

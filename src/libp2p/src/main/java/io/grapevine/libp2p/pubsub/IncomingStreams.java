@@ -3,7 +3,7 @@ package io.grapevine.libp2p.pubsub;
 import io.grapevine.libp2p.gossip.Event;
 import io.grapevine.libp2p.gossip.GossipCounter;
 import io.grapevine.libp2p.gossip.RpcDecoder;
-import io.grapevine.libp2p.gossip.RpcLimits;
+import io.grapevine.libp2p.gossip.config.RpcLimits;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;

@@ -1,8 +1,8 @@
 package io.grapevine.libp2p.pubsub;
 
 import io.grapevine.libp2p.gossip.MessageId;
-import io.grapevine.libp2p.gossip.QueueLimits;
 import io.grapevine.libp2p.gossip.Rpc;
+import io.grapevine.libp2p.gossip.config.QueueLimits;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.ByteAccount;
 import java.util.ArrayDeque;

@@ -1,13 +1,13 @@
 package io.grapevine.libp2p.pubsub;
 
 import io.grapevine.libp2p.gossip.Event;
-import io.grapevine.libp2p.gossip.GossipConfig;
 import io.grapevine.libp2p.gossip.GossipCounter;
 import io.grapevine.libp2p.gossip.MessageId;
 import io.grapevine.libp2p.gossip.ProtocolVersion;
-import io.grapevine.libp2p.gossip.QueueLimits;
 import io.grapevine.libp2p.gossip.Rpc;
 import io.grapevine.libp2p.gossip.RpcEncoder;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
+import io.grapevine.libp2p.gossip.config.QueueLimits;
 import io.grapevine.libp2p.host.DialException;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.Stream;

@@ -2,13 +2,13 @@ package io.grapevine.libp2p.pubsub;
 
 import io.grapevine.libp2p.gossip.Effect;
 import io.grapevine.libp2p.gossip.Event;
-import io.grapevine.libp2p.gossip.GossipConfig;
 import io.grapevine.libp2p.gossip.GossipCounter;
 import io.grapevine.libp2p.gossip.GossipMessage;
 import io.grapevine.libp2p.gossip.GossipRouter;
 import io.grapevine.libp2p.gossip.MessageSigner;
 import io.grapevine.libp2p.gossip.ProtocolVersion;
 import io.grapevine.libp2p.gossip.RpcEncoder;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.host.ConnectionSnapshot;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.PeerListener;

@@ -3,7 +3,7 @@ package io.grapevine.libp2p.pubsub;
 import io.grapevine.libp2p.gossip.Effect;
 import io.grapevine.libp2p.gossip.Event;
 import io.grapevine.libp2p.gossip.GossipRouter;
-import io.grapevine.libp2p.gossip.QueueLimits;
+import io.grapevine.libp2p.gossip.config.QueueLimits;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;

@@ -62,7 +62,7 @@ public final class MuxConnection {
   private final Condition openable = lock.newCondition();
   private final Condition gone = lock.newCondition();
   private final OpenStreams streams = new OpenStreams();
-  private final SecureChannel channel;
+  private final NoiseSocket channel;
   private final byte[] early;
   private final YamuxSession session;
   private final boolean outbound;
@@ -89,7 +89,7 @@ public final class MuxConnection {
    * @param early plaintext that was received before the start
    */
   MuxConnection(
-      SecureChannel channel,
+      NoiseSocket channel,
       byte[] early,
       boolean outbound,
       ConnectionTimes times,

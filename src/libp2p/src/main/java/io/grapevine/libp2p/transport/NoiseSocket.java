@@ -19,7 +19,7 @@ import java.util.Optional;
  * <p>In a private network the socket encrypts all bytes once more, which costs seven times as much
  * as Noise does. Two peers that both know how can {@linkplain #encryptOnce stop that}.
  */
-final class SecureChannel {
+final class NoiseSocket {
   private static final int LENGTH_BYTES = 2;
   private static final int SMALL_BUFFER = 1024;
   private static final int LARGEST_MESSAGE = LENGTH_BYTES + CipherState.MAX_MESSAGE_BYTES;
@@ -44,7 +44,7 @@ final class SecureChannel {
   /**
    * @param limited the input of the socket while the upgrade lasts
    */
-  SecureChannel(ProtectedSocket socket, NoiseSession noise, DeadlineInput limited) {
+  NoiseSocket(ProtectedSocket socket, NoiseSession noise, DeadlineInput limited) {
     this.socket = socket;
     this.in = limited;
     this.out = socket.out();

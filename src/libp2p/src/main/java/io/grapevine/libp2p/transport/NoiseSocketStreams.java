@@ -11,12 +11,12 @@ import java.io.OutputStream;
  * multiplexer with peers that do not name it in the Noise handshake. Written bytes are sent when a
  * read has to wait.
  */
-final class ChannelStreams {
-  private final SecureChannel channel;
+final class NoiseSocketStreams {
+  private final NoiseSocket channel;
   private final ByteArrayOutputStream unsent = new ByteArrayOutputStream();
   private ByteArrayInputStream received = new ByteArrayInputStream(new byte[0]);
 
-  ChannelStreams(SecureChannel channel) {
+  NoiseSocketStreams(NoiseSocket channel) {
     this.channel = channel;
   }
 

@@ -152,7 +152,7 @@ public final class Upgrader {
       DeadlineInput in = DeadlineInput.of(socket, wire.in(), out, deadline);
       NoiseSession session = handshake.run(in, out);
       out.flush();
-      SecureChannel channel = new SecureChannel(wire, session, in);
+      NoiseSocket channel = new NoiseSocket(wire, session, in);
       byte[] early =
           session.muxer().isPresent()
               ? greet(channel, outbound)
@@ -167,11 +167,11 @@ public final class Upgrader {
   }
 
   /** Runs the greeting if both sides chose it, and returns what was received behind it. */
-  private byte[] greet(SecureChannel channel, boolean outbound) throws IOException {
+  private byte[] greet(NoiseSocket channel, boolean outbound) throws IOException {
     if (greeting.isEmpty() || channel.noise().muxer().equals(Optional.of(YAMUX))) {
       return new byte[0];
     }
-    ChannelStreams streams = new ChannelStreams(channel);
+    NoiseSocketStreams streams = new NoiseSocketStreams(channel);
     PeerId peer = channel.noise().remotePeer();
     greeting.get().exchange(peer, outbound, streams.input(), streams.output());
     streams.send();
@@ -180,8 +180,8 @@ public final class Upgrader {
   }
 
   /** Returns what was received behind the negotiation. */
-  private static byte[] negotiateMuxer(SecureChannel channel, boolean outbound) throws IOException {
-    ChannelStreams streams = new ChannelStreams(channel);
+  private static byte[] negotiateMuxer(NoiseSocket channel, boolean outbound) throws IOException {
+    NoiseSocketStreams streams = new NoiseSocketStreams(channel);
     if (outbound) {
       require(MultistreamSelect.propose(streams.input(), streams.output(), List.of(YAMUX)));
     } else {

@@ -6,7 +6,7 @@ import io.grapevine.libp2p.gossip.GossipMessage;
 import io.grapevine.libp2p.gossip.MessageSigner;
 import io.grapevine.libp2p.gossip.Rpc;
 import io.grapevine.libp2p.gossip.RpcDecoder;
-import io.grapevine.libp2p.gossip.RpcLimits;
+import io.grapevine.libp2p.gossip.config.RpcLimits;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multistream.MultistreamSelect;

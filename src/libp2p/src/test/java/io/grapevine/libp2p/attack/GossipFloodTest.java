@@ -5,10 +5,10 @@ import static io.grapevine.libp2p.attack.HonestPeer.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.libp2p.fuzz.Records;
-import io.grapevine.libp2p.gossip.GossipConfig;
 import io.grapevine.libp2p.gossip.GossipCounter;
-import io.grapevine.libp2p.gossip.GossipLimits;
 import io.grapevine.libp2p.gossip.MessageId;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
+import io.grapevine.libp2p.gossip.config.GossipLimits;
 import io.grapevine.libp2p.host.HostConfig;
 import io.grapevine.libp2p.multiformats.UnsignedVarint;
 import io.grapevine.libp2p.resources.ResourceLimits;

@@ -2,7 +2,7 @@ package io.grapevine.libp2p.attack;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.libp2p.gossip.GossipConfig;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.HostConfig;
 import io.grapevine.libp2p.host.ProtocolBinding;

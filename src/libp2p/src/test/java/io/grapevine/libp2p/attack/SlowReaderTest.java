@@ -5,9 +5,9 @@ import static io.grapevine.libp2p.attack.HonestPeer.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.libp2p.fuzz.Records;
-import io.grapevine.libp2p.gossip.GossipConfig;
 import io.grapevine.libp2p.gossip.GossipCounter;
-import io.grapevine.libp2p.gossip.GossipTimes;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
+import io.grapevine.libp2p.gossip.config.GossipTimes;
 import io.grapevine.libp2p.host.HostConfig;
 import io.grapevine.libp2p.host.HostRefusal;
 import io.grapevine.libp2p.host.Stream;

@@ -7,7 +7,7 @@ import io.grapevine.libp2p.gossip.MessageSigner;
 import io.grapevine.libp2p.gossip.Rpc;
 import io.grapevine.libp2p.gossip.RpcDecoder;
 import io.grapevine.libp2p.gossip.RpcEncoder;
-import io.grapevine.libp2p.gossip.RpcLimits;
+import io.grapevine.libp2p.gossip.config.RpcLimits;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import java.util.ArrayList;
 import java.util.HexFormat;

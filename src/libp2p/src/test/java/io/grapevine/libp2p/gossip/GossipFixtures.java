@@ -1,5 +1,6 @@
 package io.grapevine.libp2p.gossip;
 
+import io.grapevine.libp2p.gossip.config.RpcLimits;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.protobuf.ProtobufWriter;

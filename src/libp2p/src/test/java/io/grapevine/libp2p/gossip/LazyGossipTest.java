@@ -6,6 +6,7 @@ import static io.grapevine.libp2p.gossip.GossipFixtures.message;
 import static io.grapevine.libp2p.gossip.GossipFixtures.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.libp2p.gossip.config.GossipLimits;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;

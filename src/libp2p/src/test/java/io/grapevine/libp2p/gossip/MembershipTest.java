@@ -5,6 +5,7 @@ import static io.grapevine.libp2p.gossip.GossipFixtures.message;
 import static io.grapevine.libp2p.gossip.GossipFixtures.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -7,6 +7,7 @@ import static io.grapevine.libp2p.gossip.ProtocolVersion.V1_0;
 import static io.grapevine.libp2p.gossip.ProtocolVersion.V1_2;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.libp2p.gossip.config.MeshSizes;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -3,6 +3,7 @@ package io.grapevine.libp2p.gossip;
 import static io.grapevine.libp2p.gossip.GossipFixtures.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.libp2p.gossip.config.RpcLimits;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.protobuf.ProtobufReader;

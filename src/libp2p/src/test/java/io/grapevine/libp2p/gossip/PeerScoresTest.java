@@ -6,6 +6,8 @@ import static io.grapevine.libp2p.gossip.GossipFixtures.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.grapevine.libp2p.gossip.config.ScoreConfig;
+import io.grapevine.libp2p.gossip.config.ScoreThresholds;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import org.assertj.core.data.Offset;

@@ -3,6 +3,7 @@ package io.grapevine.libp2p.gossip;
 import static io.grapevine.libp2p.gossip.GossipFixtures.START;
 import static io.grapevine.libp2p.gossip.GossipFixtures.TOPIC;
 
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.Randomised;
 import java.time.Duration;

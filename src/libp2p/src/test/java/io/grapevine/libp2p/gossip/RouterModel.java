@@ -2,6 +2,10 @@ package io.grapevine.libp2p.gossip;
 
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.Records;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
+import io.grapevine.libp2p.gossip.config.GossipLimits;
+import io.grapevine.libp2p.gossip.config.RpcLimits;
+import io.grapevine.libp2p.gossip.config.ScoreConfig;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.Randomised;

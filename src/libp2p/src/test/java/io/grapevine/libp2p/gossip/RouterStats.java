@@ -1,5 +1,8 @@
 package io.grapevine.libp2p.gossip;
 
+import io.grapevine.libp2p.gossip.config.GossipLimits;
+import io.grapevine.libp2p.gossip.config.ScoreConfig;
+
 /**
  * How much a router remembers. The host limits the number of peers, {@link GossipLimits} and {@link
  * ScoreConfig} all other numbers.

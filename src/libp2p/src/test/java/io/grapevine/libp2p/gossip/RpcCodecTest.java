@@ -7,6 +7,7 @@ import static io.grapevine.libp2p.gossip.GossipFixtures.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grapevine.libp2p.gossip.config.RpcLimits;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.UnsignedVarint;
 import io.grapevine.libp2p.protobuf.ProtobufWriter;

@@ -3,6 +3,7 @@ package io.grapevine.libp2p.gossip;
 import static io.grapevine.libp2p.gossip.GossipFixtures.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.libp2p.gossip.config.GossipLimits;
 import org.junit.jupiter.api.Test;
 
 class SlowPeersTest {

@@ -6,14 +6,14 @@ import static io.grapevine.libp2p.pubsub.PubSubPeers.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.libp2p.fuzz.Records;
-import io.grapevine.libp2p.gossip.GossipConfig;
 import io.grapevine.libp2p.gossip.GossipCounter;
 import io.grapevine.libp2p.gossip.GossipMessage;
 import io.grapevine.libp2p.gossip.MessageSigner;
-import io.grapevine.libp2p.gossip.QueueLimits;
 import io.grapevine.libp2p.gossip.Rpc;
 import io.grapevine.libp2p.gossip.RpcDecoder;
-import io.grapevine.libp2p.gossip.RpcLimits;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
+import io.grapevine.libp2p.gossip.config.QueueLimits;
+import io.grapevine.libp2p.gossip.config.RpcLimits;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;

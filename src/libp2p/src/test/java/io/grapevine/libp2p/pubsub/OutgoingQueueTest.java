@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.libp2p.gossip.GossipMessage;
 import io.grapevine.libp2p.gossip.MessageSigner;
-import io.grapevine.libp2p.gossip.QueueLimits;
 import io.grapevine.libp2p.gossip.Rpc;
+import io.grapevine.libp2p.gossip.config.QueueLimits;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.ByteAccount;

@@ -2,7 +2,7 @@ package io.grapevine.libp2p.pubsub;
 
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.libp2p.gossip.GossipConfig;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A channel sends a greeting and then bulk, and the tests read the recording of its socket. */
-class SecureChannelTest {
+class NoiseSocketTest {
   private static final byte[] GREETING = {1, 2, 3};
   private static final byte[] BULK = new byte[5000];
   private static final int FRAMING = Short.BYTES + CipherState.TAG_BYTES;
@@ -49,7 +49,7 @@ class SecureChannelTest {
     }
     receiver = ((NoiseHandshake.Step.Established) listener.receive(third)).session();
     ByteArrayOutputStream recording = new ByteArrayOutputStream();
-    SecureChannel channel = channel(new Wire(InputStream.nullInputStream(), recording), sender);
+    NoiseSocket channel = channel(new Wire(InputStream.nullInputStream(), recording), sender);
     send(channel, GREETING);
     channel.encryptOnce();
     channel.handshakeOver();
@@ -59,15 +59,15 @@ class SecureChannelTest {
 
   @Test
   void channelReadsAMessageThatArrivesTogetherWithTheGreeting() throws IOException {
-    SecureChannel channel =
+    NoiseSocket channel =
         channel(
             new Wire(new ByteArrayInputStream(wire), OutputStream.nullOutputStream()), receiver);
 
-    assertThat(new ChannelStreams(channel).input().readNBytes(3)).isEqualTo(GREETING);
+    assertThat(new NoiseSocketStreams(channel).input().readNBytes(3)).isEqualTo(GREETING);
     channel.encryptOnce();
     channel.handshakeOver();
 
-    assertThat(new ChannelStreams(channel).input().readAllBytes()).isEqualTo(BULK);
+    assertThat(new NoiseSocketStreams(channel).input().readAllBytes()).isEqualTo(BULK);
   }
 
   @Test
@@ -103,14 +103,14 @@ class SecureChannelTest {
     return NoiseIdentity.create(KeyPair.generate(random), random);
   }
 
-  private SecureChannel channel(Wire raw, NoiseSession session) throws IOException {
+  private NoiseSocket channel(Wire raw, NoiseSession session) throws IOException {
     ProtectedSocket socket = ProtectedSocket.dialed(raw, key, random);
     long deadline = System.nanoTime() + Duration.ofDays(1).toNanos();
-    return new SecureChannel(socket, session, new DeadlineInput(socket.in(), deadline, _ -> {}));
+    return new NoiseSocket(socket, session, new DeadlineInput(socket.in(), deadline, _ -> {}));
   }
 
-  private static void send(SecureChannel channel, byte[] plaintext) throws IOException {
-    ChannelStreams streams = new ChannelStreams(channel);
+  private static void send(NoiseSocket channel, byte[] plaintext) throws IOException {
+    NoiseSocketStreams streams = new NoiseSocketStreams(channel);
     streams.output().write(plaintext);
     streams.send();
   }

@@ -90,9 +90,9 @@ class UpgraderTest {
     MultistreamSelect.propose(in, near.getOutputStream(), List.of("/noise"));
     NoiseHandshake handshake = NoiseHandshake.initiator(dialerIdentity, List.of(), random);
     NoiseSession session = Upgrader.initiate(handshake, in, near.getOutputStream());
-    SecureChannel channel =
-        new SecureChannel(ProtectedSocket.plain(RawConnection.of(near)), session, in);
-    ChannelStreams streams = new ChannelStreams(channel);
+    NoiseSocket channel =
+        new NoiseSocket(ProtectedSocket.plain(RawConnection.of(near)), session, in);
+    NoiseSocketStreams streams = new NoiseSocketStreams(channel);
     // A yamux frame right behind the proposal must reach the session.
     MultistreamSelect.begin(streams.output(), "/yamux/1.0.0");
     streams.output().write(new byte[] {0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 2, 'h', 'i'});
@@ -211,8 +211,8 @@ class UpgraderTest {
         NoiseHandshake.initiator(dialerIdentity, List.of("/yamux/1.0.0"), random);
     NoiseSession session = Upgrader.initiate(handshake, in, near.getOutputStream());
     accepted.join().start();
-    SecureChannel channel =
-        new SecureChannel(ProtectedSocket.plain(RawConnection.of(near)), session, in);
+    NoiseSocket channel =
+        new NoiseSocket(ProtectedSocket.plain(RawConnection.of(near)), session, in);
     channel.handshakeOver();
     channel.sendBuffer(12)[channel.plaintextStart()] = 9;
     channel.send(channel.plaintextStart() + 12);

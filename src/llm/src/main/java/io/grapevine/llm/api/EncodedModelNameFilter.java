@@ -1,4 +1,4 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;

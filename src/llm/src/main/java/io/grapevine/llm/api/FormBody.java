@@ -1,4 +1,4 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

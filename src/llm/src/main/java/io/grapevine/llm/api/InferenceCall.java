@@ -1,18 +1,18 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.job.Bytes;
-import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
-import io.grapevine.job.Digest;
-import io.grapevine.job.JsonText;
-import io.grapevine.job.KeyedDigest;
-import io.grapevine.job.Requirement;
-import io.grapevine.job.Requirements;
-import io.grapevine.job.Variant;
-import io.grapevine.models.worker.InferenceHandler;
-import io.grapevine.models.worker.ModelCall;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.data.JsonText;
+import io.grapevine.job.data.KeyedDigest;
+import io.grapevine.job.message.Variant;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
+import io.grapevine.llm.worker.InferenceHandler;
+import io.grapevine.llm.worker.ModelCall;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;

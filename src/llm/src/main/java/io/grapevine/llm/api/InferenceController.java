@@ -1,20 +1,20 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import static io.grapevine.limits.Comparables.min;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.AttemptEnd;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Delivery;
-import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
-import io.grapevine.models.worker.InferenceHandler;
-import io.grapevine.models.worker.ModelCall;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.llm.worker.InferenceHandler;
+import io.grapevine.llm.worker.ModelCall;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.jobs.LiveResponses;
 import io.grapevine.rest.jobs.Submissions;

@@ -1,9 +1,9 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.job.Digest;
-import io.grapevine.models.worker.Model;
+import io.grapevine.job.data.Digest;
+import io.grapevine.llm.worker.Model;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;

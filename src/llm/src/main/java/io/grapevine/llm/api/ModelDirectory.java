@@ -1,14 +1,14 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import static io.grapevine.limits.Comparables.max;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.WorkTypeDescription;
-import io.grapevine.models.worker.InferenceHandler;
-import io.grapevine.models.worker.Model;
-import io.grapevine.models.worker.ModelNames;
-import io.grapevine.models.worker.RecentModels;
+import io.grapevine.llm.worker.InferenceHandler;
+import io.grapevine.llm.worker.Model;
+import io.grapevine.llm.worker.ModelNames;
+import io.grapevine.llm.worker.RecentModels;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.network.WorkTypeCustomizer;
 import io.grapevine.rest.problem.ProblemException;

@@ -1,9 +1,9 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.WorkType;
-import io.grapevine.models.worker.InferenceHandler;
-import io.grapevine.models.worker.PullHandler;
+import io.grapevine.llm.worker.InferenceHandler;
+import io.grapevine.llm.worker.PullHandler;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.Right;
 import io.grapevine.rest.jobs.SubmissionPolicy;

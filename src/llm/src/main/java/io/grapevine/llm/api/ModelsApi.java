@@ -1,7 +1,7 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.models.worker.InferenceProperties;
+import io.grapevine.llm.worker.InferenceProperties;
 import io.grapevine.rest.Feature;
 import io.grapevine.rest.access.AccessRule;
 import io.grapevine.rest.access.Right;

@@ -1,8 +1,8 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.grapevine.job.Bytes;
+import io.grapevine.job.data.Bytes;
 import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

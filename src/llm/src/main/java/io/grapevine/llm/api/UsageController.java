@@ -1,4 +1,4 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import static java.util.Objects.requireNonNull;
 
@@ -10,7 +10,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
-import io.grapevine.models.worker.InferenceHandler;
+import io.grapevine.llm.worker.InferenceHandler;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.Right;

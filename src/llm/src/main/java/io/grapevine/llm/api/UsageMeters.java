@@ -1,4 +1,4 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import io.grapevine.coordination.UsageStore;
 import io.micrometer.core.instrument.Counter;

@@ -1,6 +1,6 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
-import io.grapevine.models.worker.ModelCall;
+import io.grapevine.llm.worker.ModelCall;
 import io.grapevine.rest.problem.CompatibleApi;
 import io.grapevine.rest.problem.Problem;
 import java.util.Map;

@@ -6,6 +6,6 @@
  * can use one of these APIs can use Grapevine.
  */
 @NullMarked
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import org.jspecify.annotations.NullMarked;

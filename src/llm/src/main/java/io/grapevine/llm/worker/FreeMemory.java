@@ -1,9 +1,9 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.grapevine.job.Attributes;
+import io.grapevine.job.selection.Attributes;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;

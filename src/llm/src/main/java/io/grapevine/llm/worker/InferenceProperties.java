@@ -1,7 +1,7 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
-import io.grapevine.config.StartupException;
-import io.grapevine.job.Variant;
+import io.grapevine.job.message.Variant;
+import io.grapevine.starter.StartupException;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.HttpUrl;
 import jakarta.validation.constraints.Min;

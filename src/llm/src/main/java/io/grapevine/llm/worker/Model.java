@@ -1,8 +1,8 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
-import io.grapevine.job.Announcement;
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Variant;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.message.Variant;
+import io.grapevine.job.selection.Attributes;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;

@@ -1,6 +1,6 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
-import io.grapevine.job.Variant;
+import io.grapevine.job.message.Variant;
 import io.grapevine.limits.BoundedMap;
 import java.time.Duration;
 import java.util.Optional;

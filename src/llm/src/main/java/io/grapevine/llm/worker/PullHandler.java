@@ -1,10 +1,10 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Readiness;
-import io.grapevine.job.Requirements;
-import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Variant;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;

@@ -1,4 +1,4 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
 import io.grapevine.limits.BoundedMap;
 import java.time.Duration;

@@ -1,9 +1,9 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.Failure;
-import io.grapevine.job.LineSeparators;
+import io.grapevine.job.data.LineSeparators;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;

@@ -1,6 +1,6 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
-import io.grapevine.job.Variant;
+import io.grapevine.job.message.Variant;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.http.Responses;

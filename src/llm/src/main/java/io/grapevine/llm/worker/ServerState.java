@@ -1,4 +1,4 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,4 +1,4 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
 import io.grapevine.work.http.ExchangeTimeoutException;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
 import java.io.FilterInputStream;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import static io.grapevine.rest.jobs.LiveJobsTest.output;
 import static io.grapevine.rest.jobs.LiveJobsTest.success;

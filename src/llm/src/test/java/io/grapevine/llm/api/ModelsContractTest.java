@@ -1,4 +1,4 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import io.grapevine.rest.ContractAgreementTest;
 import org.springframework.context.annotation.Import;

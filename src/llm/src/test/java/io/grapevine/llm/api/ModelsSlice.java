@@ -1,8 +1,8 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import io.grapevine.coordination.UsageStore;
-import io.grapevine.models.worker.InferenceProperties;
-import io.grapevine.models.worker.RecentModels;
+import io.grapevine.llm.worker.InferenceProperties;
+import io.grapevine.llm.worker.RecentModels;
 import io.grapevine.storage.jobs.SqlUsageStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;

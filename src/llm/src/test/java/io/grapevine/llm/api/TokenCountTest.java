@@ -1,9 +1,9 @@
-package io.grapevine.models.api;
+package io.grapevine.llm.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Bytes;
+import io.grapevine.job.data.Bytes;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,4 +1,4 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,18 +1,18 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.Readiness;
-import io.grapevine.job.Requirement;
-import io.grapevine.job.Requirements;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.testing.Runners;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.Runs;

@@ -1,10 +1,10 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.config.SettingsCheckTest;
-import io.grapevine.config.StartupException;
+import io.grapevine.service.SettingsCheckTest;
+import io.grapevine.starter.StartupException;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.context.properties.bind.Binder;

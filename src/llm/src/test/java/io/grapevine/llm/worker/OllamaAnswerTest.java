@@ -1,6 +1,6 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
-import static io.grapevine.models.worker.OllamaRequestTest.json;
+import static io.grapevine.llm.worker.OllamaRequestTest.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

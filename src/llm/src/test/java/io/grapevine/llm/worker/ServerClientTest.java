@@ -1,9 +1,9 @@
-package io.grapevine.models.worker;
+package io.grapevine.llm.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.Variant;
+import io.grapevine.job.message.Variant;
 import io.grapevine.work.http.BoundedHttpClient;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,8 +1,8 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.channel;
 
 import java.io.IOException;
 
-/** The worker refuses or ends a {@link Channel}. The client's user reads the message. */
+/** The worker refuses or ends a {@link JobChannel}. The client's user reads the message. */
 public final class ChannelException extends IOException {
   private static final long serialVersionUID = 1L;
 

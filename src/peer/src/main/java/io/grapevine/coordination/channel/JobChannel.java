@@ -1,4 +1,4 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.channel;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  * <p>A read returns -1 only if the other end has ended its direction on purpose. After a lost
  * connection, reads and writes throw an {@link IOException}.
  */
-public interface Channel extends Closeable {
+public interface JobChannel extends Closeable {
   /** A kind, then optionally a slash and an argument of printable ASCII: {@code port/6006}. */
   Pattern NAME = Pattern.compile("[a-z][a-z0-9-]{0,31}(/[ -~]{0,1024})?");
 

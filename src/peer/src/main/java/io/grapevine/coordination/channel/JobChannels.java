@@ -1,4 +1,4 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.channel;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.libp2p.peer.PeerId;
@@ -9,11 +9,11 @@ public interface JobChannels {
   /**
    * Opens a channel, and waits until the attempt has accepted it.
    *
-   * @param name matches {@link Channel#NAME}
+   * @param name matches {@link JobChannel#NAME}
    * @throws ChannelException if the worker refuses
    * @throws IOException if the worker cannot be reached, or does not answer within 30 seconds
    */
-  Channel open(PeerId worker, AttemptId attempt, String name) throws IOException;
+  JobChannel open(PeerId worker, AttemptId attempt, String name) throws IOException;
 
   /** The worker's side, which the network calls. */
   interface Server {
@@ -23,6 +23,6 @@ public interface JobChannels {
      * @param requester as the handshake of the connection has proven it
      * @throws ChannelException to refuse or end the channel with a message
      */
-    void serve(PeerId requester, AttemptId attempt, Channel channel) throws IOException;
+    void serve(PeerId requester, AttemptId attempt, JobChannel channel) throws IOException;
   }
 }

@@ -1,4 +1,4 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.channel;
 
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;

@@ -1,4 +1,4 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.channel;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,11 +1,10 @@
-package io.grapevine.cli.client;
+package io.grapevine.coordination.machine;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.libp2p.identity.SecretFile;
 import java.io.Closeable;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.machine;
 
 /** Port: measures the load of the machine. */
 @FunctionalInterface

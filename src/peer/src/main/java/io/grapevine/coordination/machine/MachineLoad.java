@@ -1,4 +1,4 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.machine;
 
 import com.sun.management.OperatingSystemMXBean;
 import java.io.BufferedReader;

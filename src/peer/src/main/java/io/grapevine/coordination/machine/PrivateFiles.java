@@ -1,4 +1,4 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.machine;
 
 import static java.nio.file.attribute.PosixFilePermission.GROUP_WRITE;
 import static java.nio.file.attribute.PosixFilePermission.OTHERS_READ;

@@ -1,11 +1,11 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.machine;
 
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.grapevine.job.Bytes;
 import io.grapevine.job.JobId;
+import io.grapevine.job.data.Bytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,9 +1,10 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.monitoring;
 
-import io.grapevine.job.Announcement;
+import io.grapevine.coordination.Submission;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.message.Announcement;
 import io.grapevine.worker.WorkerReport;
 import java.util.List;
 

@@ -1,4 +1,4 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.monitoring;
 
 import io.grapevine.job.Priority;
 import io.grapevine.ledger.LedgerStats;

@@ -1,4 +1,4 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.monitoring;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.monitoring;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Failure;

@@ -3,10 +3,10 @@ package io.grapevine.coordination.peer;
 import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.coordination.loop.DeadlineListener;
-import io.grapevine.job.Announcement;
-import io.grapevine.job.Sample;
-import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.message.Sample;
+import io.grapevine.job.message.Variant;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

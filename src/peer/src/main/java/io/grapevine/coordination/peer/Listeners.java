@@ -1,7 +1,7 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.coordination.CoordinationListener;
-import io.grapevine.coordination.CoordinationListener.Dropped;
+import io.grapevine.coordination.monitoring.CoordinationListener;
+import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;

@@ -1,18 +1,18 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.coordination.CoordinationListener.Dropped;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
+import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.files.FileExchange.Listener;
-import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.OutcomeEnvelope;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.message.Offer;
+import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;

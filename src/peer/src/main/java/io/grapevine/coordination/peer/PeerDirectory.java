@@ -2,8 +2,8 @@ package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.job.Announcement;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Announcement;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;

@@ -5,8 +5,8 @@ import static java.time.temporal.ChronoUnit.MINUTES;
 import static java.time.temporal.ChronoUnit.SECONDS;
 
 import io.grapevine.coordination.Activity;
-import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.loop.DeadlineListener;
+import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.limits.BoundedMap;

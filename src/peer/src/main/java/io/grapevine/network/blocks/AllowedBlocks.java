@@ -1,16 +1,16 @@
 package io.grapevine.network.blocks;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.Inventory;
 import io.grapevine.files.IoAction;
 import io.grapevine.files.Node;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Bytes;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.transport.Sockets;
 import io.grapevine.network.wire.TradingPartner;
@@ -27,7 +27,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** What the sender of one request may get. For one thread. */
-sealed interface Served {
+sealed interface AllowedBlocks {
 
   /** The children of the empty path. */
   List<Node> top();
@@ -51,7 +51,7 @@ sealed interface Served {
   }
 
   /** A whole tree, for a peer that is allowed to read it. */
-  final class AsSource implements Served {
+  final class AsSource implements AllowedBlocks {
     /** The blocks that the asker has had before. */
     final Inventory ofAsker;
 
@@ -81,7 +81,7 @@ sealed interface Served {
 
     @Override
     public InputStream open(BlobId block) throws IOException {
-      return Served.open(store, store.inventory(), block);
+      return AllowedBlocks.open(store, store.inventory(), block);
     }
 
     @Override
@@ -108,7 +108,7 @@ sealed interface Served {
    * are served that the tree's source has had. Otherwise the source could name any block of the
    * store in a tree, and read it with the ticket that it has given out itself.
    */
-  final class AsPartner implements Served {
+  final class AsPartner implements AllowedBlocks {
     private static final Duration WAIT_MAX = Duration.ofSeconds(5);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
@@ -132,7 +132,7 @@ sealed interface Served {
 
     @Override
     public InputStream open(BlobId block) throws IOException {
-      return Served.open(store, ofSource, block);
+      return AllowedBlocks.open(store, ofSource, block);
     }
 
     /** The source refers to this peer as soon as it has begun to send it the block. */
@@ -154,7 +154,7 @@ sealed interface Served {
    * A payload or result, for the other peer of its attempt. Only its indexes are on the heap, and
    * its chunks are read where they are. Safe for use by many threads.
    */
-  final class OfContent implements Served {
+  final class OfContent implements AllowedBlocks {
     final BlobId id;
     final PeerId reader;
     private final Bytes bytes;

@@ -1,16 +1,16 @@
 package io.grapevine.network.blocks;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.Inventory;
 import io.grapevine.files.Node;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.transport.Sockets;
@@ -64,7 +64,7 @@ public final class BlockExchange implements FileExchange {
   // The store keeps each block for an hour. A row of large jobs would fill a small disk with that.
   private final BlockStore payloads;
   private final BlockStore results;
-  private final Map<Object, Served.OfContent> contents = new ConcurrentHashMap<>();
+  private final Map<Object, AllowedBlocks.OfContent> contents = new ConcurrentHashMap<>();
 
   /** Cutting a content takes 6 MiB of the heap, so only two are cut at a time. */
   private final Semaphore cutters = new Semaphore(2, true);
@@ -263,7 +263,8 @@ public final class BlockExchange implements FileExchange {
       throw Sockets.interrupted(interrupted);
     }
     try {
-      Served.OfContent served = new Served.OfContent(content.bytes(), reader, listener);
+      AllowedBlocks.OfContent served =
+          new AllowedBlocks.OfContent(content.bytes(), reader, listener);
       contents.put(owner, served);
       return Bytes.wrap(Blobs.encode(served.id));
     } finally {
@@ -347,21 +348,22 @@ public final class BlockExchange implements FileExchange {
   }
 
   /** The id of a tree is no permission: a command on a worker can learn those of other jobs. */
-  private Optional<Served> find(BlobId id, PeerId asker, ByteString ticket) {
-    for (Served.OfContent content : contents.values()) {
+  private Optional<AllowedBlocks> find(BlobId id, PeerId asker, ByteString ticket) {
+    for (AllowedBlocks.OfContent content : contents.values()) {
       if (content.id.equals(id) && content.reader.equals(asker)) {
         return Optional.of(content);
       }
     }
     Referrals referrals = referralsFor(id, asker);
     if (referrals != null || store.mayRead(id, asker.toString())) {
-      return Optional.of(new Served.AsSource(store, id, asker, referrals, () -> repair(id)));
+      return Optional.of(new AllowedBlocks.AsSource(store, id, asker, referrals, () -> repair(id)));
     }
     return sourceOf(new Ticket(id, ticket))
         .map(
             source -> {
               Fetch fetch = new Fetch(id, Set.of(source));
-              return new Served.AsPartner(store, id, source, () -> fetches.containsKey(fetch));
+              return new AllowedBlocks.AsPartner(
+                  store, id, source, () -> fetches.containsKey(fetch));
             });
   }
 

@@ -6,8 +6,8 @@ import static io.grapevine.network.wire.WireFields.require;
 import com.google.protobuf.ByteString;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.DiskException;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.identity.PeerRecord;
@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
  * requests in flight, so the other peer reads and sends while this one hashes and writes. A source
  * is dialled again after a break; a partner is not.
  */
-final class Link {
-  private static final Logger LOG = LoggerFactory.getLogger(Link.class);
+final class BlockFetcher {
+  private static final Logger LOG = LoggerFactory.getLogger(BlockFetcher.class);
 
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(10);
   private static final Duration ADDRESS_LIFE = Duration.ofMinutes(10);
@@ -81,7 +81,7 @@ final class Link {
   private boolean isBusy;
   private boolean wasBroken;
 
-  private Link(
+  private BlockFetcher(
       Download download, PeerId peer, boolean isSource, ByteString ticket, ByteString record) {
     this.download = download;
     this.wants = download.wants;
@@ -94,12 +94,12 @@ final class Link {
     this.thread = Thread.ofPlatform().daemon().name("blocks-fetch").unstarted(this::run);
   }
 
-  static Link toSource(Download download, PeerId peer, ByteString ticket) {
-    return new Link(download, peer, true, ticket, ByteString.EMPTY);
+  static BlockFetcher toSource(Download download, PeerId peer, ByteString ticket) {
+    return new BlockFetcher(download, peer, true, ticket, ByteString.EMPTY);
   }
 
-  static Link toPartner(Download download, PeerId peer, ByteString record) {
-    return new Link(download, peer, false, download.ticket(), record);
+  static BlockFetcher toPartner(Download download, PeerId peer, ByteString record) {
+    return new BlockFetcher(download, peer, false, download.ticket(), record);
   }
 
   void start() {

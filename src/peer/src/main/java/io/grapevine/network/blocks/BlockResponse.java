@@ -5,7 +5,7 @@ import static io.grapevine.network.wire.WireFields.require;
 import com.google.protobuf.ByteString;
 import io.grapevine.files.Branch;
 import io.grapevine.files.Node;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.network.wire.BlockAnswer;
 import io.grapevine.network.wire.BlockReply;
 import io.grapevine.network.wire.BlockRequest;
@@ -29,20 +29,20 @@ import java.util.Set;
  * The answer to one request for blocks. It has one buffer on the heap, the directories on the way
  * to the current block, and the blocks that it pushes.
  */
-final class Answer {
+final class BlockResponse {
   private static final byte[] BYTES_FOLLOW = {0};
 
   /** A node on the way to the current block: its number in its parent, and its children. */
   private record Level(int number, List<Node> children, Branch branch) {}
 
   private final BlockRequest request;
-  private final Served served;
+  private final AllowedBlocks served;
   private final OutputStream out;
   private final List<Level> way = new ArrayList<>();
   private final Set<ByteString> introduced = new HashSet<>();
   private final byte[] buffer = new byte[PieceOutput.PIECE_MAX];
 
-  Answer(BlockRequest request, Served served, OutputStream out) {
+  BlockResponse(BlockRequest request, AllowedBlocks served, OutputStream out) {
     this.request = request;
     this.served = served;
     this.out = out;
@@ -58,7 +58,7 @@ final class Answer {
         "too many blocks are wanted");
     BlockAnswer.Builder answer = BlockAnswer.newBuilder();
     Map<BlobId, byte[]> pushed = Map.of();
-    if (served instanceof Served.AsSource source) {
+    if (served instanceof AllowedBlocks.AsSource source) {
       answer.setTicket(source.ticket());
       pushed = request.getPush() ? unknownToAsker(source) : pushed;
     }
@@ -74,7 +74,7 @@ final class Answer {
       noteSent(block.getKey());
       out.write(block.getValue());
     }
-    if (served instanceof Served.AsSource source) {
+    if (served instanceof AllowedBlocks.AsSource source) {
       source.ofAsker.flush();
     }
   }
@@ -83,7 +83,7 @@ final class Answer {
    * The first blocks below the root that the asker has never had, parents first. After one edit
    * these are the file and the directories above it, so the whole fetch takes one round trip.
    */
-  private Map<BlobId, byte[]> unknownToAsker(Served.AsSource source) {
+  private Map<BlobId, byte[]> unknownToAsker(AllowedBlocks.AsSource source) {
     Map<BlobId, byte[]> chosen = new LinkedHashMap<>();
     long room = BlockServer.PUSHED_BYTES_MAX;
     try {
@@ -165,7 +165,7 @@ final class Answer {
 
   /** Returns whether the asker was referred to a partner. */
   private boolean refer(BlobId block) throws IOException {
-    if (request.getRecord().isEmpty() || !(served instanceof Served.AsSource source)) {
+    if (request.getRecord().isEmpty() || !(served instanceof AllowedBlocks.AsSource source)) {
       return false;
     }
     TradingPartner holder = source.holder(block, request.getRecord());
@@ -182,7 +182,7 @@ final class Answer {
   }
 
   private void noteSent(BlobId block) {
-    if (served instanceof Served.AsSource source) {
+    if (served instanceof AllowedBlocks.AsSource source) {
       source.ofAsker.add(block.digest());
     }
   }

@@ -1,7 +1,7 @@
 package io.grapevine.network.blocks;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.MalformedException;
@@ -47,7 +47,7 @@ final class BlockServer {
   /** Decides who gets what. It is asked for each request. */
   @FunctionalInterface
   interface Permissions {
-    Optional<Served> find(BlobId id, PeerId asker, ByteString ticket);
+    Optional<AllowedBlocks> find(BlobId id, PeerId asker, ByteString ticket);
   }
 
   private final Permissions permissions;
@@ -117,13 +117,13 @@ final class BlockServer {
     BlockRequest request = WireFields.read(stream.input(), BlockRequest.parser(), FRAME_MAX);
     BlobId id =
         BlobId.ofText(request.getTree()).orElseThrow(() -> new MalformedException("no tree"));
-    Optional<Served> served = permissions.find(id, stream.remotePeer(), request.getTicket());
+    Optional<AllowedBlocks> served = permissions.find(id, stream.remotePeer(), request.getTicket());
     if (served.isEmpty()) {
       WireFields.send(out, BlockAnswer.newBuilder().setUnknown(true));
       return false;
     }
     out.mayCompress(!request.getBusy());
-    new Answer(request, served.get(), out).send();
+    new BlockResponse(request, served.get(), out).send();
     return true;
   }
 }

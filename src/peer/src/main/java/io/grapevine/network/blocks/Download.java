@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.DiskException;
 import io.grapevine.files.FileExchange;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
@@ -34,10 +34,10 @@ import org.jspecify.annotations.Nullable;
  * asked again. If a slow partner holds the last blocks, an idle source sends them too, which
  * BitTorrent calls the endgame.
  *
- * <p>Each peer has a {@link Link} with a thread of its own, which takes blocks from the {@link
- * WantList}. The calling thread only waits and reports. A source whose stream breaks is dialled
- * again, until no block has come for the time of {@code patience}. The download fails when the last
- * source has failed, when the tree is malformed, or when the disk is full or fails.
+ * <p>Each peer has a {@link BlockFetcher} with a thread of its own, which takes blocks from the
+ * {@link WantList}. The calling thread only waits and reports. A source whose stream breaks is
+ * dialled again, until no block has come for the time of {@code patience}. The download fails when
+ * the last source has failed, when the tree is malformed, or when the disk is full or fails.
  */
 final class Download {
   private static final Duration REPORT_INTERVAL = Duration.ofMillis(250);
@@ -69,9 +69,9 @@ final class Download {
   final WantList wants;
 
   private final AtomicLong receivedBytes = new AtomicLong();
-  private final Map<PeerId, Link> partners = new HashMap<>();
+  private final Map<PeerId, BlockFetcher> partners = new HashMap<>();
   private final Set<PeerId> failedPartners = new HashSet<>();
-  private final Set<Link> links = new HashSet<>();
+  private final Set<BlockFetcher> links = new HashSet<>();
   private volatile long lastBlock = System.nanoTime();
   private volatile ByteString ticket = ByteString.EMPTY;
   private volatile boolean isOver;
@@ -102,7 +102,7 @@ final class Download {
     try {
       synchronized (wants) {
         sourcesLeft = sources.size();
-        sources.forEach((peer, shown) -> start(Link.toSource(this, peer, shown)));
+        sources.forEach((peer, shown) -> start(BlockFetcher.toSource(this, peer, shown)));
       }
       while (!awaitEnd()) {
         listener.progressed(wants.presentBytes(), wants.totalBytes());
@@ -110,7 +110,7 @@ final class Download {
     } finally {
       synchronized (wants) {
         isOver = true;
-        links.forEach(Link::stop);
+        links.forEach(BlockFetcher::stop);
       }
     }
     listener.progressed(wants.totalBytes(), wants.totalBytes());
@@ -131,7 +131,7 @@ final class Download {
     }
   }
 
-  private void start(Link link) {
+  private void start(BlockFetcher link) {
     links.add(link);
     link.start();
   }
@@ -169,13 +169,13 @@ final class Download {
   void refer(Want want, TradingPartner partner) throws MalformedException {
     PeerId peer = PeerId.decode(partner.getPeer().toByteArray());
     synchronized (wants) {
-      Link link = partners.get(peer);
+      BlockFetcher link = partners.get(peer);
       if (link == null
           && !isOver
           && !failedPartners.contains(peer)
           && partners.size() + failedPartners.size() < PARTNERS_MAX
           && !peer.equals(context.host().peerId())) {
-        link = Link.toPartner(this, peer, partner.getRecord());
+        link = BlockFetcher.toPartner(this, peer, partner.getRecord());
         partners.put(peer, link);
         start(link);
       }
@@ -194,7 +194,7 @@ final class Download {
   /**
    * @param cause null if a partner has nothing more to give, or if the download is over
    */
-  void ended(Link link, @Nullable IOException cause) {
+  void ended(BlockFetcher link, @Nullable IOException cause) {
     synchronized (wants) {
       links.remove(link);
       wants.retry(link.queue);

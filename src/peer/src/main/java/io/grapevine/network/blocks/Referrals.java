@@ -1,7 +1,7 @@
 package io.grapevine.network.blocks;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.network.wire.TradingPartner;

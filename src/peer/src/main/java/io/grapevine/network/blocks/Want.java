@@ -2,7 +2,7 @@ package io.grapevine.network.blocks;
 
 import io.grapevine.files.Branch;
 import io.grapevine.files.Node;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -5,7 +5,7 @@ import io.grapevine.files.Branch;
 import io.grapevine.files.Inventory;
 import io.grapevine.files.Node;
 import io.grapevine.files.NodeSet;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;

@@ -3,8 +3,8 @@ package io.grapevine.network.ledgersync;
 import static io.grapevine.network.wire.WireFields.require;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.job.Bytes;
-import io.grapevine.job.OutcomeEnvelope;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;

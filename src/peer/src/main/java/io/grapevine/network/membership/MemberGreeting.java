@@ -4,7 +4,7 @@ import static io.grapevine.network.membership.MemberCodec.GREETING_BYTES_MAX;
 import static io.grapevine.network.wire.MemberVerdict.MEMBER_VERDICT_ADMITTED;
 import static io.grapevine.network.wire.MemberVerdict.MEMBER_VERDICT_NO_MEMBER;
 
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.Greeting;
 import io.grapevine.membership.MemberList;

@@ -1,7 +1,7 @@
 package io.grapevine.network.membership;
 
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.PeerListener;
 import io.grapevine.libp2p.identity.KeyPair;

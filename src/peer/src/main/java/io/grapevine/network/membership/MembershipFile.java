@@ -5,7 +5,7 @@ import static io.grapevine.network.membership.MemberCodec.encode;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.identity.SecretFile;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;

@@ -3,12 +3,12 @@ package io.grapevine.network.wire;
 import static io.grapevine.network.wire.WireFields.require;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.job.Announcement;
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Load;
-import io.grapevine.job.Variant;
-import io.grapevine.job.WellFormedText;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.WellFormedText;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.message.Variant;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;

@@ -1,8 +1,8 @@
 package io.grapevine.network.wire;
 
-import io.grapevine.job.Bid;
 import io.grapevine.job.Refusal;
-import io.grapevine.job.ReservationId;
+import io.grapevine.job.message.Bid;
+import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 

@@ -1,7 +1,7 @@
 package io.grapevine.network.wire;
 
-import io.grapevine.job.Bid;
 import io.grapevine.job.Refusal;
+import io.grapevine.job.message.Bid;
 
 /** A message on a bid stream. */
 public sealed interface BidMessage {

@@ -3,11 +3,11 @@ package io.grapevine.network.wire;
 import static io.grapevine.network.wire.WireFields.require;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.JobOptions;
-import io.grapevine.job.Offer;
-import io.grapevine.job.Requirements;
-import io.grapevine.job.Sample;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.Offer;
+import io.grapevine.job.message.Sample;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;

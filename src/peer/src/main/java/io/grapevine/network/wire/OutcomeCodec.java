@@ -3,13 +3,13 @@ package io.grapevine.network.wire;
 import static io.grapevine.network.wire.WireFields.require;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;

@@ -2,10 +2,10 @@ package io.grapevine.network.wire;
 
 import com.google.protobuf.ByteString;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bytes;
-import io.grapevine.job.Digest;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;

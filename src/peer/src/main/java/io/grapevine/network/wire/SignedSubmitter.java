@@ -2,10 +2,10 @@ package io.grapevine.network.wire;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.job.Bytes;
-import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.PublicKey;
 import io.grapevine.libp2p.multiformats.MalformedException;

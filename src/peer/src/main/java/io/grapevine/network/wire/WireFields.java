@@ -5,14 +5,14 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Digest;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
-import io.grapevine.job.Load;
-import io.grapevine.job.Requirement;
-import io.grapevine.job.WellFormedText;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.data.WellFormedText;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Load;
+import io.grapevine.job.selection.Requirement;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
@@ -263,7 +263,7 @@ public final class WireFields {
       decoded.add(
           new Requirement(
               requirement.getAttribute(),
-              constant(io.grapevine.job.Comparison.class, requirement.getComparison()),
+              constant(io.grapevine.job.selection.Comparison.class, requirement.getComparison()),
               requirement.getValue()));
     }
     return decoded;

@@ -3,13 +3,13 @@ package io.grapevine.network.wire;
 import static io.grapevine.network.wire.WireFields.require;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
-import io.grapevine.job.Digest;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
-import io.grapevine.job.ReservationId;
 import io.grapevine.job.TraceParent;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import java.nio.charset.StandardCharsets;
@@ -123,7 +123,7 @@ public final class WorkCodec {
       case DECLINE ->
           new WorkMessage.Decline(
               WireFields.reason(
-                  frame.getDecline().getReason(), io.grapevine.job.DeclineReason.INVALID),
+                  frame.getDecline().getReason(), io.grapevine.job.message.DeclineReason.INVALID),
               WireFields.detail(frame.getDecline().getDetail()));
       case PAYLOAD ->
           new WorkMessage.Payload(
@@ -163,7 +163,8 @@ public final class WorkCodec {
         WireFields.duration(award.getTimeLeftMs()),
         WireFields.duration(award.getLeaseMs()),
         award.getLive(),
-        WireFields.between(award.getWaiting(), 0, io.grapevine.job.Offer.JOBS_MAX, "waiting"),
+        WireFields.between(
+            award.getWaiting(), 0, io.grapevine.job.message.Offer.JOBS_MAX, "waiting"),
         award.getSubmitter().isEmpty() ? null : submitter(award),
         award.getTakesBlocks());
   }

@@ -1,14 +1,14 @@
 package io.grapevine.network.wire;
 
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bytes;
-import io.grapevine.job.DeclineReason;
-import io.grapevine.job.Digest;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
-import io.grapevine.job.ReservationId;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.message.DeclineReason;
+import io.grapevine.job.selection.ReservationId;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.job.DamagedDataException;
+import io.grapevine.job.data.DamagedDataException;
 
 /**
  * The history of one job is damaged. The rest of the store is not affected. Other packages know it

@@ -1,7 +1,7 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.job.Bytes;
 import io.grapevine.job.JobId;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Dialect;

@@ -1,7 +1,7 @@
 package io.grapevine.storage.jobs;
 
 import io.grapevine.coordination.LoginStore;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Dialect;

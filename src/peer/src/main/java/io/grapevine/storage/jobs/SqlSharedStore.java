@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.SharedStore;
-import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.StopSignal;
+import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;

@@ -1,12 +1,12 @@
 package io.grapevine.storage.jobs;
 
 import io.grapevine.coordination.JobJournal;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.data.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

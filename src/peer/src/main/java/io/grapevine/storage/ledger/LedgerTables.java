@@ -3,13 +3,13 @@ package io.grapevine.storage.ledger;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.stream.Collectors.toSet;
 
-import io.grapevine.job.Bytes;
-import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.WorkRole;

@@ -1,10 +1,10 @@
 package io.grapevine.storage.sql;
 
-import io.grapevine.coordination.Spool;
-import io.grapevine.job.Bytes;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.Content;
-import io.grapevine.job.DamagedDataException;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.DamagedDataException;
+import io.grapevine.job.data.Digest;
 import io.grapevine.limits.BoundedMap;
 import java.io.IOException;
 import java.io.InputStream;

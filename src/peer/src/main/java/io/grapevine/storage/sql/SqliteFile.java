@@ -1,6 +1,6 @@
 package io.grapevine.storage.sql;
 
-import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.machine.PrivateFiles;
 import java.io.IOException;
 import java.net.URL;
 import java.nio.channels.FileChannel;

@@ -1,6 +1,6 @@
 package io.grapevine.storage.sql;
 
-import io.grapevine.job.WellFormedText;
+import io.grapevine.job.data.WellFormedText;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -12,9 +12,9 @@
  * <h2>Adding a table</h2>
  *
  * <p>Until the first release, change {@code
- * src/main/resources/io/grapevine/storage/migration/V1__schema.sql}. After it, add {@code V<next
- * number>__<what>.sql} there. Write SQL that both databases accept. Where they differ, use the
- * placeholders of {@link io.grapevine.storage.sql.Dialect}: {@code ${bytes}} is the type of a
+ * src/peer/src/main/resources/io/grapevine/storage/migration/V1__schema.sql}. After it, add {@code
+ * V<next number>__<what>.sql} there. Write SQL that both databases accept. Where they differ, use
+ * the placeholders of {@link io.grapevine.storage.sql.Dialect}: {@code ${bytes}} is the type of a
  * binary column, {@code ${clustered}} ends a table whose rows are small and are found by their
  * primary key. Never change a migration that was released: Flyway keeps its checksum in every
  * database and refuses a database that differs. Times are whole numbers, of nanoseconds since 1970

@@ -1,9 +1,9 @@
 package io.grapevine.work.echo;
 
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.DurationText;
-import io.grapevine.job.JsonText;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.DurationText;
+import io.grapevine.job.data.JsonText;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;

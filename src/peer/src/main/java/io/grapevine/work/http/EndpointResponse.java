@@ -1,7 +1,7 @@
 package io.grapevine.work.http;
 
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.grapevine.work.http;
 
-import io.grapevine.job.Readiness;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;

@@ -1,7 +1,7 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.work.ChannelHandler;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -29,11 +29,11 @@ final class AttemptChannels {
   private record Open(ChannelHandler handler, Future<?> task) {}
 
   private final Map<String, ChannelHandler> handlers = new HashMap<>();
-  private final Map<Channel, Open> open = new HashMap<>();
+  private final Map<JobChannel, Open> open = new HashMap<>();
   private boolean isEnded;
 
   synchronized void offer(String kind, ChannelHandler handler) {
-    if (kind.contains("/") || !Channel.NAME.matcher(kind).matches()) {
+    if (kind.contains("/") || !JobChannel.NAME.matcher(kind).matches()) {
       throw new IllegalArgumentException("not a kind of channel: " + kind);
     }
     handlers.put(kind, handler);
@@ -41,7 +41,7 @@ final class AttemptChannels {
   }
 
   /** Runs the handler of a channel, and waits for it. */
-  void serve(Channel channel) throws IOException {
+  void serve(JobChannel channel) throws IOException {
     try {
       start(channel).get();
     } catch (InterruptedException stopping) {
@@ -60,7 +60,7 @@ final class AttemptChannels {
     }
   }
 
-  private synchronized Future<?> start(Channel channel)
+  private synchronized Future<?> start(JobChannel channel)
       throws ChannelException, InterruptedException {
     long deadline = System.nanoTime() + OFFER_WAIT_NANOS;
     while (!isEnded && !handlers.containsKey(channel.kind()) && deadline - System.nanoTime() > 0) {
@@ -87,7 +87,7 @@ final class AttemptChannels {
     return task;
   }
 
-  private synchronized void remove(Channel channel) {
+  private synchronized void remove(JobChannel channel) {
     open.remove(channel);
   }
 
@@ -97,14 +97,14 @@ final class AttemptChannels {
     handlers.clear();
     notifyAll();
     for (var entry : open.entrySet()) {
-      Channel channel = entry.getKey();
+      JobChannel channel = entry.getKey();
       long millis = entry.getValue().handler().linger().toMillis();
       CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS)
           .execute(() -> abort(channel));
     }
   }
 
-  private synchronized void abort(Channel channel) {
+  private synchronized void abort(JobChannel channel) {
     Open left = open.get(channel);
     if (left != null) {
       channel.close();

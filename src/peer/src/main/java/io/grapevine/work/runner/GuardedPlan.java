@@ -2,9 +2,9 @@ package io.grapevine.work.runner;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.WorkHandler;
 import java.util.List;

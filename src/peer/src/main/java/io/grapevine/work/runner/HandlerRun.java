@@ -1,13 +1,13 @@
 package io.grapevine.work.runner;
 
 import io.grapevine.coordination.JobRunner.RunListener;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Progress;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.IOException;

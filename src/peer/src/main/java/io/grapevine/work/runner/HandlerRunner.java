@@ -1,21 +1,21 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.JobChannels;
 import io.grapevine.coordination.JobRunner;
-import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.Pause;
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.coordination.channel.JobChannels;
+import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.Readiness;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.Usage;
-import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Variant;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
@@ -175,7 +175,7 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
 
   /** Requesters choose the ids of their jobs, so the id alone does not say whose run it is. */
   @Override
-  public void serve(PeerId requester, AttemptId attempt, Channel channel) throws IOException {
+  public void serve(PeerId requester, AttemptId attempt, JobChannel channel) throws IOException {
     runs.values().stream()
         .filter(run -> run.assignment().requester().equals(requester))
         .filter(run -> run.assignment().attempt().equals(attempt))

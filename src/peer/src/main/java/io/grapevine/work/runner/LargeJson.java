@@ -2,8 +2,8 @@ package io.grapevine.work.runner;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.job.Bytes;
-import io.grapevine.job.JsonText;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.JsonText;
 import java.io.Writer;
 import java.util.Set;
 import java.util.function.Function;

@@ -1,14 +1,14 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BatchItem;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.TraceParent;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.work.ChannelHandler;

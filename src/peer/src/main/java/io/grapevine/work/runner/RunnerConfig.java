@@ -1,6 +1,6 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.ShareFormat;
 import java.nio.file.Path;
 import java.time.Duration;

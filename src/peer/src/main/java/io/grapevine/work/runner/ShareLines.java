@@ -1,10 +1,10 @@
 package io.grapevine.work.runner;
 
 import io.grapevine.coordination.JobRunner.RunListener;
-import io.grapevine.coordination.Spool;
-import io.grapevine.job.Bytes;
-import io.grapevine.job.ItemResult;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.data.Bytes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;

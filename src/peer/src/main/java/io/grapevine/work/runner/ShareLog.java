@@ -2,9 +2,9 @@ package io.grapevine.work.runner;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.coordination.PrivateFiles;
-import io.grapevine.job.ItemResult;
+import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.batch.ItemResult;
 import io.grapevine.worker.Assignment;
 import java.io.File;
 import java.io.FileInputStream;

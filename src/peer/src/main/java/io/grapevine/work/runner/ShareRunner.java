@@ -1,13 +1,13 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.BatchItem;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.ItemResult;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;

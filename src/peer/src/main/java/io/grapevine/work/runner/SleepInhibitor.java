@@ -1,6 +1,6 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.JobEvent;
-import io.grapevine.job.ReservationId;
+import io.grapevine.job.selection.ReservationId;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.JobSamples;

@@ -1,8 +1,8 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.machine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.MachineLoad.Ticks;
+import io.grapevine.coordination.machine.MachineLoad.Ticks;
 import org.junit.jupiter.api.Test;
 
 class MachineLoadTest {

@@ -1,4 +1,4 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.machine;
 
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,9 +1,9 @@
-package io.grapevine.coordination;
+package io.grapevine.coordination.machine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.Bytes;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.testing.JobSamples;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -2,9 +2,9 @@ package io.grapevine.coordination.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Announcement;
-import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package io.grapevine.coordination.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.CoordinationListener;
-import io.grapevine.coordination.CoordinationListener.Dropped;
+import io.grapevine.coordination.monitoring.CoordinationListener;
+import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.job.Announcement;
-import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.NoArchive;
 import java.time.Duration;

@@ -5,7 +5,7 @@ import static io.grapevine.testing.CoordinationSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.MonotonicClock;
+import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.job.Job;
 import io.grapevine.scheduler.SchedulerEffect;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.OutcomeEnvelope;
+import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.libp2p.identity.KeyPair;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.job.Digest;
-import io.grapevine.libp2p.gossip.GossipConfig;
+import io.grapevine.job.data.Digest;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.host.DialException;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.Stream;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.job.Announcement;
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.message.Variant;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.fuzz.TestKeys;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.PeerRecord;

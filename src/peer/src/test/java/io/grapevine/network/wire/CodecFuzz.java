@@ -1,9 +1,9 @@
 package io.grapevine.network.wire;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.job.Bid;
-import io.grapevine.job.Bytes;
-import io.grapevine.job.OutcomeEnvelope;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.Bid;
+import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.DecoderFuzz;
 import io.grapevine.libp2p.fuzz.FuzzTarget;

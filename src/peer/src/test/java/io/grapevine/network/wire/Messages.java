@@ -1,7 +1,7 @@
 package io.grapevine.network.wire;
 
 import io.grapevine.job.Outcome;
-import io.grapevine.job.OutcomeEnvelope;
+import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.libp2p.identity.KeyPair;
 import java.util.List;
 

@@ -2,9 +2,9 @@ package io.grapevine.network.wire;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.testing.Randomised;

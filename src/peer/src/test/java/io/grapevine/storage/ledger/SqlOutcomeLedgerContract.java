@@ -10,10 +10,10 @@ import static io.grapevine.testing.CoordinationSamples.refused;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.job.Bytes;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.OutcomeEnvelope;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.LedgerStats;
 import io.grapevine.ledger.OutcomeLedger;

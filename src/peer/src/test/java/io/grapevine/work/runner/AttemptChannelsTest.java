@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.ReservationId;
+import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.HostBuilder;
 import io.grapevine.libp2p.host.ProtocolBinding;
@@ -122,7 +122,7 @@ class AttemptChannelsTest {
           }
         });
 
-    try (Channel unread = open("test/flood")) {
+    try (JobChannel unread = open("test/flood")) {
       Thread thread = writer.get();
       await().atMost(LONG).until(() -> thread.getState() != Thread.State.RUNNABLE);
       assertThat(echo("beside")).isEqualTo("beside");
@@ -145,7 +145,7 @@ class AttemptChannelsTest {
           }
         });
 
-    try (Channel channel = open("test")) {
+    try (JobChannel channel = open("test")) {
       endOfJob.countDown();
 
       assertThatIOException().isThrownBy(() -> channel.input().read());
@@ -157,7 +157,7 @@ class AttemptChannelsTest {
   void workerThatIsGoneBreaksTheChannel() throws Exception {
     runDirectly(ECHO);
 
-    try (Channel channel = open("test")) {
+    try (JobChannel channel = open("test")) {
       worker.close();
 
       assertThatIOException().isThrownBy(() -> channel.input().read());
@@ -261,12 +261,12 @@ class AttemptChannelsTest {
     return new ChannelStreams(host, (_, _, _) -> {});
   }
 
-  private Channel open(String name) throws IOException {
+  private JobChannel open(String name) throws IOException {
     return channels.open(worker.peerId(), ATTEMPT, name);
   }
 
   private String echo(String text) throws IOException {
-    try (Channel channel = open("test")) {
+    try (JobChannel channel = open("test")) {
       channel.output().write(text.getBytes(UTF_8));
       channel.closeWrite();
       return new String(channel.input().readAllBytes(), UTF_8);

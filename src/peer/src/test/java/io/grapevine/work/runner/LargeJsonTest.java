@@ -3,8 +3,8 @@ package io.grapevine.work.runner;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
+import io.grapevine.job.data.Bytes;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;

@@ -6,14 +6,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.job.BatchItem;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
-import io.grapevine.job.ItemResult;
 import io.grapevine.job.Progress;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.Usage;
+import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.JobContext;

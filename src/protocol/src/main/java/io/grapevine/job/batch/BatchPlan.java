@@ -1,5 +1,6 @@
-package io.grapevine.job;
+package io.grapevine.job.batch;
 
+import io.grapevine.job.BatchItem;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,8 @@
-package io.grapevine.job;
+package io.grapevine.job.batch;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.job.Content;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;

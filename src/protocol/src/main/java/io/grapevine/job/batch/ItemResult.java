@@ -1,8 +1,15 @@
-package io.grapevine.job;
+package io.grapevine.job.batch;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.job.BatchItem;
+import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.JsonText;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;

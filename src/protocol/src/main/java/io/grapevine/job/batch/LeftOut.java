@@ -1,4 +1,4 @@
-package io.grapevine.job;
+package io.grapevine.job.batch;
 
 import java.util.regex.Pattern;
 

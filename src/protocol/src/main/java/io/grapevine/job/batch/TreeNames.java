@@ -1,7 +1,11 @@
-package io.grapevine.job;
+package io.grapevine.job.batch;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.job.Content;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.JsonText;
 import java.io.Writer;
 import java.util.LinkedHashMap;
 import java.util.Map;

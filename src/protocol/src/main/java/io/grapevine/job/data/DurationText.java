@@ -1,4 +1,4 @@
-package io.grapevine.job;
+package io.grapevine.job.data;
 
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;

@@ -1,4 +1,4 @@
-package io.grapevine.job;
+package io.grapevine.job.data;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 

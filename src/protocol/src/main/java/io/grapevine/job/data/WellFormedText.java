@@ -1,4 +1,4 @@
-package io.grapevine.job;
+package io.grapevine.job.data;
 
 /**
  * Removes from texts what UTF-8 or PostgreSQL cannot represent: unpaired surrogates and NUL

@@ -1,5 +1,8 @@
-package io.grapevine.job;
+package io.grapevine.job.message;
 
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Load;
+import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package io.grapevine.job;
+package io.grapevine.job.message;
 
 /** Why a worker declines an award. */
 public enum DeclineReason {

@@ -1,5 +1,10 @@
-package io.grapevine.job;
+package io.grapevine.job.message;
 
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.Collections;

@@ -1,5 +1,7 @@
-package io.grapevine.job;
+package io.grapevine.job.message;
 
+import io.grapevine.job.Outcome;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
 

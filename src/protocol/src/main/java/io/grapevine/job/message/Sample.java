@@ -1,4 +1,4 @@
-package io.grapevine.job;
+package io.grapevine.job.message;
 
 import io.grapevine.libp2p.peer.PeerId;
 

@@ -1,5 +1,6 @@
-package io.grapevine.job;
+package io.grapevine.job.message;
 
+import io.grapevine.job.WorkType;
 import java.time.Duration;
 
 /**

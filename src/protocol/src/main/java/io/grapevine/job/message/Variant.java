@@ -1,5 +1,7 @@
-package io.grapevine.job;
+package io.grapevine.job.message;
 
+import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.Attributes;
 import java.util.regex.Pattern;
 
 /**

@@ -1,4 +1,4 @@
-package io.grapevine.job;
+package io.grapevine.job.selection;
 
 import java.util.Collections;
 import java.util.Map;

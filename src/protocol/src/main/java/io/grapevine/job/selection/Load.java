@@ -1,4 +1,4 @@
-package io.grapevine.job;
+package io.grapevine.job.selection;
 
 /**
  * The load of a worker, by its own account.

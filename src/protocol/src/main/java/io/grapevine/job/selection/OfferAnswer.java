@@ -1,5 +1,6 @@
-package io.grapevine.job;
+package io.grapevine.job.selection;
 
+import io.grapevine.job.message.Bid;
 import java.time.Instant;
 
 /**

@@ -1,5 +1,7 @@
-package io.grapevine.job;
+package io.grapevine.job.selection;
 
+import io.grapevine.job.Refusal;
+import io.grapevine.job.message.Variant;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

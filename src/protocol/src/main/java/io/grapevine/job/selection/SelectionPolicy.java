@@ -1,4 +1,4 @@
-package io.grapevine.job;
+package io.grapevine.job.selection;
 
 /** How a worker is chosen from those that bid. */
 public enum SelectionPolicy {

@@ -1,4 +1,4 @@
-package io.grapevine.job;
+package io.grapevine.job.selection;
 
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;

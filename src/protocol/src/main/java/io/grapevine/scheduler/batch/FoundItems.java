@@ -3,10 +3,10 @@ package io.grapevine.scheduler.batch;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.job.BatchItem;
-import io.grapevine.job.BatchPlan;
-import io.grapevine.job.BatchPlan.Further;
-import io.grapevine.job.ItemResult;
-import io.grapevine.job.LeftOut;
+import io.grapevine.job.batch.BatchPlan;
+import io.grapevine.job.batch.BatchPlan.Further;
+import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.batch.LeftOut;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -3,10 +3,10 @@ package io.grapevine.scheduler.batch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.BatchItem;
-import io.grapevine.job.BatchPlan;
-import io.grapevine.job.Bytes;
-import io.grapevine.job.JsonText;
-import io.grapevine.job.LeftOut;
+import io.grapevine.job.batch.BatchPlan;
+import io.grapevine.job.batch.LeftOut;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.JsonText;
 import java.util.AbstractList;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.grapevine.scheduler.batch;
 
 import io.grapevine.job.BatchItem;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.data.Bytes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.grapevine.scheduler.batch;
 
-import io.grapevine.job.LeftOut;
+import io.grapevine.job.batch.LeftOut;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;

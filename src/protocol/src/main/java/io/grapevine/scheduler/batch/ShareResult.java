@@ -2,10 +2,10 @@ package io.grapevine.scheduler.batch;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.BatchItem;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Failure;
-import io.grapevine.job.ItemResult;
 import io.grapevine.job.JobId;
+import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,4 +1,4 @@
-package io.grapevine.scheduler;
+package io.grapevine.scheduler.queue;
 
 import io.grapevine.job.JobId;
 import io.grapevine.job.Kind;

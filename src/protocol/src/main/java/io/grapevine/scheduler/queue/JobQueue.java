@@ -1,4 +1,4 @@
-package io.grapevine.scheduler;
+package io.grapevine.scheduler.queue;
 
 import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;

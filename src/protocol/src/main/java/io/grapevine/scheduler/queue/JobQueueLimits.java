@@ -1,4 +1,4 @@
-package io.grapevine.scheduler;
+package io.grapevine.scheduler.queue;
 
 import java.time.Duration;
 

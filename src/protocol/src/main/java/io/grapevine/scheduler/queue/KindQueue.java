@@ -1,4 +1,4 @@
-package io.grapevine.scheduler;
+package io.grapevine.scheduler.queue;
 
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
@@ -8,7 +8,7 @@ import java.util.Set;
 /**
  * Identifies one FIFO sub-queue of the {@link FairQueue}: the waiting jobs of one kind that exactly
  * the same workers may run. If the first job of such a queue cannot start, none behind it can. So
- * the {@link Dispatcher} looks at the head of each queue only, and a job that no worker accepts
+ * the {@code Dispatcher} looks at the head of each queue only, and a job that no worker accepts
  * blocks no job that is different.
  *
  * @param workers the only workers that may run these jobs; empty for any

@@ -1,9 +1,13 @@
-package io.grapevine.job;
+package io.grapevine.job.batch;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
+import io.grapevine.job.Content;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Digest;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -1,4 +1,4 @@
-package io.grapevine.job;
+package io.grapevine.job.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

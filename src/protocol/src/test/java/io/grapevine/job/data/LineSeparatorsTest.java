@@ -1,4 +1,4 @@
-package io.grapevine.job;
+package io.grapevine.job.data;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,4 +1,4 @@
-package io.grapevine.job;
+package io.grapevine.job.message;
 
 import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -5,11 +5,11 @@ import static io.grapevine.testing.JobSamples.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.BatchItem;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.ItemResult;
+import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.data.Bytes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

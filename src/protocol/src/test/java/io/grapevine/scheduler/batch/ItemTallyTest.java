@@ -8,12 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.BatchItem;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.ItemResult;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package io.grapevine.scheduler;
+package io.grapevine.scheduler.queue;
 
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,10 +1,10 @@
 package io.grapevine.run.api;
 
 import io.grapevine.coordination.Caller;
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobChannels;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.job.Job;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;
@@ -45,11 +45,11 @@ final class ChannelController {
   private static final Duration START_WAIT = Duration.ofSeconds(10);
 
   private final CoordinationService service;
-  private final JobWatches watches;
+  private final RequestWatches watches;
   private final JobChannels channels;
   private final Semaphore sockets = new Semaphore(OPEN_MAX);
 
-  ChannelController(CoordinationService service, JobWatches watches, JobChannels channels) {
+  ChannelController(CoordinationService service, RequestWatches watches, JobChannels channels) {
     this.watches = watches;
     this.service = service;
     this.channels = channels;
@@ -63,7 +63,7 @@ final class ChannelController {
       HttpServletRequest request,
       HttpServletResponse response)
       throws IOException, InterruptedException {
-    if (!Channel.NAME.matcher(name).matches()) {
+    if (!JobChannel.NAME.matcher(name).matches()) {
       throw Parameters.wrong("name", "must be a kind and an optional argument, as in port/6006");
     }
     JobWatch watch = watches.open(Parameters.jobId(id));
@@ -93,7 +93,7 @@ final class ChannelController {
           sockets.release();
         };
     try {
-      Channel channel = watch.open(channels, attempt, name);
+      JobChannel channel = watch.open(channels, attempt, name);
       return new ChannelSocket(
           channel,
           broken -> watch.isAborted() ? JobWatch.stopping() : explain(attempt, broken),

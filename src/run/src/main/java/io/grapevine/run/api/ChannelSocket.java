@@ -1,7 +1,7 @@
 package io.grapevine.run.api;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.rest.problem.ProblemException;
 import jakarta.websocket.CloseReason;
 import jakarta.websocket.Endpoint;
@@ -44,7 +44,7 @@ final class ChannelSocket extends Endpoint implements FrameDecoder.Listener {
     void run() throws IOException;
   }
 
-  private final Channel channel;
+  private final JobChannel channel;
   private final Function<IOException, ProblemException> explain;
   private final Runnable onEnd;
   private final Lock sending = new ReentrantLock();
@@ -57,7 +57,8 @@ final class ChannelSocket extends Endpoint implements FrameDecoder.Listener {
    * @param explain tells the client why the channel broke
    * @param onEnd is called once
    */
-  ChannelSocket(Channel channel, Function<IOException, ProblemException> explain, Runnable onEnd) {
+  ChannelSocket(
+      JobChannel channel, Function<IOException, ProblemException> explain, Runnable onEnd) {
     this.channel = channel;
     this.explain = explain;
     this.onEnd = onEnd;

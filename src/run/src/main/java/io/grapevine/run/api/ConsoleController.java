@@ -3,9 +3,9 @@ package io.grapevine.run.api;
 import static org.springframework.http.MediaType.APPLICATION_OCTET_STREAM_VALUE;
 
 import io.grapevine.coordination.Caller;
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
-import io.grapevine.coordination.JobChannels;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.job.Job;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.Parameters;
@@ -49,13 +49,13 @@ final class ConsoleController {
   /** An offset in the name of a channel has at most 18 digits. */
   private static final long OFFSET_LIMIT = 1L << 59;
 
-  private final JobWatches watches;
+  private final RequestWatches watches;
   private final JobChannels channels;
   private final Trees trees;
   private final Semaphore streams;
 
   ConsoleController(
-      JobWatches watches, JobChannels channels, Trees trees, RestProperties properties) {
+      RequestWatches watches, JobChannels channels, Trees trees, RestProperties properties) {
     this.watches = watches;
     this.channels = channels;
     this.trees = trees;
@@ -149,7 +149,7 @@ final class ConsoleController {
       } else if (attempt != null && number != 0 && number != attempt.id().number()) {
         throw closed("The command has started again. Send its input from the beginning.");
       } else if (attempt != null) {
-        try (Channel channel = watch.open(channels, attempt, RunInput.CHANNEL)) {
+        try (JobChannel channel = watch.open(channels, attempt, RunInput.CHANNEL)) {
           number = attempt.id().number();
           input.sendOver(channel);
           return number;
@@ -178,7 +178,7 @@ final class ConsoleController {
     }
 
     /** Skips the bytes that the worker has, so it can be repeated. */
-    void sendOver(Channel channel) throws IOException {
+    void sendOver(JobChannel channel) throws IOException {
       DataInputStream confirmations = new DataInputStream(channel.input());
       long confirmed = confirmations.readLong();
       offset = offset == APPEND ? confirmed : offset;

@@ -1,8 +1,8 @@
 package io.grapevine.run.api;
 
-import io.grapevine.coordination.Channel;
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobChannels;
+import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -32,7 +32,7 @@ final class JobWatch implements AutoCloseable {
   private static final Executor AFTER_LAST_WORDS =
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread);
 
-  private record Guarded(AttemptId attempt, Channel channel) {}
+  private record Guarded(AttemptId attempt, JobChannel channel) {}
 
   private final CoordinationService service;
   private final JobId id;
@@ -60,8 +60,8 @@ final class JobWatch implements AutoCloseable {
    * Opens a channel, which is closed when its attempt is given up while this watch is open. A
    * worker that has fallen silent cannot end the channel itself.
    */
-  Channel open(JobChannels channels, Job.Attempt attempt, String name) throws IOException {
-    Channel channel = channels.open(attempt.worker(), attempt.id(), name);
+  JobChannel open(JobChannels channels, Job.Attempt attempt, String name) throws IOException {
+    JobChannel channel = channels.open(attempt.worker(), attempt.id(), name);
     guarded = new Guarded(attempt.id(), channel);
     if (isAborted) {
       channel.close();

@@ -3,12 +3,12 @@ package io.grapevine.run.api;
 import static java.util.Objects.requireNonNull;
 import static org.springframework.http.MediaType.APPLICATION_OCTET_STREAM_VALUE;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.JobChannels;
+import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Job;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.access.Access;
@@ -160,7 +160,7 @@ final class OutputResponse {
   /** False if the worker did not send all. */
   private boolean sendLive(Job.Attempt current) throws IOException {
     boolean isReading = true;
-    try (Channel channel = watch.open(channels, current, position.channel(follows))) {
+    try (JobChannel channel = watch.open(channels, current, position.channel(follows))) {
       InputStream in = channel.input();
       if (follows) {
         begin();

@@ -11,13 +11,13 @@ import org.springframework.context.SmartLifecycle;
  * Opens the watches of calls that last as long as a job, and ends them when the peer stops. The web
  * server would otherwise wait for these calls, whose clients can continue after the restart.
  */
-final class JobWatches implements SmartLifecycle {
+final class RequestWatches implements SmartLifecycle {
   private final CoordinationService service;
   private final Set<JobWatch> open = ConcurrentHashMap.newKeySet();
   private volatile boolean isRunning;
   private volatile boolean hasStopped;
 
-  JobWatches(CoordinationService service) {
+  RequestWatches(CoordinationService service) {
     this.service = service;
   }
 

@@ -15,7 +15,7 @@ import org.springframework.context.annotation.Import;
   ChannelController.class,
   ConsoleController.class,
   FileRulesController.class,
-  JobWatches.class,
+  RequestWatches.class,
   LendingController.class,
   RetryController.class,
   WorkspaceController.class,

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * #standBy stands by}, which costs far less than a second Java. Windows has no such shell, and ends
  * a command with its window. There the process starts once a run has lasted some seconds.
  */
-final class Collector {
+final class BackgroundCollector {
   /** The first argument of that process. */
   static final String WORD = "--collect";
 
@@ -64,7 +64,7 @@ final class Collector {
   private final PeerClient peer;
   private final Runs runs;
 
-  Collector(Terminal terminal, PeerClient peer) {
+  BackgroundCollector(Terminal terminal, PeerClient peer) {
     this.terminal = terminal;
     this.peer = peer;
     runs = new Runs(terminal);

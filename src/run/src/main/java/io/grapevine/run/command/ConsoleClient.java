@@ -4,7 +4,7 @@ import io.grapevine.cli.client.ChannelClient;
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.run.console.OutputCursor;
 import io.grapevine.run.console.OutputRecord;
 import io.grapevine.run.console.RunInput;
@@ -78,7 +78,7 @@ final class ConsoleClient {
     int served;
     do {
       served = attempt();
-      try (Channel channel = new ChannelClient(peer).open(job, RunInput.CHANNEL)) {
+      try (JobChannel channel = new ChannelClient(peer).open(job, RunInput.CHANNEL)) {
         input.send(channel);
       } catch (InputSender.InputLostException lost) {
         peer.call("POST", path("/cancel?signal=NONE"));

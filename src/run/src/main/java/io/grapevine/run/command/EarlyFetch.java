@@ -4,7 +4,7 @@ import io.grapevine.cli.client.ChannelClient;
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Terminal;
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.run.folder.Conflict;
@@ -25,7 +25,7 @@ import java.util.Optional;
 final class EarlyFetch implements Closeable {
   private final RunRecord run;
   private final String job;
-  private final Channel channel;
+  private final JobChannel channel;
   private final RunFiles files;
   private final Folder folder;
   private final Tree sent;
@@ -35,7 +35,7 @@ final class EarlyFetch implements Closeable {
   private boolean isComplete;
 
   private EarlyFetch(
-      RunFiles files, RunRecord run, String job, Channel channel, TransferProgress progress)
+      RunFiles files, RunRecord run, String job, JobChannel channel, TransferProgress progress)
       throws IOException {
     this.files = files;
     this.run = run;
@@ -54,7 +54,7 @@ final class EarlyFetch implements Closeable {
   static EarlyFetch open(
       Terminal terminal, PeerClient peer, RunRecord run, String job, TransferProgress progress)
       throws IOException {
-    Channel channel = new ChannelClient(peer).open(job, SnapshotClient.CHANNEL);
+    JobChannel channel = new ChannelClient(peer).open(job, SnapshotClient.CHANNEL);
     try {
       return new EarlyFetch(new RunFiles(terminal, peer, run), run, job, channel, progress);
     } catch (IOException | RuntimeException failed) {

@@ -6,15 +6,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** One {@code --port}: a port on the loopback of this machine, and the port of the run. */
-record PortMapping(int local, int remote) {
+record ForwardedPort(int local, int remote) {
   /** As in the schema of the payload. */
   private static final int MAX = 32;
 
-  static List<PortMapping> of(Arguments arguments) throws UsageException {
-    List<PortMapping> all = new ArrayList<>();
+  static List<ForwardedPort> of(Arguments arguments) throws UsageException {
+    List<ForwardedPort> all = new ArrayList<>();
     for (String text : arguments.all(RunOption.PORT)) {
       String[] parts = text.split(":", 2);
-      PortMapping one = new PortMapping(port(parts[0]), port(parts[parts.length - 1]));
+      ForwardedPort one = new ForwardedPort(port(parts[0]), port(parts[parts.length - 1]));
       if (all.stream().anyMatch(other -> other.local == one.local && !other.equals(one))) {
         throw new UsageException(
             "--port names localhost:%d twice. Give each its own port.".formatted(one.local));

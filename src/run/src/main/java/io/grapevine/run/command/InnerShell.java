@@ -5,7 +5,7 @@ import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.Terminal;
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.job.StopSignal;
 import io.grapevine.run.terminal.ShellMessage;
 import io.grapevine.run.terminal.ShellMessage.Kind;
@@ -21,19 +21,19 @@ import java.util.Arrays;
  * A shell inside a run that goes on, for {@code grapevine shell RUN}. No key reaches the run's own
  * command, and leaving the shell leaves the run as it is.
  */
-final class InnerShell implements KeyFilter.Target {
+final class InnerShell implements KeystrokeFilter.Target {
   private static final byte[] CTRL_D = {4};
   private static final long END_OF_INPUT_MILLIS = 1000;
   private static final long RETRY_MILLIS = 500;
   private static final int TRIES_MAX = 20;
 
   private final Terminal terminal;
-  private final Channel channel;
+  private final JobChannel channel;
   private final RawTerminal raw;
   private final TypedKeys keys = new TypedKeys();
   private volatile boolean hasLeft;
 
-  private InnerShell(Terminal terminal, Channel channel) {
+  private InnerShell(Terminal terminal, JobChannel channel) {
     this.terminal = terminal;
     this.channel = channel;
     this.raw = new RawTerminal(terminal);
@@ -48,7 +48,7 @@ final class InnerShell implements KeyFilter.Target {
     } else if (run.id.isEmpty()) {
       throw new CommandException(run + " has not begun. See: grapevine jobs");
     }
-    try (Channel channel = open(terminal, peer, run)) {
+    try (JobChannel channel = open(terminal, peer, run)) {
       InnerShell shell = new InnerShell(terminal, channel);
       try {
         return shell.converse();
@@ -64,7 +64,7 @@ final class InnerShell implements KeyFilter.Target {
   }
 
   /** A run that was started a moment ago may not be ready yet. */
-  private static Channel open(Terminal terminal, PeerClient peer, RunRecord run)
+  private static JobChannel open(Terminal terminal, PeerClient peer, RunRecord run)
       throws IOException {
     String type = terminal.variable("TERM").filter(ShellMessage::isTerminalType).orElse("dumb");
     String name = "shell/" + LocalTerminal.get().size().orElse(WindowSize.DEFAULT) + "/" + type;
@@ -84,7 +84,8 @@ final class InnerShell implements KeyFilter.Target {
     try (raw) {
       boolean hasKeys = LocalTerminal.isTerminal(terminal, LocalTerminal.INPUT);
       if (hasKeys) {
-        var listener = new RawTerminal.Listener(new KeyFilter(this), this::resize, this::leave);
+        var listener =
+            new RawTerminal.Listener(new KeystrokeFilter(this), this::resize, this::leave);
         raw.start(listener, () -> false);
       }
       Thread.ofPlatform().daemon().start(() -> type(hasKeys ? keys : terminal.in()));

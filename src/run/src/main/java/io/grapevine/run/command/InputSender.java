@@ -1,7 +1,7 @@
 package io.grapevine.run.command;
 
 import io.grapevine.cli.client.CommandException;
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.run.console.RunInput;
 import java.io.IOException;
 import java.io.InputStream;
@@ -66,7 +66,7 @@ final class InputSender {
   }
 
   /** Returns when the worker has confirmed the end of the input. */
-  void send(Channel channel) throws IOException {
+  void send(JobChannel channel) throws IOException {
     InputStream confirmations = channel.input();
     long start = readOffset(confirmations);
     begin(start);
@@ -121,7 +121,7 @@ final class InputSender {
     notifyAll();
   }
 
-  private void write(Channel channel, long start) {
+  private void write(JobChannel channel, long start) {
     try {
       long offset = start;
       for (var piece = awaitPiece(offset); piece != null; piece = awaitPiece(offset)) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Ctrl+C goes to the remote command as SIGINT, a second one as SIGTERM, and a third as SIGKILL.
  * Ctrl+\ does the same, but begins with SIGQUIT. This process keeps showing the output and brings
  * the files back. After the third, and after any other signal that ends this process, it waits a
- * few seconds and leaves the rest to the {@link Collector}.
+ * few seconds and leaves the rest to the {@link BackgroundCollector}.
  *
  * <p>However this process ends, its caller learns the number of a run that may exist. The number is
  * printed before any waiting, since a caller's SIGKILL often follows its SIGTERM closely.
@@ -109,7 +109,7 @@ final class Interrupts implements Closeable {
       if (over.await(EXIT_SECONDS, TimeUnit.SECONDS)) {
         return;
       } else if (isNoted) {
-        new Collector(terminal, peer).ensure();
+        new BackgroundCollector(terminal, peer).ensure();
         status.say(run + " is being cancelled in the background. See: grapevine jobs");
         return;
       }

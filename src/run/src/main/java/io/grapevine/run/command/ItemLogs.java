@@ -5,7 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.StandardStream;
 import java.io.BufferedOutputStream;

@@ -13,7 +13,7 @@ import java.io.ByteArrayOutputStream;
  * in every mode, at the beginning of a line: {@code ~.} leaves, {@code ~ Ctrl+Z} suspends, and
  * {@code ~~} is one tilde. For one thread.
  */
-final class KeyFilter {
+final class KeystrokeFilter {
   static final byte CTRL_C = 3;
   private static final byte CTRL_Z = 26;
   private static final byte ESCAPE = '~';
@@ -55,7 +55,7 @@ final class KeyFilter {
   private boolean hasTerminated;
   private boolean hasHinted;
 
-  KeyFilter(Target target) {
+  KeystrokeFilter(Target target) {
     this.target = target;
   }
 

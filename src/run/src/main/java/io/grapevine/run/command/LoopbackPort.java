@@ -29,7 +29,7 @@ final class LoopbackPort implements Closeable {
   /**
    * @throws CommandException if the port is taken on either address, or is not allowed
    */
-  static LoopbackPort bind(PortMapping mapping) throws CommandException {
+  static LoopbackPort bind(ForwardedPort mapping) throws CommandException {
     LoopbackPort port = new LoopbackPort();
     try {
       port.servers.add(listen(StandardProtocolFamily.INET, "127.0.0.1", mapping.local()));

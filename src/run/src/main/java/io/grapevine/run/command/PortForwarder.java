@@ -2,7 +2,7 @@ package io.grapevine.run.command;
 
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerException;
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.run.ports.NetworkId;
 import io.grapevine.run.ports.Tunnel;
 import java.io.Closeable;
@@ -35,20 +35,20 @@ final class PortForwarder implements Closeable {
   /** Opens a channel of the job by its name. */
   @FunctionalInterface
   interface Channels {
-    Channel open(String name) throws IOException;
+    JobChannel open(String name) throws IOException;
   }
 
   private final String job;
-  private final List<PortMapping> mappings;
+  private final List<ForwardedPort> mappings;
   private final Channels channels;
   private final Path lockFile;
   private final Consumer<String> warn;
   private final Semaphore connections = new Semaphore(CONNECTIONS_MAX);
 
   // All guarded by this.
-  private final Map<PortMapping, LoopbackPort> bound = new HashMap<>();
+  private final Map<ForwardedPort, LoopbackPort> bound = new HashMap<>();
   private @Nullable Closeable lock;
-  private @Nullable Channel control;
+  private @Nullable JobChannel control;
   private boolean isClosed;
 
   /**
@@ -56,7 +56,7 @@ final class PortForwarder implements Closeable {
    */
   PortForwarder(
       String job,
-      List<PortMapping> mappings,
+      List<ForwardedPort> mappings,
       Channels channels,
       Path lockFile,
       Consumer<String> warn) {
@@ -104,7 +104,7 @@ final class PortForwarder implements Closeable {
 
   /** Returns when the attempt has ended, or a port should be tried again. */
   private void followAttempt() throws IOException {
-    try (Channel channel = channels.open(Tunnel.KIND)) {
+    try (JobChannel channel = channels.open(Tunnel.KIND)) {
       synchronized (this) {
         control = channel;
       }
@@ -120,8 +120,8 @@ final class PortForwarder implements Closeable {
   }
 
   /** Returns whether all are bound now. */
-  private synchronized boolean bind(List<PortMapping> wanted) {
-    for (PortMapping mapping : wanted) {
+  private synchronized boolean bind(List<ForwardedPort> wanted) {
+    for (ForwardedPort mapping : wanted) {
       try {
         if (!isClosed && !bound.containsKey(mapping)) {
           LoopbackPort port = LoopbackPort.bind(mapping);
@@ -137,8 +137,8 @@ final class PortForwarder implements Closeable {
     return !isClosed && bound.keySet().containsAll(wanted);
   }
 
-  private synchronized void release(List<PortMapping> unwanted) {
-    for (PortMapping mapping : unwanted) {
+  private synchronized void release(List<ForwardedPort> unwanted) {
+    for (ForwardedPort mapping : unwanted) {
       LoopbackPort port = bound.remove(mapping);
       if (port != null) {
         port.close();
@@ -147,7 +147,7 @@ final class PortForwarder implements Closeable {
   }
 
   /** At the limit it waits, and so leaves further connections in the backlog of the port. */
-  private void accept(Socket socket, PortMapping mapping) {
+  private void accept(Socket socket, ForwardedPort mapping) {
     if (!connections.tryAcquire()) {
       warn.accept("a run has " + CONNECTIONS_MAX + " connections at most; further ones wait");
       connections.acquireUninterruptibly();
@@ -155,9 +155,9 @@ final class PortForwarder implements Closeable {
     Thread.ofVirtual().name("grapevine-port").start(() -> forward(socket, mapping));
   }
 
-  private void forward(Socket socket, PortMapping mapping) {
+  private void forward(Socket socket, ForwardedPort mapping) {
     boolean isOpen = false;
-    try (Channel channel = channels.open(Tunnel.KIND + "/" + mapping.remote())) {
+    try (JobChannel channel = channels.open(Tunnel.KIND + "/" + mapping.remote())) {
       isOpen = true;
       Tunnel.join(socket, channel);
     } catch (IOException | InterruptedException failed) {

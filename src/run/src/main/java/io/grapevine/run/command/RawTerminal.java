@@ -32,7 +32,7 @@ final class RawTerminal implements AutoCloseable {
   private static volatile boolean isLineOpen;
 
   /** What a raw terminal reports to. All calls come from one thread. */
-  record Listener(KeyFilter keys, Consumer<WindowSize> resized, Runnable hungUp) {}
+  record Listener(KeystrokeFilter keys, Consumer<WindowSize> resized, Runnable hungUp) {}
 
   private final Terminal terminal;
   private final LocalTerminal local = LocalTerminal.get();

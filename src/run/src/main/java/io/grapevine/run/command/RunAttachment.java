@@ -16,7 +16,8 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * The ports and the live files of a run, in a process that stays with it: its terminal, {@code logs
- * -f}, or the {@link Collector}. They last as long as the run, whether or not a terminal does.
+ * -f}, or the {@link BackgroundCollector}. They last as long as the run, whether or not a terminal
+ * does.
  */
 final class RunAttachment implements Closeable {
   /** A warning is said once, and a run cannot fill the terminal with them. */
@@ -49,9 +50,9 @@ final class RunAttachment implements Closeable {
     if (arguments.has(RunOption.AFTER)) {
       return; // The earlier run may have the same ports until it ends.
     }
-    for (PortMapping mapping : PortMapping.of(arguments)) {
+    for (ForwardedPort mapping : ForwardedPort.of(arguments)) {
       for (RunRecord other : new Runs(terminal).open(peer)) {
-        if (PortMapping.of(other.arguments()).stream()
+        if (ForwardedPort.of(other.arguments()).stream()
             .anyMatch(it -> it.local() == mapping.local())) {
           throw new CommandException(
               "localhost:%d leads to %s. %s".formatted(mapping.local(), other, mapping.remedy()));
@@ -64,7 +65,7 @@ final class RunAttachment implements Closeable {
   /** Such as "; localhost:6006 leads there; logs arrives as it is written", or nothing. */
   static String describe(RunRecord run) throws IOException {
     StringBuilder text = new StringBuilder();
-    PortMapping.of(run.arguments()).forEach(it -> text.append("; ").append(it.describe()));
+    ForwardedPort.of(run.arguments()).forEach(it -> text.append("; ").append(it.describe()));
     List<String> paths = run.arguments().all(RunOption.LIVE);
     if (!paths.isEmpty()) {
       text.append("; ").append(String.join(", ", paths));
@@ -82,7 +83,7 @@ final class RunAttachment implements Closeable {
       stop();
       start();
     }
-    int latest = JobResult.attempt(state);
+    int latest = SingleRunResult.attempt(state);
     if (latest > attempt && live != null) {
       live.moveTo(latest);
     }
@@ -92,7 +93,7 @@ final class RunAttachment implements Closeable {
   private void start() throws IOException {
     String id = run.id;
     job = id;
-    List<PortMapping> mappings = PortMapping.of(run.arguments());
+    List<ForwardedPort> mappings = ForwardedPort.of(run.arguments());
     if (!mappings.isEmpty()) {
       ChannelClient client = new ChannelClient(peer);
       ports =

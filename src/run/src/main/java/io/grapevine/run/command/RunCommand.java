@@ -113,7 +113,7 @@ enum RunCommand implements Command {
   public String word() {
     // The usage does not list a word that begins with two dashes.
     return switch (this) {
-      case COLLECT -> Collector.WORD;
+      case COLLECT -> BackgroundCollector.WORD;
       case UPLOAD -> "--upload";
       default -> name().toLowerCase(Locale.ROOT);
     };
@@ -154,7 +154,7 @@ enum RunCommand implements Command {
       case CLEAN -> status = new CleanCommand(terminal, peer).run(arguments);
       case LEND -> new LendCommand(terminal, peer).run(arguments);
       case TRUST -> new TrustCommand(terminal, peer).run(arguments);
-      case COLLECT -> new Collector(terminal, peer).run();
+      case COLLECT -> new BackgroundCollector(terminal, peer).run();
       case UPLOAD -> new UploadCommand(terminal, peer).run(arguments);
     }
     new Runs(terminal).expireUndoLogs(Instant.now());

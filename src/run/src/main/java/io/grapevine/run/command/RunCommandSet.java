@@ -8,7 +8,7 @@ import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.cli.commands.CommandSet;
 import io.grapevine.cli.commands.MemberCommands;
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.run.consent.ConsentFile;
 import io.grapevine.run.worker.SelfTest;
 import java.io.IOException;
@@ -117,7 +117,7 @@ public final class RunCommandSet implements CommandSet {
             .scheduleWithFixedDelay(() -> runs.expireUndoLogs(Instant.now()), 0, 1, TimeUnit.HOURS);
     try {
       PeerClient peer = new PeerClient(new Settings(settings, terminal.environment()));
-      new Collector(terminal, peer).ensure();
+      new BackgroundCollector(terminal, peer).ensure();
     } catch (IOException unreadable) {
       terminal.say(
           "Use grapevine fetch for the files of open runs. "

@@ -120,7 +120,7 @@ final class RunCommands {
                 ? "nothing to do"
                 : "it did not succeed. To try again: grapevine retry " + earlier.number));
     json.print(earlier);
-    new Collector(terminal, peer).ensure();
+    new BackgroundCollector(terminal, peer).ensure();
     return code;
   }
 
@@ -222,7 +222,7 @@ final class RunCommands {
   /** Starts a run, and follows it unless it is detached. Meanwhile it gets the signals. */
   private int start(RunRecord run, boolean isDetached, Start start) throws IOException {
     try (Interrupts interrupts = new Interrupts(terminal, peer, run, status);
-        var _ = new Collector(terminal, peer).standBy(run)) {
+        var _ = new BackgroundCollector(terminal, peer).standBy(run)) {
       run.isDetached = isDetached;
       submit(run, start);
       interrupts.announce();
@@ -337,7 +337,7 @@ final class RunCommands {
       JsonNode job = peer.call("GET", run.path());
       hasFiles = job.hasNonNull("result") || job.path("shares").asInt(0) > 0;
     }
-    try (var _ = new Collector(terminal, peer).standBy(run)) {
+    try (var _ = new BackgroundCollector(terminal, peer).standBy(run)) {
       if (hasFiles) {
         try (var _ = run.lock()) {
           run.exitCode = RunRecord.OPEN;
@@ -384,7 +384,7 @@ final class RunCommands {
       }
       json.print(run);
     }
-    new Collector(terminal, peer).ensure();
+    new BackgroundCollector(terminal, peer).ensure();
     return Command.DONE;
   }
 
@@ -393,7 +393,7 @@ final class RunCommands {
     RunWatch watch = lookAt(run);
     if (!run.isClosed() && watch.isRunning() && watch.problem().isEmpty()) {
       // The command has some seconds to end, and then its files come back.
-      try (var _ = new Collector(terminal, peer).standBy(run)) {
+      try (var _ = new BackgroundCollector(terminal, peer).standBy(run)) {
         int _ = new RunFollower(terminal, peer, run, RunFollower.Role.SILENT, status).follow();
       }
     } else if (run.isClosed()) {
@@ -436,7 +436,7 @@ final class RunCommands {
       terminal.out().println(row("" + run.number, started, command, state));
       json.print(run, state);
     }
-    new Collector(terminal, peer).ensure();
+    new BackgroundCollector(terminal, peer).ensure();
     return Command.DONE;
   }
 

@@ -9,7 +9,7 @@ import io.grapevine.run.folder.Listing;
 import io.grapevine.run.folder.Selection;
 import io.grapevine.run.git.GitCopies;
 import io.grapevine.run.git.GitException;
-import io.grapevine.run.git.LeftOut;
+import io.grapevine.run.git.UnsentPaths;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -42,7 +42,8 @@ final class RunGit {
     try {
       copies.putAll(
           new GitCopies(cache(terminal), terminal.environment(), withHistory)
-              .update(sources.project().real(), new LeftOut(leftOut, Selection::hasSecretName)));
+              .update(
+                  sources.project().real(), new UnsentPaths(leftOut, Selection::hasSecretName)));
     } catch (GitException failed) {
       obstacle = "git will not work there, because " + failed.getMessage();
     }

@@ -28,7 +28,7 @@ record RunJson(Terminal terminal, PeerClient peer) {
   /** Keeps the facts of a result whose files have been merged, for later lines. */
   static void saveResult(RunRecord run, JsonNode result, Outcome outcome) throws IOException {
     Map<String, Object> facts = new LinkedHashMap<>();
-    facts.put("exitCode", JobResult.exitCode(result));
+    facts.put("exitCode", SingleRunResult.exitCode(result));
     facts.put("machine", result.path("machine").asString(""));
     facts.put("seconds", result.path("seconds").asDouble(0));
     facts.put("outOfMemory", result.path("outOfMemory").asBoolean(false));

@@ -10,7 +10,7 @@ import io.grapevine.files.FileNames;
 import io.grapevine.files.ImpossibleNameException;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BatchItem;
-import io.grapevine.job.Bytes;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.FileRules;
 import io.grapevine.run.folder.Project;
@@ -109,7 +109,8 @@ final class RunRequest {
     }
     if (arguments.has(RunOption.PORT)) {
       needs.put(
-          "ports", PortMapping.of(arguments).stream().map(PortMapping::remote).distinct().toList());
+          "ports",
+          ForwardedPort.of(arguments).stream().map(ForwardedPort::remote).distinct().toList());
     }
   }
 

@@ -8,7 +8,7 @@ import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.job.StopSignal;
 import io.grapevine.run.terminal.TerminalMode;
 import io.grapevine.run.terminal.WindowSize;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Connects the terminal of this process with that of a run. Keys and output travel as the run's
  * input and output, so they outlast a lost connection. The size and the mode have channels.
  */
-final class RunTerminal implements KeyFilter.Target, AutoCloseable {
+final class RunTerminal implements KeystrokeFilter.Target, AutoCloseable {
   private static final byte CTRL_BACKSLASH = 28;
   private static final long MODE_SECONDS = 3;
   private static final long RETRY_MILLIS = 1000;
@@ -101,7 +101,7 @@ final class RunTerminal implements KeyFilter.Target, AutoCloseable {
   /** Takes the terminal, until this is closed or the output of the run is over. */
   void start(BooleanSupplier isOver) {
     resizer.start();
-    raw.start(new RawTerminal.Listener(new KeyFilter(this), this::resize, keys::end), isOver);
+    raw.start(new RawTerminal.Listener(new KeystrokeFilter(this), this::resize, keys::end), isOver);
   }
 
   /** Prepares for a new attempt, whose terminal has the size of the payload. */
@@ -144,7 +144,7 @@ final class RunTerminal implements KeyFilter.Target, AutoCloseable {
   }
 
   private String ask(String name) throws IOException {
-    try (Channel channel = channels.open(run.id, name)) {
+    try (JobChannel channel = channels.open(run.id, name)) {
       return new String(channel.input().readNBytes(32), US_ASCII);
     }
   }
@@ -165,7 +165,7 @@ final class RunTerminal implements KeyFilter.Target, AutoCloseable {
   public void send(byte[] typed) {
     hasTyped |= !new String(typed, US_ASCII).matches("[\r\n]*");
     byte last = typed[typed.length - 1];
-    if (endsWithInterrupt != (last == KeyFilter.CTRL_C || last == CTRL_BACKSLASH)) {
+    if (endsWithInterrupt != (last == KeystrokeFilter.CTRL_C || last == CTRL_BACKSLASH)) {
       endsWithInterrupt = !endsWithInterrupt;
       run.noteLastKey(endsWithInterrupt);
     }

@@ -456,8 +456,8 @@ final class RunWatch {
       run.close(sweep.isComplete() ? 0 : failed, run + end + sweep.finish());
     } else if (job.hasNonNull("result")) {
       JsonNode result = job.path("result").path("json");
-      String report = new JobResult(terminal, peer, run, job, result).bringBack(status);
-      int own = JobResult.exitCode(result);
+      String report = new SingleRunResult(terminal, peer, run, job, result).bringBack(status);
+      int own = SingleRunResult.exitCode(result);
       // The worker notices the end of the time first if this machine sleeps.
       if (code == RunRecord.TIMED_OUT || result.path("timedOut").asBoolean(false)) {
         run.close(RunRecord.TIMED_OUT, run + " is out of time\n" + report);

@@ -3,7 +3,7 @@ package io.grapevine.run.command;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
-import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.files.Disk;
 import io.grapevine.run.folder.Folder;
 import java.io.IOException;

@@ -12,7 +12,7 @@ import io.grapevine.cli.launcher.ClassArchive;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.os.Platform;
 import io.grapevine.run.folder.FolderMerge;
@@ -33,7 +33,8 @@ import java.util.stream.IntStream;
 import tools.jackson.databind.JsonNode;
 
 /** The result of a run without items: brings its files into the folder, and says what happened. */
-record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job, JsonNode result) {
+record SingleRunResult(
+    Terminal terminal, PeerClient peer, RunRecord run, JsonNode job, JsonNode result) {
 
   /** The command's own, within what a process can return. */
   static int exitCode(JsonNode result) {

@@ -11,7 +11,7 @@ import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.run.command.SweepTable.Row;
 import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.StandardStream;
@@ -260,7 +260,7 @@ final class SweepResults implements SweepMerge.Contents {
       round.rows.add(Row.withoutResult(item, batch, status, why));
       return;
     }
-    BlobId id = JobResult.outputs(result).orElse(null);
+    BlobId id = SingleRunResult.outputs(result).orElse(null);
     if (id == null) {
       round.arrivals.add(new Arrival(item, line, Tree.EMPTY));
     } else if (fetch(id, result.path("peerId").asString(""))) {
@@ -299,12 +299,12 @@ final class SweepResults implements SweepMerge.Contents {
       round.results.add(
           new ItemResult(
               item,
-              JobResult.changes(result, outputs, Tree.EMPTY.blocks()),
+              SingleRunResult.changes(result, outputs, Tree.EMPTY.blocks()),
               Objects.requireNonNull(round.rules.get(out)),
               request.ownPaths(item),
               changedGit));
     }
-    List<String> caches = JobResult.caches(result);
+    List<String> caches = SingleRunResult.caches(result);
     round.caches.addAll(caches);
     String worker = result.path("peerId").asString("");
     if (workers.add(worker)) {
@@ -317,7 +317,7 @@ final class SweepResults implements SweepMerge.Contents {
         batch,
         ResultLines.number(arrival.line()),
         cells(result),
-        JobResult.unmatched(run, out, result),
+        SingleRunResult.unmatched(run, out, result),
         caches.stream()
             .filter(path -> !path.endsWith("__pycache__") && path.length() <= CELL_LENGTH_MAX)
             .limit(SweepReport.CACHES_MAX)
@@ -334,7 +334,7 @@ final class SweepResults implements SweepMerge.Contents {
   }
 
   private static List<String> cells(JsonNode result) {
-    int code = JobResult.exitCode(result);
+    int code = SingleRunResult.exitCode(result);
     String failure =
         result.path("outOfMemory").asBoolean(false) ? SweepTable.OUT_OF_MEMORY : "failed";
     String line = result.path("lastLine").stringValueOpt().orElse("");
@@ -417,7 +417,7 @@ final class SweepResults implements SweepMerge.Contents {
     state = state == null ? peer.call("GET", run.path()) : state;
     List<String> known = sources.get(worker);
     if (known == null) {
-      known = JobResult.sources(state, worker);
+      known = SingleRunResult.sources(state, worker);
       sources.put(worker, known);
     }
     return known;

@@ -22,8 +22,8 @@ import java.util.concurrent.TimeoutException;
  * and for a run that is over it only repeats the answer, so a caller can use it again and again.
  *
  * <p>A thread of its own follows each run, so that {@code --timeout} also holds while the peer is
- * silent or files are on their way. The {@link Collector} completes what that thread has begun, as
- * it does after a crash.
+ * silent or files are on their way. The {@link BackgroundCollector} completes what that thread has
+ * begun, as it does after a crash.
  */
 record WaitCommand(Terminal terminal, PeerClient peer) {
   /**
@@ -38,7 +38,7 @@ record WaitCommand(Terminal terminal, PeerClient peer) {
     long began = System.nanoTime();
     if (runs.size() > 1) {
       // The later runs need attention meanwhile, as do those that wait for --after.
-      new Collector(terminal, peer).ensure();
+      new BackgroundCollector(terminal, peer).ensure();
     }
     int first = Command.DONE;
     boolean isOpen = false;
@@ -67,7 +67,7 @@ record WaitCommand(Terminal terminal, PeerClient peer) {
   private Optional<Integer> await(RunRecord run, long nanos) throws IOException {
     Optional<Integer> followed = Optional.empty();
     if (nanos > 0 && !run.load().isClosed()) {
-      try (var _ = new Collector(terminal, peer).standBy(run)) {
+      try (var _ = new BackgroundCollector(terminal, peer).standBy(run)) {
         followed = follow(run, nanos);
       }
     }
@@ -81,7 +81,7 @@ record WaitCommand(Terminal terminal, PeerClient peer) {
       terminal.say(verdict(now));
       return Optional.of(now.exitCode);
     } else if (followed.isEmpty()) {
-      new Collector(terminal, peer).ensure();
+      new BackgroundCollector(terminal, peer).ensure();
       terminal.say(Detachment.advice(now));
     }
     return followed;

@@ -2,8 +2,8 @@ package io.grapevine.run.consent;
 
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.job.Announcement;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.message.Announcement;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.run.worker.Lending;

@@ -1,7 +1,7 @@
 package io.grapevine.run.console;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.work.ChannelHandler;
 import java.io.Closeable;
 import java.io.FileOutputStream;
@@ -165,7 +165,7 @@ public final class OutputLog implements ChannelHandler, Closeable {
   }
 
   @Override
-  public void serve(Channel channel) throws IOException, InterruptedException {
+  public void serve(JobChannel channel) throws IOException, InterruptedException {
     String argument = channel.argument();
     Reader reader = join(OutputCursor.parse(argument), OutputCursor.follows(argument));
     try {

@@ -1,7 +1,7 @@
 package io.grapevine.run.console;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.work.ChannelHandler;
 import java.io.Closeable;
 import java.io.IOException;
@@ -63,7 +63,7 @@ public final class RunInput implements ChannelHandler, Closeable {
   /** Null while no command runs. */
   private @Nullable Pipe pipe;
 
-  private @Nullable Channel channel;
+  private @Nullable JobChannel channel;
   private @Nullable RandomAccessFile stateFile;
   private @Nullable RandomAccessFile copy;
 
@@ -179,7 +179,7 @@ public final class RunInput implements ChannelHandler, Closeable {
   }
 
   @Override
-  public void serve(Channel from) throws IOException, InterruptedException {
+  public void serve(JobChannel from) throws IOException, InterruptedException {
     long position = takeOver(from);
     InputStream in = from.input();
     OutputStream out = from.output();
@@ -198,7 +198,7 @@ public final class RunInput implements ChannelHandler, Closeable {
     end(from);
   }
 
-  private synchronized long takeOver(Channel next) throws ChannelException {
+  private synchronized long takeOver(JobChannel next) throws ChannelException {
     // Before that, a restarted peer does not know the count.
     if (starts == 0) {
       throw ChannelException.temporary("The command has not begun yet.");
@@ -211,7 +211,7 @@ public final class RunInput implements ChannelHandler, Closeable {
     return accepted;
   }
 
-  private synchronized Pipe awaitPipe(Channel from) throws IOException, InterruptedException {
+  private synchronized Pipe awaitPipe(JobChannel from) throws IOException, InterruptedException {
     requireCurrent(from);
     if (isEnded) {
       throw new ChannelException("The input of the command has ended.");
@@ -223,13 +223,13 @@ public final class RunInput implements ChannelHandler, Closeable {
     return pipe;
   }
 
-  private void requireCurrent(Channel from) throws ChannelException {
+  private void requireCurrent(JobChannel from) throws ChannelException {
     if (isClosed || !from.equals(channel)) {
       throw ChannelException.temporary("The command takes no more input from this channel.");
     }
   }
 
-  private synchronized int accept(Channel from, byte[] bytes, int offset, int length)
+  private synchronized int accept(JobChannel from, byte[] bytes, int offset, int length)
       throws ChannelException {
     requireCurrent(from);
     if (pipe == null || fed < accepted) {
@@ -256,7 +256,7 @@ public final class RunInput implements ChannelHandler, Closeable {
     }
   }
 
-  private synchronized void end(Channel from) throws ChannelException {
+  private synchronized void end(JobChannel from) throws ChannelException {
     requireCurrent(from);
     isEnded = true;
     save(0);

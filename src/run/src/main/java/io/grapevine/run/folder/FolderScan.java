@@ -4,7 +4,7 @@ import io.grapevine.files.Blocks;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.FolderIndex.Hashed;
 import io.grapevine.run.folder.WorkingCopy.Changes;

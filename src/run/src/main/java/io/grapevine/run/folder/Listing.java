@@ -3,7 +3,7 @@ package io.grapevine.run.folder;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.ImpossibleNameException;
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.grapevine.run.folder;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.FolderIndex.Hashed;
 import io.grapevine.run.folder.MergePlan.Local;

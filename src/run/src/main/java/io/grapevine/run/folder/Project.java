@@ -4,7 +4,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import io.grapevine.files.FileNames;
 import io.grapevine.files.ImpossibleNameException;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.os.OperatingSystem;
 import java.io.File;
 import java.io.IOException;

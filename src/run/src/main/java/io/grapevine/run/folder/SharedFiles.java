@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.Disk;
 import io.grapevine.files.Tree.Entry;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.run.folder.FolderIndex.Hashed;
 import java.io.IOException;
 import java.io.InterruptedIOException;

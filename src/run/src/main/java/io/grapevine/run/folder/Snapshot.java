@@ -6,7 +6,7 @@ import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.run.folder.FolderIndex.Hashed;
 import io.grapevine.run.folder.Listing.Found;
 import java.io.IOException;

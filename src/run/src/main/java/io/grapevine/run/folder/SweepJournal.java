@@ -4,7 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.grapevine.files.Tree.Change;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.run.folder.Conflict.Reason;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -7,7 +7,7 @@ import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Change;
 import io.grapevine.files.Tree.Entry;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.run.folder.Conflict.Reason;
 import io.grapevine.run.folder.FolderMerge.Outcome;
 import io.grapevine.run.folder.LocalFiles.Traits;

@@ -4,7 +4,7 @@ import io.grapevine.files.Blocks;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree.Change;
 import io.grapevine.files.Tree.Entry;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.run.folder.SweepMerge.Contents;
 import io.grapevine.run.folder.SweepMerge.Write;
 import java.io.IOException;

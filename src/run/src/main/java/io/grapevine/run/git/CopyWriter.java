@@ -57,7 +57,7 @@ final class CopyWriter {
     return home.resolve("copy");
   }
 
-  Written write(LeftOut leftOut, boolean withHistory) throws IOException {
+  Written write(UnsentPaths leftOut, boolean withHistory) throws IOException {
     deleteAllBut(Set.of(), scratch);
     Git git = new Git(repository.root(), environment, Files.createDirectories(scratch));
     try {
@@ -168,7 +168,7 @@ final class CopyWriter {
    * content. Without it, {@code git diff} would fail for all files. Only {@code git fsck} minds.
    */
   private void writeObjects(Git isolated, ObjectSelection objects) throws IOException {
-    Packs packs = new Packs(isolated, scratch, copy.resolve("objects/pack"), packLists);
+    GitPacks packs = new GitPacks(isolated, scratch, copy.resolve("objects/pack"), packLists);
     for (String name : packs.update(objects)) {
       need("objects/pack/" + name);
     }

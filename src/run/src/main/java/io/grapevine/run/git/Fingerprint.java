@@ -3,7 +3,7 @@ package io.grapevine.run.git;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import io.grapevine.files.FileNames;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;

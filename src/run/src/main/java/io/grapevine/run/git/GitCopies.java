@@ -3,10 +3,10 @@ package io.grapevine.run.git;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -38,7 +38,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * command has edited a file, nothing else has the old content, and {@code git diff}, {@code git
  * stash} and pre-commit need it. The worker could rebuild the blobs from the files, but it would
  * have to hash and compress the project before each first command. The packs travel once ({@link
- * Packs}).
+ * GitPacks}).
  *
  * <p>The content of a left-out file never goes, in no version. If such a file equals the index, the
  * copy marks it skip-worktree, so that {@code git status} answers as here. Otherwise it shows as
@@ -75,7 +75,7 @@ public final class GitCopies {
    *     .git} and {@code deps/lib/.git}. It is empty if the root is not that of a work tree
    * @throws GitException if git is not installed or does not read the repository
    */
-  public Map<String, Path> update(Path root, LeftOut leftOut) throws IOException {
+  public Map<String, Path> update(Path root, UnsentPaths leftOut) throws IOException {
     Map<String, Path> copies = new LinkedHashMap<>();
     if (Repository.isAt(root)) {
       add(Repository.of(root), "", leftOut, copies);
@@ -83,7 +83,8 @@ public final class GitCopies {
     return copies;
   }
 
-  private void add(Repository repository, String path, LeftOut leftOut, Map<String, Path> copies)
+  private void add(
+      Repository repository, String path, UnsentPaths leftOut, Map<String, Path> copies)
       throws IOException {
     Path home = cache.resolve(repository.key() + (withHistory ? ".history" : ".head"));
     if (!Files.isDirectory(home)) {
@@ -129,7 +130,7 @@ public final class GitCopies {
   }
 
   /** Writes the copy unless it is current, and returns the paths of the submodules. */
-  private Collection<String> refresh(Repository repository, LeftOut leftOut, Path home)
+  private Collection<String> refresh(Repository repository, UnsentPaths leftOut, Path home)
       throws IOException {
     Path file = home.resolve("state");
     // This is taken first, so that a commit during the writing is noticed by the next run.
@@ -150,7 +151,7 @@ public final class GitCopies {
     return state.submodules();
   }
 
-  private static String fingerprint(Repository repository, LeftOut leftOut) throws IOException {
+  private static String fingerprint(Repository repository, UnsentPaths leftOut) throws IOException {
     List<Path> files = new ArrayList<>(repository.refFiles());
     files.add(repository.own().resolve("index"));
     files.add(repository.common().resolve("shallow"));

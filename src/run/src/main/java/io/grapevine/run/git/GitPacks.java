@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * a <em>sealed</em> pack, which is never written or sent again. A sealed pack is dropped when half
  * of its bytes are no longer wanted, or at once when it has the content of a left-out file.
  */
-final class Packs {
+final class GitPacks {
   private static final long SEAL_BYTES = 128 << 10;
   private static final int SEALED_MAX = 40;
   private static final List<String> SUFFIXES = List.of(".pack", ".idx");
@@ -63,7 +63,7 @@ final class Packs {
    * @param packs the directory {@code objects/pack} of the copy
    * @param lists a directory for a list of each pack's objects
    */
-  Packs(Git git, Path scratch, Path packs, Path lists) throws IOException {
+  GitPacks(Git git, Path scratch, Path packs, Path lists) throws IOException {
     this.git = git;
     this.scratch = scratch;
     this.packs = Files.createDirectories(packs);

@@ -42,18 +42,18 @@ final class ObjectSelection {
 
   private final Path root;
   private final Git git;
-  private final LeftOut leftOut;
+  private final UnsentPaths leftOut;
   private boolean hasConflicts;
 
   /**
    * @param git has the index and the objects of the repository, and none of its configuration
    */
-  ObjectSelection(Path root, Git git, Refs refs, LeftOut leftOut, boolean withHistory)
+  ObjectSelection(Path root, Git git, Refs refs, UnsentPaths leftOut, boolean withHistory)
       throws IOException {
     this.root = root;
     this.git = git;
     this.leftOut = leftOut;
-    wanted.addAll(git.runWith(Packs.lines(refs.tips), "rev-list", "--stdin").lines().toList());
+    wanted.addAll(git.runWith(GitPacks.lines(refs.tips), "rev-list", "--stdin").lines().toList());
     wanted.addAll(refs.tips);
     Set<String> sparse = new HashSet<>();
     Set<Blob> indexed = readIndex(sparse);
@@ -136,7 +136,7 @@ final class ObjectSelection {
 
   /** Adds all trees and blobs but the earlier versions of secrets and of left-out files. */
   private void addHistory(Refs refs) throws IOException {
-    String tips = Packs.lines(refs.tips);
+    String tips = GitPacks.lines(refs.tips);
     Set<String> doubtful = new LinkedHashSet<>();
     for (String line :
         git.runWith(tips, "rev-list", "--stdin", "--objects", "--missing=allow-any")
@@ -149,7 +149,7 @@ final class ObjectSelection {
       }
     }
     for (String line :
-        git.runWith(Packs.lines(doubtful), "cat-file", "--batch-check").lines().toList()) {
+        git.runWith(GitPacks.lines(doubtful), "cat-file", "--batch-check").lines().toList()) {
       String[] fields = line.split(" ", 3);
       if (fields[1].equals("blob")) {
         withhold(fields[0], true);

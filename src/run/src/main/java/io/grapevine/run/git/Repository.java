@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import io.grapevine.files.FileNames;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -6,7 +6,7 @@ import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

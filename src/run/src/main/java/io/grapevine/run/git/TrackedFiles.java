@@ -2,7 +2,7 @@ package io.grapevine.run.git;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import java.io.IOException;

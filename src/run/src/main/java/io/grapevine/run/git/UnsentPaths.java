@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
  * @param secretNames tells from a path alone whether it looks like a secret. It is asked for paths
  *     that exist only in the index or in the history
  */
-public record LeftOut(Set<String> paths, Predicate<String> secretNames) {
+public record UnsentPaths(Set<String> paths, Predicate<String> secretNames) {
   boolean contains(String path) {
     for (String at = path; !at.isEmpty(); at = FileNames.parent(at)) {
       if (paths.contains(at)) {
@@ -27,9 +27,9 @@ public record LeftOut(Set<String> paths, Predicate<String> secretNames) {
   }
 
   /** The same for the work tree of a submodule. */
-  LeftOut below(String directory) {
+  UnsentPaths below(String directory) {
     String prefix = directory + "/";
-    return new LeftOut(
+    return new UnsentPaths(
         paths.stream()
             .filter(path -> path.startsWith(prefix))
             .map(path -> path.substring(prefix.length()))

@@ -2,7 +2,7 @@ package io.grapevine.run.ports;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package io.grapevine.run.ports;
 
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -20,11 +20,11 @@ public final class Tunnel {
 
   private static final int BUFFER_SIZE = 64 << 10;
 
-  private final Channel channel;
+  private final JobChannel channel;
   private final Runnable reset;
   private final AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
 
-  private Tunnel(Channel channel, Runnable reset) {
+  private Tunnel(JobChannel channel, Runnable reset) {
     this.channel = channel;
     this.reset = reset;
   }
@@ -34,7 +34,8 @@ public final class Tunnel {
    *
    * @throws IOException if either side has broken
    */
-  public static void join(Socket socket, Channel channel) throws IOException, InterruptedException {
+  public static void join(Socket socket, JobChannel channel)
+      throws IOException, InterruptedException {
     boolean isOrderly = false;
     try {
       socket.setTcpNoDelay(true);
@@ -51,10 +52,10 @@ public final class Tunnel {
   }
 
   /**
-   * As {@link #join(Socket, Channel)} for a Unix socket in blocking mode. It has no reset, so its
-   * other end cannot tell a break from an end.
+   * As {@link #join(Socket, JobChannel)} for a Unix socket in blocking mode. It has no reset, so
+   * its other end cannot tell a break from an end.
    */
-  public static void join(SocketChannel socket, Channel channel)
+  public static void join(SocketChannel socket, JobChannel channel)
       throws IOException, InterruptedException {
     try (socket) {
       new Tunnel(channel, () -> close(socket))

@@ -64,7 +64,8 @@ final class Affinity implements AutoCloseable {
       passesLeft--;
       supervisor.setAffinity(wanted);
       if (!engine.isEmpty()) {
-        Optional<String> _ = Programs.ask(engine, "update", cpuset(wanted), supervisor.name);
+        Optional<String> _ =
+            InstalledPrograms.ask(engine, "update", cpuset(wanted), supervisor.name);
       }
     }
   }

@@ -1,8 +1,8 @@
 package io.grapevine.run.worker;
 
 import io.grapevine.files.FileExchange;
-import io.grapevine.job.BlobId;
 import io.grapevine.job.JobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.util.Optional;

@@ -28,7 +28,7 @@ import tools.jackson.databind.json.JsonMapper;
  * <p>The {@link State} is in a file, so that the next process of the peer can go on with the
  * attempt that is under way.
  */
-final class Slot {
+final class CommandSlot {
   /** The exit status after SIGKILL. */
   static final int KILLED = 137;
 
@@ -86,7 +86,7 @@ final class Slot {
     }
   }
 
-  private Slot(Path folder, RunResources machine, State state) {
+  private CommandSlot(Path folder, RunResources machine, State state) {
     this.folder = folder;
     this.machine = machine;
     this.state = state;
@@ -96,14 +96,14 @@ final class Slot {
   }
 
   /** Takes folders and GPUs. The caller must {@link #close} it. */
-  static Slot create(Path folder, RunResources machine, JobContext job, RunPayload payload)
+  static CommandSlot create(Path folder, RunResources machine, JobContext job, RunPayload payload)
       throws InterruptedException {
     List<Integer> gpus = machine.gpus().take(payload.gpus());
     List<String> folders = machine.folders().take(WorkFolders.nameOf(job), payload.project());
     String engine = payload.image().flatMap(_ -> machine.lending().containers()).orElse("");
     long mark = Supervisor.newMark();
     String marker = UUID.randomUUID().toString();
-    return new Slot(
+    return new CommandSlot(
         folder,
         machine,
         new State(
@@ -118,13 +118,13 @@ final class Slot {
   }
 
   /** One that an earlier process has left, with its folders and GPUs; empty if it never started. */
-  static Optional<Slot> adopt(Path folder, RunResources machine) {
+  static Optional<CommandSlot> adopt(Path folder, RunResources machine) {
     try {
       State state =
           JsonMapper.shared().readValue(Files.readAllBytes(folder.resolve(STATE)), State.class);
       machine.folders().adopt(state.folders());
       machine.gpus().adopt(state.gpus());
-      return Optional.of(new Slot(folder, machine, state));
+      return Optional.of(new CommandSlot(folder, machine, state));
     } catch (IOException | JacksonException incomplete) {
       WorkFolders.delete(folder);
       return Optional.empty();
@@ -281,7 +281,7 @@ final class Slot {
             payload.path(),
             space.home(),
             space.temporary(),
-            new ReadablePaths(Programs.readable(lending.terms().read()), machine.hidden()),
+            new ReadablePaths(InstalledPrograms.readable(lending.terms().read()), machine.hidden()),
             state.gpus().isEmpty() ? List.of() : Gpus.devices());
     try {
       return level.sandbox().prepare(layout);
@@ -364,11 +364,13 @@ final class Slot {
     if (!state.engine().isEmpty()) {
       String container = supervisor.name;
       isOutOfMemory |=
-          Programs.ask(state.engine(), "inspect", "--format={{.State.OOMKilled}}", container)
+          InstalledPrograms.ask(
+                  state.engine(), "inspect", "--format={{.State.OOMKilled}}", container)
               .filter(answer -> answer.startsWith("true"))
               .isPresent();
-      Optional<String> _ = Programs.ask(state.engine(), "kill", container);
-      Optional<String> _ = Programs.ask(state.engine(), "rm", "--force", "--volumes", container);
+      Optional<String> _ = InstalledPrograms.ask(state.engine(), "kill", container);
+      Optional<String> _ =
+          InstalledPrograms.ask(state.engine(), "rm", "--force", "--volumes", container);
     }
     return isOrderly;
   }

@@ -18,7 +18,7 @@ record ContainerEngine(String program, boolean isRootless) {
         .filter(_ -> Linux.IS_HERE)
         .flatMap(
             program ->
-                Programs.ask(program, "info").stream()
+                InstalledPrograms.ask(program, "info").stream()
                     .map(info -> new ContainerEngine(program, ROOTLESS.matcher(info).find())))
         .findFirst();
   }

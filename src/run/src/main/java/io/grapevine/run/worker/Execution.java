@@ -1,14 +1,14 @@
 package io.grapevine.run.worker;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.IoAction;
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
 import io.grapevine.job.JobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.os.Platform;
 import io.grapevine.run.console.InlineOutput;
@@ -42,8 +42,8 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * One attempt at this machine: its command from the start to the result, in a {@link Slot}. For one
- * thread, except for {@link #evict} and {@link #checkpointNow}.
+ * One attempt at this machine: its command from the start to the result, in a {@link CommandSlot}.
+ * For one thread, except for {@link #evict} and {@link #checkpointNow}.
  */
 final class Execution {
   private static final Logger LOG = LoggerFactory.getLogger(Execution.class);
@@ -60,7 +60,7 @@ final class Execution {
   /** The worker expects no command to fill a disk faster than this. */
   private static final double BYTES_PER_NANO_MAX = 4;
 
-  private final Slot slot;
+  private final CommandSlot slot;
   private final RunResources machine;
   private final Supervisor supervisor;
   private final CompletableFuture<Boolean> savedAtStop = new CompletableFuture<>();
@@ -78,7 +78,7 @@ final class Execution {
   /** How one start of the command has ended, and the time since the first start. */
   private record End(int status, long nanos) {}
 
-  Execution(Slot slot, RunResources machine) {
+  Execution(CommandSlot slot, RunResources machine) {
     this.slot = slot;
     this.machine = machine;
     this.stop = new StopSequence(machine.times().grace());
@@ -213,7 +213,7 @@ final class Execution {
     return slot.state().engine();
   }
 
-  private void serveFiles(Channel channel, int attempt, Workspace space) throws IOException {
+  private void serveFiles(JobChannel channel, int attempt, Workspace space) throws IOException {
     if (supervisor.status().isPresent()) {
       throw new ChannelException("The command has ended. Its files come with its result.");
     }
@@ -273,11 +273,11 @@ final class Execution {
         } else if (!supervisor.hasEnteredSandbox()) {
           throw slot.sandboxFailure();
         }
-        return status.orElse(Slot.KILLED);
+        return status.orElse(CommandSlot.KILLED);
       }
       if (stop.advance(job, this::signal)) {
         slot.endProcesses(Duration.ZERO);
-        return Slot.KILLED;
+        return CommandSlot.KILLED;
       }
       if (payload.yields()) {
         Path temporary = machine.folders().temporary(slot.state().folders().getFirst());
@@ -293,7 +293,7 @@ final class Execution {
         requireWelcome(job, checkpoint);
         if (usesTooMuchMemory(payload)) {
           slot.markOutOfMemory();
-          return Slot.KILLED;
+          return CommandSlot.KILLED;
         }
       }
       if (saving != null && saving.isAlive()) {

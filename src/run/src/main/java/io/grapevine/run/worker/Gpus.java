@@ -32,7 +32,7 @@ public final class Gpus {
   /** Those that {@code nvidia-smi} reports. None is known before the first {@link #measure}. */
   public static Gpus ofThisMachine() {
     String[] query = {"--query-gpu=index,utilization.gpu", "--format=csv,noheader,nounits"};
-    return new Gpus(() -> Programs.ask("nvidia-smi", query).orElse(""));
+    return new Gpus(() -> InstalledPrograms.ask("nvidia-smi", query).orElse(""));
   }
 
   /** The devices that a run with a GPU needs. CUDA opens those of all GPUs; WSL has {@code dxg}. */

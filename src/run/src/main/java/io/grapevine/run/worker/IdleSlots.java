@@ -1,8 +1,8 @@
 package io.grapevine.run.worker;
 
-import io.grapevine.job.BlobId;
 import io.grapevine.job.Client;
-import io.grapevine.job.Requirements;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.JobContext;
 import java.time.Duration;
@@ -42,7 +42,7 @@ final class IdleSlots implements AutoCloseable {
       Optional<SandboxLevel> level) {
     /** Empty for a job that needs a slot for itself. */
     static Optional<Kind> of(JobContext job, RunPayload payload, Lending lending) {
-      if (!Slot.isForItemShell(job, payload)) {
+      if (!CommandSlot.isForItemShell(job, payload)) {
         return Optional.empty();
       }
       return Optional.of(
@@ -62,7 +62,7 @@ final class IdleSlots implements AutoCloseable {
   }
 
   /** A slot with the trees that its items have. */
-  record Idle(Kind kind, Slot slot, ProjectTrees trees, long sinceNanos) {}
+  record Idle(Kind kind, CommandSlot slot, ProjectTrees trees, long sinceNanos) {}
 
   private final ScheduledExecutorService timer;
 
@@ -92,7 +92,7 @@ final class IdleSlots implements AutoCloseable {
   }
 
   /** Keeps a slot and its trees. If it returns false, the caller has to close them. */
-  synchronized boolean offer(Kind kind, Slot slot, ProjectTrees trees) {
+  synchronized boolean offer(Kind kind, CommandSlot slot, ProjectTrees trees) {
     if (!isClosed) {
       idle.add(new Idle(kind, slot, trees, System.nanoTime()));
       scheduleExpiry();

@@ -2,8 +2,8 @@ package io.grapevine.run.worker;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.run.terminal.ShellMessage;
 import io.grapevine.run.terminal.ShellMessage.Kind;
 import io.grapevine.run.terminal.WindowSize;
@@ -79,7 +79,7 @@ final class InnerShells implements AutoCloseable {
    * @param type the value of {@code TERM}
    * @throws ChannelException with a text for the user, if the shell does not start or is ended
    */
-  void serve(WindowSize size, String type, Channel channel) throws IOException {
+  void serve(WindowSize size, String type, JobChannel channel) throws IOException {
     if (!supervisor.awaitStart() || supervisor.status().isPresent()) {
       throw new ChannelException("The command has ended.");
     }
@@ -126,7 +126,8 @@ final class InnerShells implements AutoCloseable {
     List<String> words = new ArrayList<>(List.of("setsid", "setsid", "sh", "-c", SCRIPT, "sh"));
     words.addAll(List.of(terminal.toString(), report.toString()));
     if (!engine.isEmpty()) {
-      words.addAll(List.of(Programs.find(engine).map(Path::toString).orElse(engine), "exec"));
+      words.addAll(
+          List.of(InstalledPrograms.find(engine).map(Path::toString).orElse(engine), "exec"));
       words.addAll(Launches.CONTAINER_TERMINAL);
       words.addAll(List.of("--interactive", supervisor.name));
     }

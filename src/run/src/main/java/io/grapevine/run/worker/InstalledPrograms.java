@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The programs of this machine and of its user, and the places that they need to read. */
-final class Programs {
+final class InstalledPrograms {
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(20);
   private static final boolean IS_WINDOWS = Runner.HERE == Runner.WINDOWS;
   private static final Path HOME = Path.of(System.getProperty("user.home"));
@@ -66,7 +66,7 @@ final class Programs {
               + "|(Common)?Program(Files.*|W6432|Data)|NUMBER_OF_PROCESSORS|PROCESSOR_\\w+"
               + "|PSModulePath|CUDA_PATH\\w*|JAVA_HOME");
 
-  private Programs() {}
+  private InstalledPrograms() {}
 
   private static Stream<Path> under(Path folder, String names) {
     return Stream.of(names.split(" ", -1)).map(folder::resolve);

@@ -51,7 +51,8 @@ final class IsolatedSandbox implements Sandbox {
   @Override
   public Entrance prepare(Layout layout) throws IOException {
     Path program =
-        Programs.find(PROGRAM).orElseThrow(() -> new IOException("bubblewrap is not installed"));
+        InstalledPrograms.find(PROGRAM)
+            .orElseThrow(() -> new IOException("bubblewrap is not installed"));
     // This fails unless the directory is gone, with all that an earlier start has put into it.
     WorkFolders.delete(layout.temporary());
     Files.createDirectory(layout.temporary());

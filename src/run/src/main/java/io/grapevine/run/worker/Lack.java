@@ -1,6 +1,6 @@
 package io.grapevine.run.worker;
 
-import io.grapevine.job.Readiness;
+import io.grapevine.job.selection.Readiness;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -33,7 +33,7 @@ final class Launches {
         entrance.wrapper(),
         command(payload, threads, gpus, entrance),
         directory(payload, entrance),
-        Programs.variables(),
+        InstalledPrograms.variables(),
         payload.stdin(),
         payload.terminal(),
         payload.mergesErrors(),
@@ -47,7 +47,7 @@ final class Launches {
         entrance.wrapper(),
         new CommandScript(ItemShell.COMMAND, Map.of(), Optional.empty()),
         "/",
-        Programs.variables(),
+        InstalledPrograms.variables(),
         false,
         Optional.empty(),
         false,
@@ -122,7 +122,8 @@ final class Launches {
     variables.putAll(fileVariables(payload, CONTAINER_SOCKETS));
     Files.write(variableFile, variables.entrySet().stream().map(Object::toString).toList());
     List<String> command = new ArrayList<>();
-    command.add(Programs.find(engine.program()).map(Path::toString).orElse(engine.program()));
+    command.add(
+        InstalledPrograms.find(engine.program()).map(Path::toString).orElse(engine.program()));
     command.addAll(List.of("run", "--name=" + name, "--interactive", "--init"));
     command.addAll(List.of("--cap-drop=ALL", "--security-opt=no-new-privileges"));
     command.addAll(List.of("--security-opt=label=disable", "--log-driver=none"));

@@ -1,6 +1,6 @@
 package io.grapevine.run.worker;
 
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.SecretFile;
 import io.grapevine.libp2p.peer.PeerId;

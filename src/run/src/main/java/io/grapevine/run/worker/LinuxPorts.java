@@ -1,6 +1,6 @@
 package io.grapevine.run.worker;
 
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
 import io.grapevine.run.ports.Tunnel;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -60,7 +60,7 @@ final class LinuxPorts extends RunPorts {
   List<Integer> taken() throws IOException {
     Set<Integer> taken = new HashSet<>();
     for (int port : engine.isEmpty() ? ports : List.<Integer>of()) {
-      if (!Listeners.on(port).all().isEmpty()) {
+      if (!ListeningSockets.on(port).all().isEmpty()) {
         taken.add(port);
       }
     }
@@ -73,7 +73,7 @@ final class LinuxPorts extends RunPorts {
     if (!engine.isEmpty()) {
       return connectToContainer(run, port);
     }
-    Listeners listeners = Listeners.on(port);
+    ListeningSockets listeners = ListeningSockets.on(port);
     boolean isForeign = false;
     for (InetAddress address : listeners.addresses()) {
       Set<Long> inodes = listeners.receiversOf(address);
@@ -101,23 +101,25 @@ final class LinuxPorts extends RunPorts {
     Set<Long> left = new HashSet<>(inodes);
     for (int process : run.all()) {
       if (!left.isEmpty()) {
-        left.removeAll(Listeners.socketsOf(process));
+        left.removeAll(ListeningSockets.socketsOf(process));
       }
     }
     return left.isEmpty() && !isOfPeer(inodes);
   }
 
   private static boolean isOfPeer(Set<Long> inodes) {
-    return Listeners.socketsOf(ProcessHandle.current().pid()).stream().anyMatch(inodes::contains);
+    return ListeningSockets.socketsOf(ProcessHandle.current().pid()).stream()
+        .anyMatch(inodes::contains);
   }
 
   /** An engine that forwards by rules of the firewall may have no listener at all. */
   private Socket connectToContainer(Processes run, int port) throws IOException {
     Verified known = verified.get(port);
     if (known == null
-        || !isVerified(run, port, known.port(), Listeners.on(known.port()).receiversOf(LOOPBACK))) {
+        || !isVerified(
+            run, port, known.port(), ListeningSockets.on(known.port()).receiversOf(LOOPBACK))) {
       int at = published(run, port);
-      known = new Verified(run, at, Listeners.on(at).receiversOf(LOOPBACK));
+      known = new Verified(run, at, ListeningSockets.on(at).receiversOf(LOOPBACK));
       // The container may have ended, and left its port to another program.
       if (isOfPeer(known.inodes()) || published(run, port) != at) {
         throw silent(port, "");
@@ -130,7 +132,8 @@ final class LinuxPorts extends RunPorts {
 
   private int published(Processes run, int port) throws ChannelException {
     Matcher line =
-        PUBLISHED.matcher(Programs.ask(engine, "port", run.name(), port + "/tcp").orElse(""));
+        PUBLISHED.matcher(
+            InstalledPrograms.ask(engine, "port", run.name(), port + "/tcp").orElse(""));
     if (!line.find()) {
       throw silent(port, "");
     }
@@ -142,7 +145,7 @@ final class LinuxPorts extends RunPorts {
     Socket socket = new Socket(Proxy.NO_PROXY);
     try {
       socket.connect(new InetSocketAddress(address, port), CONNECT_MILLIS);
-      Set<Long> now = Listeners.on(port).receiversOf(address);
+      Set<Long> now = ListeningSockets.on(port).receiversOf(address);
       // A server for one connection closes its listener as soon as it has accepted.
       if (now.isEmpty() || now.equals(inodes)) {
         return Optional.of(socket);

@@ -61,7 +61,8 @@ record LinuxTerminal(LinuxSupervisor supervisor, String engine) implements Comma
 
   /** Empty if the engine runs in a virtual machine, whose ids mean nothing here. */
   private IntStream containerInit() {
-    return Programs.ask(engine, "inspect", "--format={{.State.Pid}} {{.Id}}", supervisor.name)
+    return InstalledPrograms.ask(
+            engine, "inspect", "--format={{.State.Pid}} {{.Id}}", supervisor.name)
         .map(String::strip)
         .filter(answer -> answer.matches("[1-9][0-9]{0,8} [0-9a-f]{64}"))
         .map(answer -> answer.split(" ", 2))

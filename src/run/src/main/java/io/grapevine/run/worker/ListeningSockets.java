@@ -21,13 +21,13 @@ import java.util.function.Predicate;
  * The TCP sockets that listen on one port of this machine at one moment. A socket is known by its
  * inode, which {@code /proc/net/tcp} and the file descriptors of its processes both show.
  */
-record Listeners(List<Listener> all) {
+record ListeningSockets(List<Listener> all) {
   private static final String LISTEN = "0A";
 
   /** One listening socket. */
   record Listener(InetAddress address, long inode) {}
 
-  static Listeners on(int port) throws IOException {
+  static ListeningSockets on(int port) throws IOException {
     List<Listener> found = new ArrayList<>();
     for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
       try (BufferedReader lines = Files.newBufferedReader(Path.of(table))) {
@@ -46,7 +46,7 @@ record Listeners(List<Listener> all) {
         // The other table has all.
       }
     }
-    return new Listeners(found);
+    return new ListeningSockets(found);
   }
 
   /** The kernel prints an address as words of 32 bits in the byte order of the processor. */

@@ -259,7 +259,7 @@ final class PosixSupervisor extends ShellSupervisor {
       if (!hasTerminal() || !awaitRunning() || status().isPresent()) {
         throw new IOException("the command has no terminal now");
       }
-      return Programs.ask(
+      return InstalledPrograms.ask(
               "sh", "-c", "stty " + arguments + " <\"$0\"", folder.resolve(TERMINAL).toString())
           .orElseThrow(() -> new IOException("stty has failed"));
     }

@@ -3,7 +3,7 @@ package io.grapevine.run.worker;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.work.JobContext;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The trees {@code files} and {@code with} of a payload. All items of a sweep have the same ones,
- * so a {@link Slot} fetches, pins and parses them once. For one thread at a time.
+ * so a {@link CommandSlot} fetches, pins and parses them once. For one thread at a time.
  */
 final class ProjectTrees implements AutoCloseable {
   private final FileExchange exchange;

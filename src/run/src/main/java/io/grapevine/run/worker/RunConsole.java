@@ -1,6 +1,6 @@
 package io.grapevine.run.worker;
 
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
 import io.grapevine.run.console.OutputCursor;
 import io.grapevine.run.console.OutputLog;
 import io.grapevine.run.console.RunInput;

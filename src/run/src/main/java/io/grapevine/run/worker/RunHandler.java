@@ -5,15 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.files.DiskException;
 import io.grapevine.files.DiskFullException;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Attributes;
-import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Kind;
-import io.grapevine.job.Readiness;
-import io.grapevine.job.Requirement;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.batch.BatchPlan;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
@@ -76,7 +76,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   private final RunResources machine;
   private final boolean onlyWhenIdle;
   private final CompletableFuture<RunPeer> peer = new CompletableFuture<>();
-  private final Map<String, Slot> unclaimed = new ConcurrentHashMap<>();
+  private final Map<String, CommandSlot> unclaimed = new ConcurrentHashMap<>();
   private final Set<Execution> running = ConcurrentHashMap.newKeySet();
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
@@ -115,11 +115,11 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     this.machine = machine;
     this.onlyWhenIdle = onlyWhenIdle;
     for (File left : WorkFolders.list(attempts)) {
-      Slot.adopt(left.toPath(), machine).ifPresent(this::keepForItsJob);
+      CommandSlot.adopt(left.toPath(), machine).ifPresent(this::keepForItsJob);
     }
   }
 
-  private void keepForItsJob(Slot adopted) {
+  private void keepForItsJob(CommandSlot adopted) {
     if (adopted.attempt().name().isEmpty()) {
       timer.execute(adopted::close);
     } else {
@@ -185,7 +185,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
 
   private void endUnclaimed() {
     for (String attempt : List.copyOf(unclaimed.keySet())) {
-      Optional.ofNullable(unclaimed.remove(attempt)).ifPresent(Slot::close);
+      Optional.ofNullable(unclaimed.remove(attempt)).ifPresent(CommandSlot::close);
     }
   }
 
@@ -338,8 +338,8 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
             name ->
                 !RunPayload.isProgramName(name)
                     || !(lending.terms().noSandbox()
-                        ? Programs.find(name).isPresent()
-                        : Programs.isInSandbox(name, lending.terms().read())))
+                        ? InstalledPrograms.find(name).isPresent()
+                        : InstalledPrograms.isInSandbox(name, lending.terms().read())))
         .map(Lack.NO_PROGRAM::readiness);
   }
 
@@ -371,7 +371,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     Optional<IdleSlots.Kind> kind =
         job.isResumed() ? Optional.empty() : IdleSlots.Kind.of(job, payload, machine.lending());
     Optional<IdleSlots.Idle> warm = kind.flatMap(idle::take);
-    Slot slot =
+    CommandSlot slot =
         job.isResumed() ? unclaimed.remove(name) : warm.map(IdleSlots.Idle::slot).orElse(null);
     ProjectTrees trees =
         warm.map(IdleSlots.Idle::trees).orElseGet(() -> new ProjectTrees(own.files(), payload));
@@ -387,7 +387,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
       long fetched = fetchInputs(job, payload, trees, pin);
       if (slot == null) {
         idle.clear();
-        slot = Slot.create(folder, machine, job, payload);
+        slot = CommandSlot.create(folder, machine, job, payload);
       }
       if (!job.isResumed()) {
         slot.assign(name, fetched);
@@ -422,7 +422,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   private void leave(
       JobContext job,
       @Nullable Execution execution,
-      @Nullable Slot slot,
+      @Nullable CommandSlot slot,
       ProjectTrees trees,
       Optional<IdleSlots.Kind> next)
       throws InterruptedException {
@@ -460,7 +460,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
    *
    * @param slot that of the resumed attempt, or of an earlier item, which has passed this check
    */
-  private void requireFit(JobContext job, RunPayload payload, @Nullable Slot slot)
+  private void requireFit(JobContext job, RunPayload payload, @Nullable CommandSlot slot)
       throws WorkException, IOException {
     if (job.isResumed() && (slot == null || !slot.hasSurvived())) {
       throw WorkException.retryable("The command did not survive a restart of this machine.");
@@ -538,7 +538,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   }
 
   /** Ending may take longer than a cancelled handler has, and must not be interrupted. */
-  private static void close(Slot slot, Duration wait) throws InterruptedException {
+  private static void close(CommandSlot slot, Duration wait) throws InterruptedException {
     boolean isInterrupted = Thread.interrupted();
     Thread closing = Thread.ofPlatform().name("grapevine-run-end").start(slot::close);
     boolean _ = closing.join(wait);

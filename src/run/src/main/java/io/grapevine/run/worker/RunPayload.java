@@ -1,10 +1,10 @@
 package io.grapevine.run.worker;
 
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Comparison;
 import io.grapevine.job.Kind;
-import io.grapevine.job.Requirement;
-import io.grapevine.job.Requirements;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.run.terminal.WindowSize;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.grapevine.run.worker;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.run.ports.NetworkId;
 import io.grapevine.run.ports.Tunnel;
 import io.grapevine.work.ChannelHandler;
@@ -39,7 +39,7 @@ abstract class RunPorts implements ChannelHandler {
   abstract Socket connect(int port) throws IOException;
 
   @Override
-  public void serve(Channel channel) throws IOException, InterruptedException {
+  public void serve(JobChannel channel) throws IOException, InterruptedException {
     if (channel.argument().isEmpty()) {
       // It stays open, so that its end tells the command to ask the next attempt.
       byte[] id = sharesLoopback ? NetworkId.of(job) : new byte[0];

@@ -1,7 +1,7 @@
 package io.grapevine.run.worker;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.run.ports.Tunnel;
 import io.grapevine.work.ChannelHandler;
 import java.io.IOException;
@@ -62,7 +62,7 @@ final class RunSocket implements ChannelHandler {
   }
 
   @Override
-  public void serve(Channel channel) throws IOException, InterruptedException {
+  public void serve(JobChannel channel) throws IOException, InterruptedException {
     Tunnel.join(awaitConnection(), channel);
   }
 

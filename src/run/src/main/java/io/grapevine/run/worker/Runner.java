@@ -64,7 +64,7 @@ enum Runner {
   boolean isEndingCommands() {
     String[] query = {"-c", "systemctl is-system-running || true"};
     return switch (this) {
-      case LINUX -> Programs.ask("sh", query).orElse("").startsWith("stopping");
+      case LINUX -> InstalledPrograms.ask("sh", query).orElse("").startsWith("stopping");
       case POSIX -> false;
       case WINDOWS -> true;
     };
@@ -93,7 +93,7 @@ enum Runner {
   String mounts() {
     return switch (this) {
       case LINUX -> Linux.read(Path.of("/proc/self/mounts"));
-      case POSIX -> Programs.ask("mount").orElse("");
+      case POSIX -> InstalledPrograms.ask("mount").orElse("");
       case WINDOWS -> "";
     };
   }

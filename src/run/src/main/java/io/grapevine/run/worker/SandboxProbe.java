@@ -77,9 +77,9 @@ final class SandboxProbe {
       return Optional.empty();
     }
     List<String> steps = new ArrayList<>();
-    if (Programs.find(IsolatedSandbox.PROGRAM).isEmpty()) {
+    if (InstalledPrograms.find(IsolatedSandbox.PROGRAM).isEmpty()) {
       INSTALLERS.stream()
-          .filter(installer -> Programs.find(installer.split(" ", 2)[0]).isPresent())
+          .filter(installer -> InstalledPrograms.find(installer.split(" ", 2)[0]).isPresent())
           .findFirst()
           .ifPresent(installer -> steps.add("sudo " + installer + " bubblewrap"));
     }

@@ -65,7 +65,8 @@ final class Sessions {
 
   /** What {@code ps} prints, whatever the owner's language and time zone; empty if it fails. */
   static String ps(String... options) {
-    ProcessBuilder ps = new ProcessBuilder(Programs.find("ps").map(Path::toString).orElse("ps"));
+    ProcessBuilder ps =
+        new ProcessBuilder(InstalledPrograms.find("ps").map(Path::toString).orElse("ps"));
     ps.command().addAll(List.of(options));
     ps.environment().putAll(Map.of("LC_ALL", "C", "TZ", "UTC0"));
     try (InputStream out =

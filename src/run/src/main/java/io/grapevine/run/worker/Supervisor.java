@@ -28,8 +28,8 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Runs the commands of one {@link Slot}, one at a time, and owns all their processes. This is all
- * that a run needs from an operating system; each {@link Runner} has a subclass.
+ * Runs the commands of one {@link CommandSlot}, one at a time, and owns all their processes. This
+ * is all that a run needs from an operating system; each {@link Runner} has a subclass.
  *
  * <p>On every system the output and the progress of a command are in the files of one folder:
  * {@code stdout}, {@code stderr} and {@code status}. The last one gets a line for each event:

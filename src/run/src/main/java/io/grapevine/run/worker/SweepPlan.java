@@ -1,6 +1,6 @@
 package io.grapevine.run.worker;
 
-import io.grapevine.job.BatchPlan;
+import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.Optional;
 import java.util.regex.Pattern;

@@ -2,8 +2,8 @@ package io.grapevine.run.worker;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.run.terminal.ShellMessage;
 import io.grapevine.run.terminal.WindowSize;
 import io.grapevine.work.JobContext;
@@ -31,17 +31,17 @@ record TerminalChannels(CommandTerminal terminal, Optional<InnerShells> shells)
     return channels;
   }
 
-  private void resize(Channel channel) throws IOException {
+  private void resize(JobChannel channel) throws IOException {
     terminal.resize(size(channel.argument()));
     channel.closeWrite();
   }
 
-  private void tellMode(Channel channel) throws IOException {
+  private void tellMode(JobChannel channel) throws IOException {
     byte[] mode = terminal.mode().name().getBytes(US_ASCII);
     channel.output().write(mode);
   }
 
-  private void runShell(Channel channel) throws IOException {
+  private void runShell(JobChannel channel) throws IOException {
     String[] arguments = channel.argument().split("/", 2);
     if (arguments.length < 2 || !ShellMessage.isTerminalType(arguments[1])) {
       throw new ChannelException("Name a size and a terminal type, as in shell/80x24/xterm.");

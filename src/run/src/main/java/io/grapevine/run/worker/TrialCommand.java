@@ -51,7 +51,7 @@ final class TrialCommand implements AutoCloseable {
             Optional.empty(),
             Files.createDirectory(directory.resolve("home")),
             Files.createDirectory(directory.resolve("tmp")),
-            new ReadablePaths(Programs.readable(List.of()), List.of(directory)),
+            new ReadablePaths(InstalledPrograms.readable(List.of()), List.of(directory)),
             List.of());
     Sandbox.Entrance entrance = level.sandbox().prepare(layout);
     supervisor.start(
@@ -59,7 +59,7 @@ final class TrialCommand implements AutoCloseable {
             entrance.wrapper(),
             new CommandScript(command, entrance.variables(), Optional.empty()),
             entrance.project().toString(),
-            Programs.variables(),
+            InstalledPrograms.variables(),
             hasInput,
             terminal,
             terminal.isPresent(),

@@ -183,7 +183,7 @@ final class WindowsSupervisor extends Supervisor {
       isInterrupted |= await(ending::hasExited, grace);
     }
     boolean isOrderly = ending.hasExited();
-    ending.job.terminate(Slot.KILLED);
+    ending.job.terminate(CommandSlot.KILLED);
     ending.resume();
     isInterrupted |= await(() -> !ending.isAlive() && members().isEmpty(), KILL_LIMIT);
     ending.job.close();

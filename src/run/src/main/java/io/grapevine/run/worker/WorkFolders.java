@@ -3,7 +3,7 @@ package io.grapevine.run.worker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.Client;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.folder.ChangeWatch;
 import io.grapevine.run.folder.DiskUsage;

@@ -3,14 +3,14 @@ package io.grapevine.run.worker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.IoAction;
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.os.Platform;
 import io.grapevine.run.folder.WorkingCopy;
 import io.grapevine.run.folder.WorkingCopy.Inputs;
@@ -250,7 +250,7 @@ final class Workspace {
   }
 
   /** Tells a client what the running command has changed so far. Any thread may call it. */
-  void serveFiles(Channel channel, int attempt, Instant started) throws IOException {
+  void serveFiles(JobChannel channel, int attempt, Instant started) throws IOException {
     channel.output().write(ByteBuffer.allocate(Integer.BYTES).putInt(attempt).array());
     folders.copy(name).snapshots(sent, started).serve(channel.input(), channel.output());
   }

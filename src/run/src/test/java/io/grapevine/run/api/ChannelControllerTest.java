@@ -10,8 +10,8 @@ import io.grapevine.cli.client.ChannelClient;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.Settings;
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Job;
 import io.grapevine.rest.RestTest;
@@ -52,7 +52,7 @@ class ChannelControllerTest extends RestTest {
   void channelCarriesBothDirectionsAtOnceAndEndsEachByItself() throws Exception {
     byte[] sent = new byte[20 << 20];
     new Random(1).nextBytes(sent);
-    try (Channel channel = open(running(ECHO), "echo")) {
+    try (JobChannel channel = open(running(ECHO), "echo")) {
       FutureTask<Boolean> writer =
           new FutureTask<>(
               () -> {
@@ -84,7 +84,7 @@ class ChannelControllerTest extends RestTest {
   @Test
   void lostWorkerEndsTheChannelWithAnErrorAndNotInOrder() throws IOException {
     Job job = running(ECHO);
-    try (Channel channel = open(job, "echo")) {
+    try (JobChannel channel = open(job, "echo")) {
       channels.disconnect(new AttemptId(job.id(), 1));
 
       assertThatExceptionOfType(PeerException.class)
@@ -95,8 +95,9 @@ class ChannelControllerTest extends RestTest {
   }
 
   @Test
-  void stopOfThePeerEndsItsChannelsAndSaysWhy(@Autowired JobWatches watches) throws IOException {
-    try (Channel channel = open(running(ECHO), "echo")) {
+  void stopOfThePeerEndsItsChannelsAndSaysWhy(@Autowired RequestWatches watches)
+      throws IOException {
+    try (JobChannel channel = open(running(ECHO), "echo")) {
       watches.stop();
 
       assertThatExceptionOfType(PeerException.class)
@@ -129,7 +130,7 @@ class ChannelControllerTest extends RestTest {
   @Test
   @Tag("slow")
   void clientThatWritesOnAfterTheHandlerHasReturnedGetsAnError() throws IOException {
-    try (Channel channel = open(running(Channel::closeWrite), "port/80")) {
+    try (JobChannel channel = open(running(JobChannel::closeWrite), "port/80")) {
       assertThat(channel.input().read()).isEqualTo(-1);
 
       await()
@@ -197,7 +198,7 @@ class ChannelControllerTest extends RestTest {
     return job;
   }
 
-  private Channel open(Job job, String name) throws IOException {
+  private JobChannel open(Job job, String name) throws IOException {
     var settings = new Settings(List.of(), Map.of(PeerClient.URL, "http://localhost:" + port));
     return new ChannelClient(new PeerClient(settings)).open(job.id().toString(), name);
   }

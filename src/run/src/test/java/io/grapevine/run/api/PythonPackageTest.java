@@ -26,7 +26,7 @@ import org.springframework.context.annotation.Import;
 /** The archives as files. src/test/system/clients/check installs them with pip and uv. */
 @Import(RunSlice.class)
 class PythonPackageTest extends RestTest {
-  private static final Path PROJECT = Path.of("src/main/python");
+  private static final Path PROJECT = Path.of("src/run/src/main/python");
 
   @ParameterizedTest
   @ValueSource(strings = {PythonPackage.SOURCES, PythonPackage.WHEEL})

@@ -3,8 +3,8 @@ package io.grapevine.run.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.KnownPeer;
-import io.grapevine.job.Announcement;
-import io.grapevine.job.Attributes;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.rest.FakeMembers;
 import io.grapevine.rest.RestTest;
 import io.grapevine.run.worker.Lending;

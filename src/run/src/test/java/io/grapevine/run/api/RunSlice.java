@@ -1,6 +1,5 @@
 package io.grapevine.run.api;
 
-import io.grapevine.config.IdentityProperties;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.access.AccessProperties;
@@ -8,6 +7,7 @@ import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Gpus;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.RunHandler;
+import io.grapevine.starter.IdentityProperties;
 import io.grapevine.testing.FakeChannels;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.grapevine.run.command;
 
-import static io.grapevine.job.BlobId.BLOCK_SIZE;
+import static io.grapevine.job.data.BlobId.BLOCK_SIZE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,8 +11,8 @@ import io.grapevine.cli.client.Settings;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Digest;
 import io.grapevine.rest.RestTest;
 import io.grapevine.run.api.RunSlice;
 import io.grapevine.run.folder.ChangeWatch;

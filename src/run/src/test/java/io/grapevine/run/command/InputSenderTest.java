@@ -3,7 +3,7 @@ package io.grapevine.run.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.run.console.FakePipe;
 import io.grapevine.run.console.RunInput;
 import io.grapevine.testing.FakeChannels;
@@ -62,7 +62,7 @@ class InputSenderTest {
     try (RunInput input = new RunInput(folder, 0)) {
       input.rewind();
       input.start(pipe);
-      try (Channel channel = FakeChannels.connect(RunInput.CHANNEL, input)) {
+      try (JobChannel channel = FakeChannels.connect(RunInput.CHANNEL, input)) {
         new InputSender(new SequenceInputStream(start, broken), isTerminal, 0, () -> true)
             .send(channel);
       }

@@ -11,9 +11,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** In the texts of this test, C is Ctrl+C, Z is Ctrl+Z, and a slash is Enter. */
-class KeyFilterTest {
+class KeystrokeFilterTest {
   private final StringBuilder effects = new StringBuilder();
-  private final KeyFilter filter = new KeyFilter(new Recorder());
+  private final KeystrokeFilter filter = new KeystrokeFilter(new Recorder());
   private TerminalMode mode = TerminalMode.ORDINARY;
 
   @ParameterizedTest
@@ -56,7 +56,7 @@ class KeyFilterTest {
     }
   }
 
-  private final class Recorder implements KeyFilter.Target {
+  private final class Recorder implements KeystrokeFilter.Target {
     @Override
     public TerminalMode mode() {
       return mode;

@@ -7,7 +7,7 @@ import io.grapevine.cli.client.FakeTerminal;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.run.folder.Folder;
 import io.grapevine.run.folder.Listing;
 import io.grapevine.run.folder.Project;

@@ -6,7 +6,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class JobResultTest {
+class SingleRunResultTest {
   @ParameterizedTest
   @CsvSource({
     "PYTHONPATH=src, --env PYTHONPATH=",
@@ -15,12 +15,12 @@ class JobResultTest {
     "make&&make, sh -c"
   })
   void adviceForALineOfAShellSaysWhatToWrite(String program, String advice) {
-    assertThat(JobResult.adviceOnShellSyntax(program).orElseThrow()).contains(advice);
+    assertThat(SingleRunResult.adviceOnShellSyntax(program).orElseThrow()).contains(advice);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"sh", "./missing.sh", "out/rate=0.1/run"})
   void adviceIsNotGivenForTheNameOfAProgram(String program) {
-    assertThat(JobResult.adviceOnShellSyntax(program)).isEmpty();
+    assertThat(SingleRunResult.adviceOnShellSyntax(program)).isEmpty();
   }
 }

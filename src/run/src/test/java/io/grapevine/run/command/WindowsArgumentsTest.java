@@ -71,8 +71,11 @@ class WindowsArgumentsTest {
     Files.writeString(root.resolve("go.sh"), "#!/bin/sh\r\necho\r\n");
     Project project = new Project(root, "");
 
-    assertThat(JobResult.adviceOnLineEnds(project, ".\\go.sh")).get().asString().contains("CRLF");
-    assertThat(JobResult.adviceOnLineEnds(project, "sub\\a.txt")).isEmpty();
+    assertThat(SingleRunResult.adviceOnLineEnds(project, ".\\go.sh"))
+        .get()
+        .asString()
+        .contains("CRLF");
+    assertThat(SingleRunResult.adviceOnLineEnds(project, "sub\\a.txt")).isEmpty();
   }
 
   private RunRequest request(String... words) throws IOException {

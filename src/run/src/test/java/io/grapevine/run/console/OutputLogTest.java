@@ -7,7 +7,7 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.testing.FakeChannels;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -49,7 +49,7 @@ class OutputLogTest {
 
   @Test
   void orderOfTheOutputsIsKeptForLaterReadersAndAcrossARestart() throws IOException {
-    try (Channel follower = connect("output/0/0/follow")) {
+    try (JobChannel follower = connect("output/0/0/follow")) {
       for (StandardStream stream : List.of(STDERR, STDOUT, STDERR, STDOUT)) {
         append(stream, "ab");
         assertThat(next(follower)).isEqualTo(stream + " ab");
@@ -68,7 +68,7 @@ class OutputLogTest {
 
   @Test
   void followerGetsTheLastBytesAlthoughTheFilesAreDeleted() throws IOException {
-    try (Channel follower = connect("output/0/0/follow")) {
+    try (JobChannel follower = connect("output/0/0/follow")) {
       append(STDOUT, "last");
       Files.delete(folder.resolve("stdout"));
       log.close();
@@ -87,7 +87,7 @@ class OutputLogTest {
       file.setLength(kept + 100);
     }
 
-    try (Channel late = connect("output/" + (kept - 5) + "/-1")) {
+    try (JobChannel late = connect("output/" + (kept - 5) + "/-1")) {
       assertThat(next(late)).isEqualTo("STDOUT " + "\0".repeat(5));
       assertThatIOException().isThrownBy(() -> next(late)).withMessageContaining("discarded");
     }
@@ -133,13 +133,13 @@ class OutputLogTest {
     Files.writeString(folder.resolve(stream.fileName()), text, APPEND);
   }
 
-  private Channel connect(String name) throws IOException {
+  private JobChannel connect(String name) throws IOException {
     return FakeChannels.connect(name, log);
   }
 
   private List<String> all(String name) throws IOException {
     List<String> records = new ArrayList<>();
-    try (Channel channel = connect(name)) {
+    try (JobChannel channel = connect(name)) {
       for (String record = next(channel); !record.equals(END); record = next(channel)) {
         records.add(record);
       }
@@ -147,7 +147,7 @@ class OutputLogTest {
     return records;
   }
 
-  private static String next(Channel channel) throws IOException {
+  private static String next(JobChannel channel) throws IOException {
     OutputRecord record = new OutputRecord();
     if (!record.readFrom(channel.input())) {
       return END;

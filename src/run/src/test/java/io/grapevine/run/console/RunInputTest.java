@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.testing.FakeChannels;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -67,7 +67,7 @@ class RunInputTest {
   @Test
   void newChannelReplacesTheOldOneWithoutEndingTheInput() throws IOException {
     try (RunInput input = started(0);
-        Channel old = FakeChannels.connect("input", input)) {
+        JobChannel old = FakeChannels.connect("input", input)) {
       assertThat(new DataInputStream(old.input()).readLong()).isZero();
 
       send(input, "new", false);
@@ -124,7 +124,7 @@ class RunInputTest {
 
   /** Returns the offset at which the worker has asked to continue. */
   private static long send(RunInput input, String text, boolean isLast) throws IOException {
-    try (Channel channel = FakeChannels.connect("input", input)) {
+    try (JobChannel channel = FakeChannels.connect("input", input)) {
       DataInputStream confirmations = new DataInputStream(channel.input());
       long start = confirmations.readLong();
       channel.output().write(text.getBytes(UTF_8));

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Digest;
 import io.grapevine.run.folder.FileRules.Admission;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -59,7 +59,7 @@ class GitCopiesTest {
   private Map<String, Path> update(
       Map<String, String> environment, boolean withHistory, String... leftOut) throws Exception {
     return new GitCopies(base.resolve("cache"), environment, withHistory)
-        .update(project, new LeftOut(Set.of(leftOut), path -> path.endsWith(".env")));
+        .update(project, new UnsentPaths(Set.of(leftOut), path -> path.endsWith(".env")));
   }
 
   /** Fills the workspace as a worker does: the files keep mode and mtime, and get new inodes. */

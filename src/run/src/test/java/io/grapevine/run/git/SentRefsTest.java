@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.data.Digest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ class SentRefsTest {
         """);
     Map<String, Path> copies =
         new GitCopies(base.resolve("cache"), shell.environment(), false)
-            .update(project, new LeftOut(Set.of(), _ -> false));
+            .update(project, new UnsentPaths(Set.of(), _ -> false));
     for (Map.Entry<String, Path> copy : copies.entrySet()) {
       shell.run(project, "rm -rf %s; cp -R '%s' %1$s".formatted(copy.getKey(), copy.getValue()));
     }

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.Channel;
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.network.ChannelStreams;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -61,7 +61,7 @@ class TunnelTest {
       Thread.startVirtualThread(
           new FutureTask<>(
               () -> {
-                try (Channel channel = ChannelStreams.openLocal("port/1", handler)) {
+                try (JobChannel channel = ChannelStreams.openLocal("port/1", handler)) {
                   Tunnel.join(accepted, channel);
                 }
                 return tunnelHasEnded.complete(true);

@@ -58,7 +58,7 @@ class CommandScriptTest {
 
   private String output(ObjectNode payload) throws IOException {
     assumeTrue(Linux.IS_HERE, "needs Linux");
-    ReadablePaths readable = new ReadablePaths(Programs.readable(List.of()), List.of());
+    ReadablePaths readable = new ReadablePaths(InstalledPrograms.readable(List.of()), List.of());
     try (var command =
         new SandboxedCommand(level, run.toRealPath(), Optional.empty(), readable, payload)) {
       assertThat(command.exitStatus()).isZero();

@@ -115,7 +115,7 @@ class IsolatedSandboxTest {
 
   private ReadablePaths readable() throws IOException {
     return new ReadablePaths(
-        Programs.readable(List.of(machine.resolve("opened"))),
+        InstalledPrograms.readable(List.of(machine.resolve("opened"))),
         List.of(machine.resolve("opened/secret")));
   }
 

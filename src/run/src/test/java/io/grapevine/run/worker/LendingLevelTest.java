@@ -3,7 +3,7 @@ package io.grapevine.run.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.run.folder.ChangeWatch;
 import io.grapevine.run.folder.FileRules;
 import io.grapevine.run.folder.Folder;

@@ -7,24 +7,24 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Tree;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.BlobId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.StopSignal;
+import io.grapevine.job.data.BlobId;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.os.Platform;
 import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.OutputRecord;
 import io.grapevine.run.console.StandardStream;
-import io.grapevine.run.worker.Listeners.Listener;
+import io.grapevine.run.worker.ListeningSockets.Listener;
 import io.grapevine.run.worker.WorkFolders.Freed;
 import io.grapevine.testing.FakeChannels;
 import io.grapevine.testing.NoFiles;
@@ -809,7 +809,7 @@ class RunHandlerTest {
           .get()
           .asString()
           .contains("No sandbox works here", "--no-sandbox");
-      assumeTrue(Programs.find("ps").isPresent(), "this machine has no ps");
+      assumeTrue(InstalledPrograms.find("ps").isPresent(), "this machine has no ps");
       assumeTrue(probe.fault(SandboxLevel.NONE).filter(it -> it.contains("glibc")).isEmpty());
       assertThat(lending.set(new Lending.Terms(List.of(LAPTOP), List.of(), true))).isEmpty();
       handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG, LONG));
@@ -881,7 +881,7 @@ class RunHandlerTest {
     }
 
     private static String ask(Context job, String name) throws IOException {
-      try (Channel channel = open(job, name)) {
+      try (JobChannel channel = open(job, name)) {
         return new String(channel.input().readAllBytes(), UTF_8);
       }
     }
@@ -1096,7 +1096,7 @@ class RunHandlerTest {
 
   /** Adds to the input, and waits until the worker has confirmed it. */
   private static void type(Context job, String text, boolean isLast) throws IOException {
-    try (Channel channel = open(job, "input")) {
+    try (JobChannel channel = open(job, "input")) {
       DataInputStream confirmations = new DataInputStream(channel.input());
       long confirmed = confirmations.readLong();
       long end = confirmed + text.length();
@@ -1111,7 +1111,7 @@ class RunHandlerTest {
     }
   }
 
-  private static Channel open(Context job, String name) throws IOException {
+  private static JobChannel open(Context job, String name) throws IOException {
     String kind = name.split("/", 2)[0];
     await().atMost(Duration.ofMinutes(1)).until(() -> job.channels.containsKey(kind));
     return FakeChannels.connect(name, Objects.requireNonNull(job.channels.get(kind)));
@@ -1127,7 +1127,7 @@ class RunHandlerTest {
 
   private static String outputSoFar(Context job) throws IOException {
     ByteArrayOutputStream text = new ByteArrayOutputStream();
-    try (Channel channel = open(job, "output/0/-1")) {
+    try (JobChannel channel = open(job, "output/0/-1")) {
       for (OutputRecord record = new OutputRecord(); record.readFrom(channel.input()); ) {
         record.writeBodyTo(text);
       }

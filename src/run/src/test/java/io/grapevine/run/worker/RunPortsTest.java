@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.coordination.ChannelException;
+import io.grapevine.coordination.channel.ChannelException;
 import io.grapevine.network.ChannelStreams;
-import io.grapevine.run.worker.Listeners.Listener;
+import io.grapevine.run.worker.ListeningSockets.Listener;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -112,11 +112,12 @@ class RunPortsTest {
     Listener any4 = new Listener(InetAddress.ofLiteral("0.0.0.0"), 3);
     Listener any6 = new Listener(InetAddress.ofLiteral("::"), 4);
 
-    assertThat(new Listeners(List.of(any6, any4, exact, shared)).receiversOf(LOOPBACK))
+    assertThat(new ListeningSockets(List.of(any6, any4, exact, shared)).receiversOf(LOOPBACK))
         .containsOnly(1L, 2L);
-    assertThat(new Listeners(List.of(any6, any4)).receiversOf(LOOPBACK)).containsOnly(3L);
-    assertThat(new Listeners(List.of(any6)).receiversOf(LOOPBACK)).containsOnly(4L);
-    assertThat(new Listeners(List.of(any4)).receiversOf(InetAddress.ofLiteral("::1"))).isEmpty();
+    assertThat(new ListeningSockets(List.of(any6, any4)).receiversOf(LOOPBACK)).containsOnly(3L);
+    assertThat(new ListeningSockets(List.of(any6)).receiversOf(LOOPBACK)).containsOnly(4L);
+    assertThat(new ListeningSockets(List.of(any4)).receiversOf(InetAddress.ofLiteral("::1")))
+        .isEmpty();
   }
 
   @Test
@@ -136,7 +137,7 @@ class RunPortsTest {
   }
 
   private int listen(String address) throws IOException {
-    assumeTrue(Programs.find("python3").isPresent(), "this machine has no Python");
+    assumeTrue(InstalledPrograms.find("python3").isPresent(), "this machine has no Python");
     Process server = new ProcessBuilder("python3", "-c", SERVER, address).start();
     servers.add(server);
     String line = server.inputReader(UTF_8).readLine();

@@ -88,7 +88,7 @@ class SandboxContractTest {
     BitSet one =
         Processors.ofThisMachine(1, 0).new Booking().book(OptionalInt.empty(), 1).affinity();
     one.clear(one.nextSetBit(0) + 1, one.length());
-    ReadablePaths readable = new ReadablePaths(Programs.readable(List.of()), List.of());
+    ReadablePaths readable = new ReadablePaths(InstalledPrograms.readable(List.of()), List.of());
 
     try (var command = new SandboxedCommand(level, run, Optional.empty(), readable, script)) {
       command.awaitOutput("up");
@@ -157,7 +157,7 @@ class SandboxContractTest {
         listener.accept()[0].sendall(b"hello")
         """;
     var payload = SandboxedCommand.payload(PYTHON + " -c '" + server + "'").put("socket", true);
-    var readable = new ReadablePaths(Programs.readable(List.of()), List.of());
+    var readable = new ReadablePaths(InstalledPrograms.readable(List.of()), List.of());
     RunSocket socket = new RunSocket(run.resolve("tmp"), SandboxedCommand.PATIENCE);
 
     try (var _ = new SandboxedCommand(level, run, Optional.empty(), readable, payload);
@@ -260,10 +260,12 @@ class SandboxContractTest {
     try (SandboxedCommand command = start("%s %s hop".formatted(PYTHON, attacks()))) {
       command.awaitOutput("hopping");
       command.processes.end(Duration.ZERO);
-      return Programs.ask(PYTHON, isFree).isEmpty();
+      return InstalledPrograms.ask(PYTHON, isFree).isEmpty();
     } finally {
       Files.createFile(run.resolve("project/stop"));
-      await().atMost(Duration.ofMinutes(1)).until(() -> Programs.ask(PYTHON, isFree).isPresent());
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> InstalledPrograms.ask(PYTHON, isFree).isPresent());
     }
   }
 
@@ -297,13 +299,14 @@ class SandboxContractTest {
   }
 
   private static void assumeProgram(String name) {
-    assumeTrue(Programs.isInSandbox(name, List.of()), "needs " + name);
+    assumeTrue(InstalledPrograms.isInSandbox(name, List.of()), "needs " + name);
   }
 
   private SandboxedCommand start(String script) throws IOException {
     List<Path> opened = List.of(owner.resolve("opened"), Path.of(System.getProperty("java.home")));
     var readable =
-        new ReadablePaths(Programs.readable(opened), List.of(owner.resolve("opened/data")));
+        new ReadablePaths(
+            InstalledPrograms.readable(opened), List.of(owner.resolve("opened/data")));
     return new SandboxedCommand(level, run, Optional.of("/home/alice/shop"), readable, script);
   }
 

@@ -3,7 +3,7 @@ package io.grapevine.run.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +26,7 @@ class SelfTestTest {
   void selfTestPassesWithTheRunnerOfMacOs() {
     Optional<String> fault = new SandboxProbe(Runner.POSIX, Path.of("/")).fault(SandboxLevel.NONE);
     assumeTrue(fault.filter(it -> it.contains("glibc")).isEmpty(), "the C library is too old");
-    assumeTrue(Programs.find("ps").isPresent(), "this machine has no ps");
+    assumeTrue(InstalledPrograms.find("ps").isPresent(), "this machine has no ps");
 
     assertPassed(new SelfTest(Runner.POSIX, SandboxLevel.NONE).run());
   }

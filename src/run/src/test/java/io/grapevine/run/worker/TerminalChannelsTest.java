@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.coordination.Channel;
+import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.run.terminal.ShellMessage;
 import io.grapevine.run.terminal.ShellMessage.Kind;
 import io.grapevine.run.terminal.TerminalMode;
@@ -111,7 +111,7 @@ class TerminalChannelsTest {
     String script = facts + " >outer; echo $$ >id; echo ready; exec sleep 999";
     try (SandboxedCommand command = start(script, JsonMapper.shared().createObjectNode());
         InnerShells shells = new InnerShells(command.supervisor, "");
-        Channel shell = open(shells)) {
+        JobChannel shell = open(shells)) {
       command.awaitOutput("ready");
 
       ShellMessage.of(Kind.RESIZE, "90x20").writeTo(shell.output());
@@ -129,7 +129,7 @@ class TerminalChannelsTest {
   void shellsAreHungUpWhenTheCommandEnds() throws IOException {
     try (SandboxedCommand command = start("exec sleep 999", withTerminal(true))) {
       InnerShells shells = new InnerShells(command.supervisor, "");
-      try (Channel shell = open(shells)) {
+      try (JobChannel shell = open(shells)) {
         new ShellMessage(Kind.DATA, "echo $((6 * 7))th\r".getBytes(UTF_8)).writeTo(shell.output());
         readUntil(shell, "42th");
 
@@ -141,12 +141,12 @@ class TerminalChannelsTest {
     }
   }
 
-  private static Channel open(InnerShells shells) throws IOException {
+  private static JobChannel open(InnerShells shells) throws IOException {
     return FakeChannels.connect(
         "shell", channel -> shells.serve(WindowSize.DEFAULT, "dumb", channel));
   }
 
-  private static String readUntil(Channel shell, String text) throws IOException {
+  private static String readUntil(JobChannel shell, String text) throws IOException {
     StringBuilder screen = new StringBuilder();
     while (screen.indexOf(text) < 0) {
       ShellMessage message = ShellMessage.read(shell.input()).orElseThrow();
@@ -171,7 +171,8 @@ class TerminalChannelsTest {
   }
 
   private SandboxedCommand start(String script, ObjectNode payload) throws IOException {
-    ReadablePaths readable = new ReadablePaths(Programs.readable(List.of()), List.of(machine));
+    ReadablePaths readable =
+        new ReadablePaths(InstalledPrograms.readable(List.of()), List.of(machine));
     Path run = Files.createDirectories(machine.resolve("run"));
     return new SandboxedCommand(
         level, run, Optional.empty(), readable, SandboxedCommand.payload(script).setAll(payload));

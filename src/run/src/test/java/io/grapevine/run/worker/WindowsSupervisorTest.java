@@ -2,7 +2,7 @@ package io.grapevine.run.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.monitoring.Finding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;

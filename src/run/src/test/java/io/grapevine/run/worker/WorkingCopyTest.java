@@ -9,7 +9,7 @@ import io.grapevine.files.Blocks;
 import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.run.folder.ChangeWatch;
 import io.grapevine.run.folder.Folder;
 import io.grapevine.run.folder.SharedFiles;

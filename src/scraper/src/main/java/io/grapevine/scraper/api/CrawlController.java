@@ -1,10 +1,10 @@
-package io.grapevine.web.api;
+package io.grapevine.scraper.api;
 
 import io.grapevine.job.ShareFormat;
 import io.grapevine.rest.jobs.BatchController;
 import io.grapevine.rest.jobs.BatchResultsController;
 import io.grapevine.rest.model.BatchView;
-import io.grapevine.web.worker.WebScrapeHandler;
+import io.grapevine.scraper.worker.WebScrapeHandler;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;

@@ -1,10 +1,10 @@
-package io.grapevine.web.api;
+package io.grapevine.scraper.api;
 
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.Content;
-import io.grapevine.job.LeftOut;
+import io.grapevine.job.batch.LeftOut;
 import io.grapevine.rest.jobs.BatchKind;
-import io.grapevine.web.worker.CrawlPlan;
+import io.grapevine.scraper.worker.CrawlPlan;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

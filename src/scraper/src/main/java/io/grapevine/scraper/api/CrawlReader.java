@@ -1,4 +1,4 @@
-package io.grapevine.web.api;
+package io.grapevine.scraper.api;
 
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.Content;
@@ -6,10 +6,10 @@ import io.grapevine.rest.Contract;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.jobs.ValidationErrors;
 import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.web.worker.CrawlPlan;
-import io.grapevine.web.worker.PageUrl;
-import io.grapevine.web.worker.Scope;
-import io.grapevine.web.worker.WebScrapeHandler;
+import io.grapevine.scraper.worker.CrawlPlan;
+import io.grapevine.scraper.worker.CrawlScope;
+import io.grapevine.scraper.worker.PageUrl;
+import io.grapevine.scraper.worker.WebScrapeHandler;
 import io.grapevine.work.runner.JsonSchema;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
@@ -60,7 +60,7 @@ final class CrawlReader {
     if (crawl.path("page").has("url")) {
       errors.add(new PayloadError("/page/url", "is set for each page; use urls"));
     }
-    if (!crawl.path("scope").asString(Scope.HOST.name()).equals(Scope.HOST.name())) {
+    if (!crawl.path("scope").asString(CrawlScope.HOST.name()).equals(CrawlScope.HOST.name())) {
       for (String header : crawl.path("page").path("headers").propertyNames()) {
         if (!WebScrapeHandler.HEADERS_FOR_ALL_SITES.contains(header.toLowerCase(Locale.ROOT))) {
           errors.add(
@@ -87,7 +87,7 @@ final class CrawlReader {
     return CrawlPlan.payload(
         crawl.path("depth").asInt(CrawlPlan.PAGES_MAX),
         pagesMax,
-        Scope.valueOf(crawl.path("scope").asString(Scope.HOST.name())),
+        CrawlScope.valueOf(crawl.path("scope").asString(CrawlScope.HOST.name())),
         List.copyOf(pages),
         settings.length() > 2 ? settings.substring(1, settings.length() - 1) : "");
   }

@@ -1,5 +1,5 @@
 /** The calls for crawls, and what crawls add to the page. A crawl is a batch that grows. */
 @NullMarked
-package io.grapevine.web.api;
+package io.grapevine.scraper.api;
 
 import org.jspecify.annotations.NullMarked;

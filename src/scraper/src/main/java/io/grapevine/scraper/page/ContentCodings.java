@@ -1,4 +1,4 @@
-package io.grapevine.web.page;
+package io.grapevine.scraper.page;
 
 import io.airlift.compress.zstd.ZstdInputStream;
 import java.io.ByteArrayInputStream;

@@ -1,5 +1,8 @@
-package io.grapevine.web.page;
+package io.grapevine.scraper.page;
 
+import io.grapevine.scraper.page.html.HtmlContent;
+import io.grapevine.scraper.page.html.Omission;
+import io.grapevine.scraper.page.html.PlainText;
 import java.nio.charset.Charset;
 import java.nio.charset.UnsupportedCharsetException;
 import java.util.Arrays;

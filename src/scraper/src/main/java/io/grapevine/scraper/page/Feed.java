@@ -1,7 +1,9 @@
-package io.grapevine.web.page;
+package io.grapevine.scraper.page;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.scraper.page.html.PageLinks;
+import io.grapevine.scraper.page.html.PlainText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

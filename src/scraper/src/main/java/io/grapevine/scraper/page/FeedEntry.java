@@ -1,4 +1,4 @@
-package io.grapevine.web.page;
+package io.grapevine.scraper.page;
 
 /**
  * An entry of a feed. A missing text is empty.

@@ -1,4 +1,4 @@
-package io.grapevine.web.page;
+package io.grapevine.scraper.page;
 
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,7 +1,8 @@
-package io.grapevine.web.page;
+package io.grapevine.scraper.page;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.scraper.page.html.PageLinks;
 import java.nio.charset.Charset;
 import java.nio.charset.CharsetEncoder;
 import java.util.Set;

@@ -1,5 +1,7 @@
-package io.grapevine.web.page;
+package io.grapevine.scraper.page;
 
+import io.grapevine.scraper.page.html.HtmlContent;
+import io.grapevine.scraper.page.html.Omission;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

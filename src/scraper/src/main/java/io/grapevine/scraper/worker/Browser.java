@@ -1,8 +1,8 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Failure;
-import io.grapevine.web.page.DocumentReader;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.scraper.page.DocumentReader;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.TargetAddresses;
 import java.io.File;

@@ -1,9 +1,9 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
+import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.work.HostPlan;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -70,7 +70,7 @@ public final class CrawlPlan extends HostPlan {
   private static final Pattern PACKED = Pattern.compile("(?i)[^?]*(?<!\\.tar)\\.gz(?:\\?.*)?");
 
   private final Growth growth;
-  private final Scope scope;
+  private final CrawlScope scope;
 
   /** The URLs of the start pages, their origins, and their sites. */
   private final Set<String> starts;
@@ -113,7 +113,7 @@ public final class CrawlPlan extends HostPlan {
     // Sites have dead links, so a page that cannot be fetched does not make a crawl fail.
     this.growth =
         new Growth(Integer.parseInt(form.group(2)), Integer.parseInt(form.group(1)), "url", true);
-    this.scope = Scope.valueOf(form.group(3));
+    this.scope = CrawlScope.valueOf(form.group(3));
     this.starts = start.stream().map(this::key).collect(Collectors.toSet());
     this.origins = starts.stream().map(PageUrl::origin).collect(Collectors.toSet());
     this.sites = starts.stream().map(PageUrl::site).collect(Collectors.toSet());
@@ -159,7 +159,7 @@ public final class CrawlPlan extends HostPlan {
    * @param settings what each page's payload has beside its URL: members of a JSON object, or none
    */
   public static Content payload(
-      int depth, int pagesMax, Scope scope, List<String> urls, String settings) {
+      int depth, int pagesMax, CrawlScope scope, List<String> urls, String settings) {
     String tail = (settings.isEmpty() ? "\"" : "\",") + settings + "}\n";
     String lines = urls.stream().map(url -> HEAD + url + tail).collect(Collectors.joining());
     String type = "%s;depth=%d;pages=%d;scope=%s".formatted(TYPE, depth, pagesMax, scope);

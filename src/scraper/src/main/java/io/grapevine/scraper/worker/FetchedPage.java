@@ -1,13 +1,13 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.job.Bytes;
-import io.grapevine.web.page.Body;
-import io.grapevine.web.page.ContentCodings;
-import io.grapevine.web.page.MediaType;
-import io.grapevine.web.page.Refresh;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.scraper.page.Body;
+import io.grapevine.scraper.page.ContentCodings;
+import io.grapevine.scraper.page.MediaType;
+import io.grapevine.scraper.page.Refresh;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.http.Responses;

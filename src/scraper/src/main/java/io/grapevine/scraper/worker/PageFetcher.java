@@ -1,9 +1,9 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import io.grapevine.job.SharedPace;
-import io.grapevine.web.page.PlainText;
+import io.grapevine.job.message.SharedPace;
+import io.grapevine.scraper.page.html.PlainText;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.BoundedHttpClient;

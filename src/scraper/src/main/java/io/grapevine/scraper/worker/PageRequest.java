@@ -1,6 +1,6 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
-import io.grapevine.web.page.DocumentReader;
+import io.grapevine.scraper.page.DocumentReader;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.HttpUrl;
 import java.util.Locale;

@@ -1,6 +1,6 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
-import io.grapevine.web.page.HtmlContent;
+import io.grapevine.scraper.page.html.HtmlContent;
 import io.grapevine.work.http.AllowedTarget;
 import java.time.Duration;
 import java.util.List;

@@ -1,12 +1,12 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
-import io.grapevine.web.page.Body;
-import io.grapevine.web.page.DocumentKind;
-import io.grapevine.web.page.DocumentReader;
-import io.grapevine.web.page.HtmlContent;
-import io.grapevine.web.page.Omission;
-import io.grapevine.web.page.PlainText;
-import io.grapevine.web.page.WebDocument;
+import io.grapevine.scraper.page.Body;
+import io.grapevine.scraper.page.DocumentKind;
+import io.grapevine.scraper.page.DocumentReader;
+import io.grapevine.scraper.page.WebDocument;
+import io.grapevine.scraper.page.html.HtmlContent;
+import io.grapevine.scraper.page.html.Omission;
+import io.grapevine.scraper.page.html.PlainText;
 import org.apache.hc.core5.http.HttpHeaders;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;

@@ -1,11 +1,11 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
 import crawlercommons.robots.SimpleRobotRules;
 import crawlercommons.robots.SimpleRobotRules.RobotRulesMode;
 import crawlercommons.robots.SimpleRobotRulesParser;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.SharedPace;
+import io.grapevine.job.message.SharedPace;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.Comparables;
 import io.grapevine.limits.Pace;

@@ -1,15 +1,15 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
-import io.grapevine.job.Attributes;
-import io.grapevine.job.BatchPlan;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.Readiness;
-import io.grapevine.job.Requirements;
-import io.grapevine.job.SharedPace;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.batch.BatchPlan;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.SharedPace;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.limits.HeapBudget;
-import io.grapevine.web.page.PlainText;
+import io.grapevine.scraper.page.html.PlainText;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;

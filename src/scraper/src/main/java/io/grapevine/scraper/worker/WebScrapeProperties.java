@@ -1,4 +1,4 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
 import io.grapevine.work.http.AllowedTarget;
 import jakarta.validation.constraints.Pattern;

@@ -1,4 +1,4 @@
-package io.grapevine.web.api;
+package io.grapevine.scraper.api;
 
 import io.grapevine.rest.ContractAgreementTest;
 import org.springframework.context.annotation.Import;

@@ -1,4 +1,4 @@
-package io.grapevine.web.api;
+package io.grapevine.scraper.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -6,18 +6,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
-import io.grapevine.job.BatchPlan;
-import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.batch.BatchPlan;
+import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.rest.FakeBatchService;
 import io.grapevine.rest.RestTest;
+import io.grapevine.scraper.worker.CrawlPlan;
+import io.grapevine.scraper.worker.CrawlScope;
 import io.grapevine.testing.JobSamples;
-import io.grapevine.web.worker.CrawlPlan;
-import io.grapevine.web.worker.Scope;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -45,7 +45,7 @@ class CrawlsTest extends RestTest {
         new JobSpec(
             ID,
             new WorkType("web-scrape"),
-            CrawlPlan.payload(1, 9, Scope.HOST, List.of("https://example.com/"), ""),
+            CrawlPlan.payload(1, 9, CrawlScope.HOST, List.of("https://example.com/"), ""),
             JobSamples.OPTIONS,
             ID,
             "ada");

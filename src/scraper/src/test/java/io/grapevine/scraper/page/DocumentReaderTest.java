@@ -1,8 +1,11 @@
-package io.grapevine.web.page;
+package io.grapevine.scraper.page;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.scraper.page.html.HtmlContent;
+import io.grapevine.scraper.page.html.Omission;
+import io.grapevine.scraper.page.html.PageLinks;
 import io.grapevine.testing.Randomised;
 import java.nio.charset.Charset;
 import java.util.stream.Collectors;

@@ -1,8 +1,9 @@
-package io.grapevine.web.page;
+package io.grapevine.scraper.page;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.scraper.page.html.HtmlContent;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Set;

@@ -1,14 +1,14 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.job.Attributes;
 import io.grapevine.job.Content;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.Requirements;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.testing.Programs;
 import io.grapevine.work.TestContext;

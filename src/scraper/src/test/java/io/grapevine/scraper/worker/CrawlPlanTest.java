@@ -1,17 +1,17 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.grapevine.job.BatchItem;
-import io.grapevine.job.BatchPlan;
-import io.grapevine.job.BatchProgress;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.ItemResult;
-import io.grapevine.job.LeftOut;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.batch.BatchPlan;
+import io.grapevine.job.batch.BatchProgress;
+import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.batch.LeftOut;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.scheduler.batch.FoundItems;
 import io.grapevine.scheduler.batch.Frontier;
 import io.grapevine.testing.Randomised;
@@ -45,7 +45,7 @@ class CrawlPlanTest {
     final Frontier frontier;
     final BitSet over = new BitSet();
 
-    Crawl(int depth, int pagesMax, Scope scope, String... urls) {
+    Crawl(int depth, int pagesMax, CrawlScope scope, String... urls) {
       Content payload = CrawlPlan.payload(depth, pagesMax, scope, List.of(urls), "");
       plan = CrawlPlan.of(payload);
       frontier = new Frontier(plan, ShareFormat.items(payload));
@@ -93,7 +93,7 @@ class CrawlPlanTest {
 
   @Test
   void pagesOfASiteAreFetchedOnce() {
-    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE);
+    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE);
     crawl.end(1, SITE + "a", SITE + "#top", SITE + "b", SITE + "a#part", "https://other.example/");
     assertThat(crawl.pages()).containsExactly(SITE, SITE + "a", SITE + "b");
     crawl.end(2, SITE, SITE + "b", SITE + "c");
@@ -102,7 +102,7 @@ class CrawlPlanTest {
 
   @Test
   void linksAreFollowedInTheOrderOfTheirPages() {
-    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE, SITE + "slow", SITE + "quick");
+    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE, SITE + "slow", SITE + "quick");
     crawl.end(1, SITE + "1");
     crawl.end(3, SITE + "3", SITE + "2");
     assertThat(crawl.pages()).endsWith(SITE + "1").doesNotContain(SITE + "3");
@@ -112,7 +112,7 @@ class CrawlPlanTest {
 
   @Test
   void workerAddsNothingBySecondLinesOrLinesOfOtherPages() {
-    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE, SITE + "2");
+    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE, SITE + "2");
     FoundItems found = new FoundItems(crawl.plan);
     found.add(
         List.of(new BatchItem(1, 1, crawl.frontier.items().getFirst())),
@@ -135,7 +135,7 @@ class CrawlPlanTest {
   @Test
   void sitesDoNotWaitForEachOther() {
     String other = "https://other.example/";
-    Crawl crawl = new Crawl(9, 100, Scope.ANY, SITE, other);
+    Crawl crawl = new Crawl(9, 100, CrawlScope.ANY, SITE, other);
     crawl.end(2, other + "1", SITE + "1");
     crawl.end(3, other + "2");
     assertThat(crawl.pages()).containsExactly(SITE, other, other + "1", SITE + "1", other + "2");
@@ -147,7 +147,7 @@ class CrawlPlanTest {
 
   @Test
   void depthCountsTheLinksFromAStartPage() {
-    Crawl crawl = new Crawl(1, 100, Scope.HOST, SITE);
+    Crawl crawl = new Crawl(1, 100, CrawlScope.HOST, SITE);
     crawl.end(1, SITE + "1");
     crawl.end(2, SITE + "2");
     assertThat(crawl.pages()).containsExactly(SITE, SITE + "1");
@@ -155,7 +155,7 @@ class CrawlPlanTest {
 
   @Test
   void pagesOfASitemapAreStartPages() {
-    Crawl crawl = new Crawl(0, 100, Scope.HOST, SITE + "sitemap.xml", SITE);
+    Crawl crawl = new Crawl(0, 100, CrawlScope.HOST, SITE + "sitemap.xml", SITE);
     crawl.end(1, "SITEMAP", List.of(SITE + "sitemap-1.xml"));
     crawl.end(2, SITE + "linked");
     crawl.end(3, "SITEMAP", List.of(SITE + "a", SITE + "b"));
@@ -167,7 +167,7 @@ class CrawlPlanTest {
 
   @Test
   void robotsFileNamesSitemaps() {
-    Crawl crawl = new Crawl(0, 100, Scope.HOST, PageUrl.sitemaps(SITE).getFirst(), SITE);
+    Crawl crawl = new Crawl(0, 100, CrawlScope.HOST, PageUrl.sitemaps(SITE).getFirst(), SITE);
     FoundItems links = new FoundItems(crawl.plan);
     String robots =
         "User-agent: *\\nSitemap: %sa.xml\\n sitemap:%sb.xml\\nSitemap: /c.xml"
@@ -187,7 +187,7 @@ class CrawlPlanTest {
 
   @Test
   void pageInASitemapIsNoDeeperThanTheSitemap() {
-    Crawl crawl = new Crawl(1, 100, Scope.HOST, SITE + "sitemap.xml", SITE);
+    Crawl crawl = new Crawl(1, 100, CrawlScope.HOST, SITE + "sitemap.xml", SITE);
     crawl.end(1, "SITEMAP", List.of(SITE + "sitemap-1.xml"));
     crawl.end(2, SITE + "both");
     crawl.end(3, "SITEMAP", List.of(SITE + "both"));
@@ -204,18 +204,19 @@ class CrawlPlanTest {
       "https://example.com.evil.example/",
       "https://example.com:8443/",
     };
-    Map<Scope, Integer> followed = new HashMap<>();
-    for (Scope scope : Scope.values()) {
+    Map<CrawlScope, Integer> followed = new HashMap<>();
+    for (CrawlScope scope : CrawlScope.values()) {
       Crawl crawl = new Crawl(9, 100, scope, SITE);
       crawl.end(1, links);
       followed.put(scope, crawl.pages().size() - 1);
     }
-    assertThat(followed).isEqualTo(Map.of(Scope.HOST, 1, Scope.DOMAIN, 2, Scope.ANY, 5));
+    assertThat(followed)
+        .isEqualTo(Map.of(CrawlScope.HOST, 1, CrawlScope.DOMAIN, 2, CrawlScope.ANY, 5));
   }
 
   @Test
   void mediaAreNotFetched() {
-    Crawl crawl = new Crawl(9, 100, Scope.ANY, SITE);
+    Crawl crawl = new Crawl(9, 100, CrawlScope.ANY, SITE);
     crawl.end(1, SITE + "a.JPG", SITE + "b.zip?x=1", SITE + "c.html", SITE + "d?file=e.png");
     assertThat(crawl.pages()).containsExactly(SITE, SITE + "c.html", SITE + "d?file=e.png");
   }
@@ -223,7 +224,7 @@ class CrawlPlanTest {
   @Test
   void foundPagesGetTheSettingsOfTheStartPages() {
     Content payload =
-        CrawlPlan.payload(9, 9, Scope.HOST, List.of(SITE), "\"headers\":{\"X\":\"}\\\"\"}");
+        CrawlPlan.payload(9, 9, CrawlScope.HOST, List.of(SITE), "\"headers\":{\"X\":\"}\\\"\"}");
     BatchPlan plan = CrawlPlan.of(payload);
     Frontier frontier = new Frontier(plan, ShareFormat.items(payload));
     FoundItems links = new FoundItems(plan);
@@ -235,7 +236,7 @@ class CrawlPlanTest {
 
   @Test
   void crawlStopsAtItsMostPages() {
-    Crawl crawl = new Crawl(CrawlPlan.PAGES_MAX, 50, Scope.HOST, SITE, SITE + "trap");
+    Crawl crawl = new Crawl(CrawlPlan.PAGES_MAX, 50, CrawlScope.HOST, SITE, SITE + "trap");
     crawl.end(1, IntStream.range(0, 5_000).mapToObj(i -> SITE + i).toArray(String[]::new));
     assertThat(crawl.pages()).hasSize(50).endsWith(SITE + 47);
     crawl.end(2, SITE + 1, SITE + 48, SITE + "more");
@@ -245,7 +246,7 @@ class CrawlPlanTest {
 
   @Test
   void linkBackToASecureSiteIsFollowedSecurely() {
-    Crawl crawl = new Crawl(9, 100, Scope.ANY, SITE);
+    Crawl crawl = new Crawl(9, 100, CrawlScope.ANY, SITE);
     crawl.end(1, "http://example.com/a", SITE + "a", "http://other.example/a");
     assertThat(crawl.pages()).containsExactly(SITE, SITE + "a", "http://other.example/a");
   }
@@ -255,14 +256,14 @@ class CrawlPlanTest {
   void restartLosesNoPageOfASiteThatAnotherOneHoldsUp() {
     String a = "https://a.example/";
     String b = "https://b.example/";
-    Crawl crawl = new Crawl(9, 100, Scope.HOST, a, b);
+    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, a, b);
     crawl.end(1, a + "x", a + "y");
     crawl.end(2, b + "q");
     crawl.end(5, b + "p");
     crawl.end(4, b + "p");
     assertThat(crawl.pages()).containsExactly(a, b, a + "x", a + "y", b + "q", b + "p");
 
-    Crawl after = new Crawl(9, 100, Scope.HOST, a, b);
+    Crawl after = new Crawl(9, 100, CrawlScope.HOST, a, b);
     TreeMap<Integer, Bytes> sent = new TreeMap<>();
     for (int page = 1; page <= 6; page++) {
       sent.put(page, crawl.frontier.items().get(page - 1));
@@ -292,7 +293,7 @@ class CrawlPlanTest {
   @Test
   @Tag("slow")
   void lengthOfAllLinksIsLimited() {
-    Crawl crawl = new Crawl(9, CrawlPlan.PAGES_MAX, Scope.HOST, SITE);
+    Crawl crawl = new Crawl(9, CrawlPlan.PAGES_MAX, CrawlScope.HOST, SITE);
     String path = "a".repeat(2_000);
     crawl.end(
         1, IntStream.range(10_000, 20_000).mapToObj(i -> SITE + i + path).toArray(String[]::new));
@@ -305,7 +306,7 @@ class CrawlPlanTest {
 
   @Test
   void resultThatIsNoPageHasNoLinks() {
-    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE, SITE + "2", SITE + "3");
+    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE, SITE + "2", SITE + "3");
     FoundItems links = new FoundItems(crawl.plan);
     for (String json :
         List.of("[1]", "{\"links\":{\"a\":1}}", "{\"links\":[1,[\"x\"],{},null]}", "1")) {
@@ -331,11 +332,11 @@ class CrawlPlanTest {
               Map<String, List<String>> site = site(random);
               int depth = random.nextInt(5);
               int most = 1 + random.nextInt(60);
-              Crawl plain = new Crawl(depth, most, Scope.HOST, SITE + 0);
+              Crawl plain = new Crawl(depth, most, CrawlScope.HOST, SITE + 0);
               for (int page = 1; page <= plain.pages().size(); page++) {
                 plain.end(page, "HTML", links(site, plain, page));
               }
-              Crawl crawl = new Crawl(depth, most, Scope.HOST, SITE + 0);
+              Crawl crawl = new Crawl(depth, most, CrawlScope.HOST, SITE + 0);
               List<Integer> open = new ArrayList<>(List.of(1));
               while (!open.isEmpty()) {
                 int known = crawl.pages().size();
@@ -346,7 +347,7 @@ class CrawlPlanTest {
                   open.add(found);
                 }
                 if (random.nextInt(10) == 0) {
-                  crawl = restarted(crawl, site, new Crawl(depth, most, Scope.HOST, SITE + 0));
+                  crawl = restarted(crawl, site, new Crawl(depth, most, CrawlScope.HOST, SITE + 0));
                 }
               }
               assertThat(crawl.pages()).isEqualTo(plain.pages());
@@ -392,7 +393,7 @@ class CrawlPlanTest {
 
   @Test
   void pageWhoseShareWasNeverStoredIsFoundAgain() {
-    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE);
+    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE);
     TreeMap<Integer, Bytes> sent = new TreeMap<>();
     sent.put(3, Bytes.wrap(crawl.plan.item(SITE + "b").getBytes(UTF_8)));
     assertThat(crawl.frontier.restore(sent)).containsExactly(2);
@@ -404,7 +405,7 @@ class CrawlPlanTest {
 
   @Test
   void crawlSaysWhatItHasLeftOutAlsoInItsResult() {
-    Crawl crawl = new Crawl(0, 100, Scope.HOST, SITE, SITE + "sitemap.xml");
+    Crawl crawl = new Crawl(0, 100, CrawlScope.HOST, SITE, SITE + "sitemap.xml");
     crawl.end(1, SITE + "listed", SITE + "ü");
     crawl.end(
         result(2, Map.of("kind", "SITEMAP", "truncated", true, "links", List.of(SITE + "listed"))));
@@ -420,7 +421,7 @@ class CrawlPlanTest {
   void startPageThatRedirectsMovesTheScopeAndLaterPagesDoNot() {
     String moved = "https://new.example/";
     String other = "https://other.example/";
-    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE);
+    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE);
     crawl.endAt(1, moved, moved + "a", "http://new.example/b", other);
     crawl.endAt(2, moved + "a", moved, moved + "c");
     crawl.endAt(3, other, other + "x");
@@ -429,7 +430,7 @@ class CrawlPlanTest {
 
   @Test
   void targetOfARedirectIsNotFetchedAgain() {
-    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE);
+    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE);
     crawl.end(1, SITE + "old");
     crawl.endAt(2, SITE + "new", SITE + "new", SITE + "a");
     assertThat(crawl.pages()).containsExactly(SITE, SITE + "old", SITE + "a");
@@ -438,7 +439,7 @@ class CrawlPlanTest {
 
   @Test
   void redirectsToAKnownPageAreCountedButNotThoseToAnError() {
-    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE);
+    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE);
     crawl.end(1, SITE + "a", SITE + "b", SITE + "c", SITE + "d");
     crawl.endAt(3, SITE);
     crawl.endAt(2, SITE);
@@ -452,7 +453,7 @@ class CrawlPlanTest {
   void sitemapsOnAnotherHostGiveOnlyPagesOfTheSiteThatNamesThem() {
     String cdn = "https://cdn.example/";
     String owner = "#sitemap-of=example.com";
-    Crawl crawl = new Crawl(0, 100, Scope.HOST, SITE + "robots.txt");
+    Crawl crawl = new Crawl(0, 100, CrawlScope.HOST, SITE + "robots.txt");
     crawl.end(result(1, Map.of("kind", "TEXT", "text", "Sitemap: " + cdn + "index")));
     crawl.end(
         result(2, Map.of("kind", "SITEMAP", "sitemapIndex", true, "links", List.of(cdn + "1.gz"))));
@@ -464,7 +465,7 @@ class CrawlPlanTest {
 
   @Test
   void pageInPlaceOfASitemapOnAnotherHostDoesNotMoveTheScope() {
-    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE + "robots.txt");
+    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE + "robots.txt");
     crawl.end(result(1, Map.of("text", "Sitemap: https://cdn.example/map.xml")));
     crawl.endAt(2, "https://cdn.example/", "https://cdn.example/prices");
     assertThat(crawl.pages()).hasSize(2);
@@ -472,7 +473,7 @@ class CrawlPlanTest {
 
   @Test
   void missingSitemapDoesNotMoveTheScope() {
-    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE + "sitemap.xml");
+    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE + "sitemap.xml");
     crawl.endAt(1, "https://hoster.example/", "https://hoster.example/prices");
     assertThat(crawl.pages()).hasSize(1);
   }
@@ -485,7 +486,7 @@ class CrawlPlanTest {
   void secretHeadersGoOnlyToTheHostsOfTheStartPages(String url, boolean hasSecrets) {
     String settings = "\"headers\":{\"Cookie\":\"secret\",\"Accept\":\"*/*\"},\"maxBytes\":5";
     List<String> start = List.of("http://a.example/", "https://b.example/");
-    BatchPlan plan = CrawlPlan.of(CrawlPlan.payload(9, 9, Scope.HOST, start, settings));
+    BatchPlan plan = CrawlPlan.of(CrawlPlan.payload(9, 9, CrawlScope.HOST, start, settings));
     assertThat(plan.item(url))
         .isEqualTo(
             "{\"url\":\""
@@ -502,7 +503,7 @@ class CrawlPlanTest {
     "news/ shop/ help/ team/ jobs/, 76", "+?a=1, 4", "+&amp;, 4", "+x, 7", "+%3Fto%253D, 5"
   })
   void endlessLinksComeToAnEnd(String links, int pages) {
-    Crawl crawl = new Crawl(99, 500, Scope.HOST, SITE + "?");
+    Crawl crawl = new Crawl(99, 500, CrawlScope.HOST, SITE + "?");
     for (int page = 1; page <= crawl.pages().size(); page++) {
       String url = crawl.pages().get(page - 1);
       crawl.end(
@@ -534,7 +535,7 @@ class CrawlPlanTest {
       })
   void linkThatOnlyLooksEndlessIsFollowed(String pageAndLink) {
     String[] paths = pageAndLink.split(" ", -1);
-    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE + paths[0]);
+    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE + paths[0]);
     crawl.end(1, SITE + paths[1]);
     assertThat(crawl.pages()).endsWith(SITE + paths[1]);
   }

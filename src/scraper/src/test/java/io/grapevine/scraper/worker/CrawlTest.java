@@ -1,4 +1,4 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,13 +7,13 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
-import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.network.Networks;
 import io.grapevine.network.TestPeer;
@@ -210,7 +210,7 @@ class CrawlTest {
         requester.coordination.submit(
             new JobRequest(
                 PAGE,
-                CrawlPlan.payload(depth, pagesMax, Scope.HOST, List.of(SITE + 0), ""),
+                CrawlPlan.payload(depth, pagesMax, CrawlScope.HOST, List.of(SITE + 0), ""),
                 JobOptions.DEFAULTS,
                 "",
                 null));

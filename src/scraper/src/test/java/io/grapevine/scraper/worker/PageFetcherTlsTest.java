@@ -1,10 +1,10 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.SharedPace;
+import io.grapevine.job.message.SharedPace;
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkException;

@@ -1,4 +1,4 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

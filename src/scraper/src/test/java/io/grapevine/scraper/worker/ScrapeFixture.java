@@ -1,4 +1,4 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

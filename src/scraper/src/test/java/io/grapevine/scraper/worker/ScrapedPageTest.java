@@ -1,4 +1,4 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16BE;
@@ -6,12 +6,12 @@ import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Bytes;
-import io.grapevine.web.page.DocumentKind;
-import io.grapevine.web.page.DocumentReader;
-import io.grapevine.web.page.HtmlContent;
-import io.grapevine.web.page.HtmlContent.Heading;
-import io.grapevine.web.page.Relation;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.scraper.page.DocumentKind;
+import io.grapevine.scraper.page.DocumentReader;
+import io.grapevine.scraper.page.html.HtmlContent;
+import io.grapevine.scraper.page.html.HtmlContent.Heading;
+import io.grapevine.scraper.page.html.Relation;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.HttpUrl;

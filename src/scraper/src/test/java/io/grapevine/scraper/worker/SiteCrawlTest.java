@@ -1,4 +1,4 @@
-package io.grapevine.web.worker;
+package io.grapevine.scraper.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,8 +11,8 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.SharedPace;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.SharedPace;
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.network.Networks;
 import io.grapevine.network.TestPeer;
@@ -97,7 +97,8 @@ class SiteCrawlTest {
     try (server;
         WebScrapeHandler handler = handler(Duration.ZERO, (type, site, interval) -> Duration.ZERO);
         TestPeer peer = peer(handler, 4)) {
-      JobId crawl = submit(peer, CrawlPlan.payload(CrawlPlan.PAGES_MAX, 60, Scope.HOST, start, ""));
+      JobId crawl =
+          submit(peer, CrawlPlan.payload(CrawlPlan.PAGES_MAX, 60, CrawlScope.HOST, start, ""));
       assertThat(peer.coordination.await(crawl, PATIENCE).orElseThrow().status())
           .isEqualTo(JobStatus.SUCCEEDED);
       Map<String, JsonNode> pages = pages(peer, crawl, origin);
@@ -126,7 +127,7 @@ class SiteCrawlTest {
         WebScrapeHandler handler = handler(Duration.ZERO, (_, _, _) -> Duration.ZERO);
         TestPeer peer = peer(handler, 1)) {
       JobId crawl =
-          submit(peer, CrawlPlan.payload(9, 60, Scope.HOST, List.of(spelled.url("/")), ""));
+          submit(peer, CrawlPlan.payload(9, 60, CrawlScope.HOST, List.of(spelled.url("/")), ""));
       peer.coordination.await(crawl, PATIENCE);
       assertThat(pages(peer, crawl, spelled.url("")))
           .containsOnlyKeys("/", "/~ann", "/x/y", "/q", "/docs/");
@@ -151,7 +152,7 @@ class SiteCrawlTest {
       try (server;
           WebScrapeHandler handler = handler(Duration.ofSeconds(1), pace);
           TestPeer peer = peer(handler, 2)) {
-        JobId crawl = submit(peer, CrawlPlan.payload(0, 20, Scope.HOST, pages, ""));
+        JobId crawl = submit(peer, CrawlPlan.payload(0, 20, CrawlScope.HOST, pages, ""));
         await()
             .atMost(PATIENCE)
             .until(

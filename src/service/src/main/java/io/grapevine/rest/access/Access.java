@@ -2,12 +2,12 @@ package io.grapevine.rest.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.PeerHttp;
-import io.grapevine.coordination.PrivateFiles;
-import io.grapevine.coordination.UnsafeFileException;
-import io.grapevine.job.Bytes;
-import io.grapevine.job.Digest;
-import io.grapevine.job.KeyedDigest;
+import io.grapevine.coordination.channel.PeerHttp;
+import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.coordination.machine.UnsafeFileException;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.data.KeyedDigest;
 import io.grapevine.libp2p.identity.SecretFile;
 import jakarta.servlet.ServletRequest;
 import jakarta.servlet.http.HttpServletRequest;

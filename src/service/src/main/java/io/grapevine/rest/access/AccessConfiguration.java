@@ -1,7 +1,7 @@
 package io.grapevine.rest.access;
 
 import io.grapevine.coordination.LoginStore;
-import io.grapevine.coordination.PeerHttp;
+import io.grapevine.coordination.channel.PeerHttp;
 import java.net.InetAddress;
 import java.time.InstantSource;
 import org.springframework.beans.factory.ObjectProvider;

@@ -1,6 +1,6 @@
 package io.grapevine.rest.access;
 
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.RateLimit;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package io.grapevine.rest.access;
 
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.rest.access.Access.HashedKey;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.web.authentication.preauth.PreAuthenticatedAuthenticationToken;

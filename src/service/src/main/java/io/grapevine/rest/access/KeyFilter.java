@@ -1,7 +1,7 @@
 package io.grapevine.rest.access;
 
 import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.TunnelSecret;
+import io.grapevine.coordination.channel.TunnelSecret;
 import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;

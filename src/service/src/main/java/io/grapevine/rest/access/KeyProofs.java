@@ -2,11 +2,11 @@ package io.grapevine.rest.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.PeerHttp;
-import io.grapevine.job.Bytes;
-import io.grapevine.job.Digest;
+import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.job.JobId;
-import io.grapevine.job.KeyedDigest;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.data.KeyedDigest;
 import io.grapevine.libp2p.peer.PeerId;
 import jakarta.servlet.http.HttpServletRequest;
 import java.security.MessageDigest;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.LoginStore;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Digest;
 import io.grapevine.rest.access.Access.HashedKey;
 import io.grapevine.rest.access.KeyAuthentication.Evidence;
 import java.security.SecureRandom;

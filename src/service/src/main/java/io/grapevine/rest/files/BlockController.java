@@ -8,7 +8,7 @@ import static org.springframework.http.MediaType.TEXT_PLAIN_VALUE;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.Node;
-import io.grapevine.job.BlobId;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.rest.jobs.ResponseHeaders;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;

@@ -1,10 +1,10 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.Caller;
-import io.grapevine.coordination.PeerHttp;
+import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.job.Client;
-import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;

@@ -1,6 +1,6 @@
 package io.grapevine.rest.jobs;
 
-import io.grapevine.job.Bytes;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.rest.ClientMemory;
 import io.grapevine.rest.access.Access;
 import jakarta.servlet.http.HttpServletRequest;

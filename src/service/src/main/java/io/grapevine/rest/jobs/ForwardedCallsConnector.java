@@ -23,7 +23,7 @@ import org.springframework.stereotype.Component;
 
 /**
  * Has the web server listen for the calls that other peers forward. Each such call needs the {@link
- * io.grapevine.coordination.TunnelSecret}, so no client can pose as a peer.
+ * io.grapevine.coordination.channel.TunnelSecret}, so no client can pose as a peer.
  *
  * <p>The server listens on a Unix domain socket in a directory that only this user can enter. On
  * Windows, and wherever no such socket can be bound, it listens on a free port of the loopback

@@ -1,11 +1,11 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.DamagedDataException;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;

@@ -3,8 +3,8 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.job.Bytes;
-import io.grapevine.job.JsonText;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.JsonText;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;

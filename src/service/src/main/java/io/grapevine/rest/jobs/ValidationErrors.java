@@ -1,7 +1,7 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.job.WellFormedText;
+import io.grapevine.job.data.WellFormedText;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ValidationError;

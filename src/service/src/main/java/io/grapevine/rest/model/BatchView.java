@@ -2,12 +2,12 @@ package io.grapevine.rest.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.job.BatchProgress;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Refusal;
+import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.model.JobView.FailureView;
 import io.grapevine.rest.model.JobView.RefusalView;

@@ -1,6 +1,6 @@
 package io.grapevine.rest.model;
 
-import io.grapevine.job.LeftOut;
+import io.grapevine.job.batch.LeftOut;
 import org.jspecify.annotations.Nullable;
 
 /** What a batch that grows has left out for one reason, as JSON. */

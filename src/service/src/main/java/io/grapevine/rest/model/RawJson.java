@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonRawValue;
 import com.fasterxml.jackson.annotation.JsonValue;
-import io.grapevine.job.JsonText;
+import io.grapevine.job.data.JsonText;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,8 +1,8 @@
 package io.grapevine.rest.model;
 
-import io.grapevine.job.Comparison;
-import io.grapevine.job.Requirement;
-import io.grapevine.job.Requirements;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

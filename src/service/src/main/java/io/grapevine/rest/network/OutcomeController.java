@@ -1,8 +1,8 @@
 package io.grapevine.rest.network;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.ledger.OutcomePage;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.WorkRole;

@@ -3,10 +3,10 @@ package io.grapevine.rest.problem;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.files.DiskException;
 import io.grapevine.files.DiskFullException;
-import io.grapevine.job.DamagedDataException;
+import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.membership.MembershipException;
 import jakarta.servlet.http.HttpServletRequest;

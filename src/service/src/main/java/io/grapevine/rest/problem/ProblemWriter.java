@@ -2,7 +2,7 @@ package io.grapevine.rest.problem;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.job.LineSeparators;
+import io.grapevine.job.data.LineSeparators;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;

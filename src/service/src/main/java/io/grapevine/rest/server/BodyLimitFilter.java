@@ -1,6 +1,6 @@
 package io.grapevine.rest.server;
 
-import io.grapevine.job.Bytes;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.rest.ClientMemory;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.problem.CompatibleApis;

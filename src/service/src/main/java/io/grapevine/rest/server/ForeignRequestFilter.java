@@ -1,6 +1,6 @@
 package io.grapevine.rest.server;
 
-import io.grapevine.coordination.LocalHostName;
+import io.grapevine.coordination.machine.LocalHostName;
 import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;

@@ -3,7 +3,7 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.TunnelSecret;
+import io.grapevine.coordination.channel.TunnelSecret;
 import io.grapevine.job.Job;
 import io.grapevine.rest.RestTest;
 import io.grapevine.rest.access.Access;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.DamagedSource;
 import io.grapevine.testing.JobStories;

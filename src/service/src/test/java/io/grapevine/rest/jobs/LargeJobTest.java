@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.job.Bytes;
-import io.grapevine.job.Digest;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
 import io.grapevine.rest.RestTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -3,7 +3,7 @@ package io.grapevine.rest.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.Bytes;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.ClientMemory;
 import jakarta.servlet.FilterChain;

@@ -1,4 +1,4 @@
-package io.grapevine.libp2p.gossip;
+package io.grapevine.libp2p.gossip.config;
 
 /**
  * Limits of lazy gossip and of what the router remembers. Where something is remembered up to a

@@ -1,4 +1,4 @@
-package io.grapevine.libp2p.gossip;
+package io.grapevine.libp2p.gossip.config;
 
 /**
  * How many members the mesh of a topic has.

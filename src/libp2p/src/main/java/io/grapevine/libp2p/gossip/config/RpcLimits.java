@@ -1,4 +1,4 @@
-package io.grapevine.libp2p.gossip;
+package io.grapevine.libp2p.gossip.config;
 
 /**
  * Limits of one RPC, checked while it is decoded. An RPC that exceeds one ends its stream.

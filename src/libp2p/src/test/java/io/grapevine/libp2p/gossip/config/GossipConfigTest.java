@@ -1,4 +1,4 @@
-package io.grapevine.libp2p.gossip;
+package io.grapevine.libp2p.gossip.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

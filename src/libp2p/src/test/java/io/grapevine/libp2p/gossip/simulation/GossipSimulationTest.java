@@ -2,8 +2,8 @@ package io.grapevine.libp2p.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.libp2p.gossip.GossipLimits;
 import io.grapevine.libp2p.gossip.RouterStats;
+import io.grapevine.libp2p.gossip.config.GossipLimits;
 import io.grapevine.testing.Randomised;
 import java.time.Duration;
 import java.util.Objects;

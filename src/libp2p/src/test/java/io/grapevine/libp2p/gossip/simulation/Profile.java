@@ -1,8 +1,8 @@
 package io.grapevine.libp2p.gossip.simulation;
 
 import io.grapevine.libp2p.fuzz.Records;
-import io.grapevine.libp2p.gossip.GossipConfig;
-import io.grapevine.libp2p.gossip.ScoreConfig;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
+import io.grapevine.libp2p.gossip.config.ScoreConfig;
 import java.util.Map;
 
 /** The settings that routers run with. */

@@ -5,7 +5,7 @@ import io.grapevine.libp2p.gossip.GossipMessage;
 import io.grapevine.libp2p.gossip.MessageId;
 import io.grapevine.libp2p.gossip.Rpc;
 import io.grapevine.libp2p.gossip.RpcEncoder;
-import io.grapevine.libp2p.gossip.RpcLimits;
+import io.grapevine.libp2p.gossip.config.RpcLimits;
 import java.util.List;
 import java.util.Optional;
 

@@ -2,7 +2,6 @@ package io.grapevine.libp2p.gossip.simulation;
 
 import io.grapevine.libp2p.gossip.Effect;
 import io.grapevine.libp2p.gossip.Event;
-import io.grapevine.libp2p.gossip.GossipConfig;
 import io.grapevine.libp2p.gossip.GossipMessage;
 import io.grapevine.libp2p.gossip.GossipRouter;
 import io.grapevine.libp2p.gossip.MessageSigner;
@@ -10,6 +9,7 @@ import io.grapevine.libp2p.gossip.ProtocolVersion;
 import io.grapevine.libp2p.gossip.RouterStats;
 import io.grapevine.libp2p.gossip.RpcDecoder;
 import io.grapevine.libp2p.gossip.Validity;
+import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;

@@ -5,7 +5,7 @@ import io.grapevine.libp2p.gossip.MessageId;
 import io.grapevine.libp2p.gossip.MessageSigner;
 import io.grapevine.libp2p.gossip.Rpc;
 import io.grapevine.libp2p.gossip.RpcDecoder;
-import io.grapevine.libp2p.gossip.RpcLimits;
+import io.grapevine.libp2p.gossip.config.RpcLimits;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;

@@ -1,4 +1,4 @@
-package io.grapevine.web.page;
+package io.grapevine.scraper.page.html;
 
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,4 +1,4 @@
-package io.grapevine.web.page;
+package io.grapevine.scraper.page.html;
 
 /** Why a part of a document is missing in its result. */
 public enum Omission {

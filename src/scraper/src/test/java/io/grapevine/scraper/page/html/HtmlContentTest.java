@@ -1,8 +1,8 @@
-package io.grapevine.web.page;
+package io.grapevine.scraper.page.html;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.web.page.HtmlContent.Heading;
+import io.grapevine.scraper.page.html.HtmlContent.Heading;
 import java.util.List;
 import org.jsoup.Jsoup;
 import org.junit.jupiter.api.Test;

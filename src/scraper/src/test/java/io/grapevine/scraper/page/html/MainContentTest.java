@@ -1,6 +1,6 @@
-package io.grapevine.web.page;
+package io.grapevine.scraper.page.html;
 
-import static io.grapevine.web.page.HtmlContentTest.read;
+import static io.grapevine.scraper.page.html.HtmlContentTest.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.Collectors;
