@@ -11,8 +11,7 @@ WORKDIR /build
 COPY .mvn .mvn
 COPY mvnw pom.xml ./
 COPY openapi openapi
-COPY src/build src/build
-COPY src/main src/main
+COPY src src
 RUN --mount=type=cache,target=/root/.m2 ./mvnw -B -ntp -q -Dmaven.test.skip=true package
 
 FROM scratch AS from-source

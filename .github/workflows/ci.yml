@@ -32,7 +32,7 @@ jobs:
       - name: Scan the SBOM
         run: >-
           go run github.com/google/osv-scanner/v2/cmd/osv-scanner@v2.5.0
-          scan source -L target/classes/META-INF/sbom/application.cdx.json
+          scan source -L src/app/target/classes/META-INF/sbom/application.cdx.json
       - if: failure()
         uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
@@ -72,7 +72,7 @@ jobs:
       - name: Run the tests that need no Linux
         if: ${{ !cancelled() && steps.install.outcome == 'success' }}
         run: |
-          tests='io.grapevine.job.*Test,io.grapevine.membership.*Test,EncodingTest,SelfTestTest'
+          tests='io/grapevine/job/**/*Test,io.grapevine.membership.*Test,EncodingTest,SelfTestTest'
           tests+=,FileNamesTest,MergePlanTest,ThisProcessTest,WindowsCommandLineTest
           tests+=,WindowsSupervisorTest,WindowsArgumentsTest,WindowsFolderTest
-          ./mvnw -B -ntp toolchains:select-jdk-toolchain surefire:test -Dtest="$tests"
+          ./mvnw -B -ntp test -Dtest="$tests"

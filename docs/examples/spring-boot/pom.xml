@@ -25,7 +25,7 @@
     </dependency>
     <dependency>
       <groupId>io.grapevine</groupId>
-      <artifactId>grapevine</artifactId>
+      <artifactId>grapevine-spring-boot-starter</artifactId>
       <version>0.1.0-SNAPSHOT</version>
     </dependency>
   </dependencies>

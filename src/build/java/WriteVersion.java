@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
@@ -18,7 +19,9 @@ import java.util.zip.CRC32;
  * git. The time of the build would make the jar irreproducible.
  */
 final class WriteVersion {
-  private static final List<String> SOURCES = List.of("pom.xml", "openapi", "src/main");
+  /** The poms, the contract, and the main sources of each module. */
+  private static final Pattern SOURCES =
+      Pattern.compile("pom.xml|openapi/.*|src/[^/]+/(pom.xml|src/main/.*)");
 
   private WriteVersion() {}
 
@@ -27,7 +30,9 @@ final class WriteVersion {
     if (version.endsWith("-SNAPSHOT")) {
       version = version.replace("-SNAPSHOT", "+%08x".formatted(checksum()));
     }
-    Files.writeString(Path.of(arguments[1]), "Implementation-Version: " + version + "\n");
+    Path file = Path.of(arguments[1]).toAbsolutePath();
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, "Implementation-Version: " + version + "\n");
   }
 
   private static long checksum() throws IOException {
@@ -42,11 +47,12 @@ final class WriteVersion {
   /** The same paths in the same order on each system, without what editors and Python leave. */
   private static SortedSet<String> files() throws IOException {
     SortedSet<String> paths = new TreeSet<>();
-    for (String source : SOURCES) {
+    for (String source : List.of("pom.xml", "openapi", "src")) {
       try (Stream<Path> found = Files.walk(Path.of(source))) {
         found
             .filter(Files::isRegularFile)
             .map(file -> file.toString().replace('\\', '/'))
+            .filter(SOURCES.asMatchPredicate())
             .filter(path -> !path.contains("/.") && !path.contains("/__pycache__/"))
             .forEach(paths::add);
       }

@@ -32,7 +32,7 @@ let free = SLOTS
 const accepted = new Set()
 
 const messages = new protobuf.Root()
-messages.resolvePath = (_, path) => fileURLToPath(new URL('../../../../main/proto/' + path, import.meta.url))
+messages.resolvePath = (_, path) => fileURLToPath(new URL('../../../../peer/src/main/proto/' + path, import.meta.url))
 await messages.load(['bid', 'offer', 'receipt', 'work'].map((name) => `grapevine/v1/${name}.proto`))
 const [BidFrame, Offer, Receipt, WorkFrame] = ['BidFrame', 'Offer', 'Receipt', 'WorkFrame'].map((name) => messages.lookupType('grapevine.v1.' + name))
 

@@ -20,15 +20,15 @@ class WriteVersionTest {
   void versionOfASnapshotChangesWithItsSourcesOnly() throws Exception {
     write("pom.xml", "");
     write("openapi/grapevine.yaml", "");
-    write("src/main/python/worker.py", "old");
+    write("src/run/src/main/python/worker.py", "old");
     String first = manifestOf("1.2.3-SNAPSHOT");
     assertThat(first).matches("Implementation-Version: 1\\.2\\.3\\+\\p{XDigit}{8}\n");
 
-    write("src/main/python/__pycache__/worker.pyc", "");
-    write("src/main/.DS_Store", "");
+    write("src/run/src/main/python/__pycache__/worker.pyc", "");
+    write("src/run/src/main/.DS_Store", "");
     assertThat(manifestOf("1.2.3-SNAPSHOT")).isEqualTo(first);
 
-    write("src/main/python/worker.py", "new");
+    write("src/run/src/main/python/worker.py", "new");
     assertThat(manifestOf("1.2.3-SNAPSHOT")).isNotEqualTo(first);
   }
 

@@ -1,0 +1,44 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.grapevine</groupId>
+    <artifactId>grapevine-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+
+  <artifactId>grapevine-run</artifactId>
+  <name>Grapevine run</name>
+  <description>The feature that runs commands and Python calls on other machines.</description>
+
+  <properties>
+    <maven.compiler.proc>full</maven.compiler.proc>
+  </properties>
+
+  <dependencies>
+    <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-service</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-cli</artifactId><version>${project.version}</version></dependency>
+
+    <!-- Test helpers -->
+    <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-libp2p</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-protocol</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-peer</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-service</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-cli</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+  </dependencies>
+
+  <build>
+    <resources>
+      <resource><directory>src/main/resources</directory></resource>
+      <!-- The page modules and schemas of a feature are beside its classes. -->
+      <resource><directory>src/main/java</directory><excludes><exclude>**/*.java</exclude></excludes></resource>
+      <resource>
+        <directory>src/main/python</directory><targetPath>python</targetPath>
+        <includes><include>pyproject.toml</include><include>grapevine/*</include></includes>
+      </resource>
+    </resources>
+  </build>
+</project>
