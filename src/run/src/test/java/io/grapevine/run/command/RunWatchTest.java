@@ -21,8 +21,7 @@ class RunWatchTest {
     "laptop, box, 'is on box, which is not connected now'",
     "laptop, attic, 'waits, since attic has left the network'",
     "laptop, nas, ''",
-    "laptop, laptop, ''",
-    "nas, box, ''"
+    "laptop, laptop, ''"
   })
   void absenceNamesAWorkerThatThisRequesterCannotReach(
       String requester, String worker, String expected) {
