@@ -3,11 +3,12 @@ package io.grapevine;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.testing.Features;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,6 @@ class ConfigurationTableTest {
 
   @Test
   void pageListsEveryPropertyWithItsDefault() throws IOException {
-    Features.assumeAllAreBuilt();
     String page = Files.readString(PAGE);
     int start = page.indexOf(START) + START.length();
     int end = page.indexOf(END);
@@ -79,15 +79,16 @@ class ConfigurationTableTest {
 
   private static SortedMap<String, JsonNode> ownProperties() throws IOException {
     SortedMap<String, JsonNode> properties = new TreeMap<>();
-    try (InputStream metadata =
-        ConfigurationTableTest.class.getResourceAsStream(
-            "/META-INF/spring-configuration-metadata.json")) {
-      assertThat(metadata).as("made by the configuration processor").isNotNull();
-      String json = new String(metadata.readAllBytes(), UTF_8);
-      for (JsonNode property : JsonMapper.shared().readTree(json).path("properties")) {
-        String name = property.path("name").asString();
-        if (name.startsWith("grapevine.")) {
-          properties.put(name, property);
+    ClassLoader loader = ConfigurationTableTest.class.getClassLoader();
+    for (URL file :
+        Collections.list(loader.getResources("META-INF/spring-configuration-metadata.json"))) {
+      try (InputStream metadata = file.openStream()) {
+        String json = new String(metadata.readAllBytes(), UTF_8);
+        for (JsonNode property : JsonMapper.shared().readTree(json).path("properties")) {
+          String name = property.path("name").asString();
+          if (name.startsWith("grapevine.")) {
+            properties.put(name, property);
+          }
         }
       }
     }

@@ -2,7 +2,8 @@ package io.grapevine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.testing.Features;
+import io.grapevine.testing.Sources;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +19,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks the Markdown pages that a reader meets: README.md and its neighbours, and docs. */
+/**
+ * Checks the Markdown pages that a reader meets: README.md and its neighbours, docs, and the
+ * modules' READMEs.
+ */
 class DocumentationTest {
   private static final int README_BYTES_MAX = 10_000;
 
@@ -34,7 +38,6 @@ class DocumentationTest {
 
   @Test
   void relativeLinksLeadToFilesAndHeadings() throws IOException {
-    Features.assumeAllAreBuilt();
     List<String> broken = new ArrayList<>();
     for (Path page : pages()) {
       Matcher links = LINK.matcher(CODE.matcher(Files.readString(page)).replaceAll(""));
@@ -50,17 +53,13 @@ class DocumentationTest {
 
   @Test
   void classesAndPackagesOfTheArchitecturePageExist() throws IOException {
-    Features.assumeAllAreBuilt();
     String page = Files.readString(Path.of("docs/architecture.md"));
     Set<String> known = new HashSet<>(Set.of("io.grapevine"));
-    for (String root : List.of("src/main/java/io/grapevine", "src/test/java/io/grapevine")) {
-      try (Stream<Path> files = Files.walk(Path.of(root))) {
-        files.forEach(
-            file -> {
-              known.add(file.getFileName().toString().replace(".java", ""));
-              known.add(Path.of(root).relativize(file).toString().replace('/', '.'));
-            });
-      }
+    for (Path file : Sources.matching(".*/java/io/grapevine/.*[.]java")) {
+      known.add(file.getFileName().toString().replace(".java", ""));
+      String folder = file.resolveSibling("").toString().replace(File.separatorChar, '.');
+      known.add(folder.replaceFirst(".*[.]io[.]grapevine[.]", ""));
+      known.add(file.getName(1).toString());
     }
     List<String> named =
         Pattern.compile("`([A-Z]\\w+|[a-z]+(?:[0-9]p)?(?:\\.[a-z]+)*)`")
@@ -74,12 +73,9 @@ class DocumentationTest {
 
   @Test
   void testsNamedOnThePagesExist() throws IOException {
-    Features.assumeAllAreBuilt();
     Map<String, Path> tests = new HashMap<>();
-    for (String root : List.of("src/test/java", "src/jvm-libp2p/test/java")) {
-      try (Stream<Path> files = Files.walk(Path.of(root))) {
-        files.forEach(file -> tests.put(file.getFileName().toString().replace(".java", ""), file));
-      }
+    for (Path file : Sources.matching(".*[.]java")) {
+      tests.put(file.getFileName().toString().replace(".java", ""), file);
     }
     List<String> missing = new ArrayList<>();
     for (Path page : pages()) {
@@ -103,7 +99,10 @@ class DocumentationTest {
   private static List<Path> pages() throws IOException {
     try (Stream<Path> top = Files.list(Path.of("."));
         Stream<Path> docs = Files.walk(Path.of("docs"))) {
-      return Stream.concat(top, docs).filter(path -> path.toString().endsWith(".md")).toList();
+      return Stream.of(top, docs, Sources.matching("([^/]+/)?README.md").stream())
+          .flatMap(files -> files)
+          .filter(path -> path.toString().endsWith(".md"))
+          .toList();
     }
   }
 

@@ -12,10 +12,9 @@ import com.tngtech.archunit.junit.CacheMode;
  */
 @AnalyzeClasses(
     packages = "io.grapevine",
-    importOptions = ImportOption.DoNotIncludeTests.class,
+    importOptions = {ImportOption.DoNotIncludeTests.class, WithoutTestJars.class},
     cacheMode = CacheMode.PER_CLASS)
 class ArchitectureTest {
   @ArchTest static final ArchTests packageArrows = ArchTests.in(PackageArrows.class);
-  @ArchTest static final ArchTests documentedArrows = ArchTests.in(DocumentedArrows.class);
   @ArchTest static final ArchTests pureCores = ArchTests.in(PureCores.class);
 }

@@ -11,7 +11,6 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.coordination.channel.JobChannel;
-import io.grapevine.testing.Features;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -20,8 +19,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The allowed arrows; everything that is not listed here fails the build. So does a package that is
- * named here and has no classes.
+ * The allowed arrows between packages, which are finer than those between the Maven modules.
+ * Everything that is not listed here fails the build. So does a package that is named here and has
+ * no classes.
  */
 class PackageArrows {
   private static final String BASE = "io.grapevine.";
@@ -33,9 +33,7 @@ class PackageArrows {
   /** The interface of work types, without the packages below it. */
   private static final String WORK = BASE + "work";
 
-  /** They are not among the named packages, since a build may leave them out. */
-  private static final String[] FEATURES =
-      Features.ALL.stream().map(name -> BASE + name + "..").toArray(String[]::new);
+  private static final String[] FEATURES = {named("run"), named("llm"), named("scraper")};
 
   private static final String[] HTTP_WORK = {
     WORK, "job", "work.http", "org.apache.hc", "tools.jackson", "org.slf4j"
@@ -151,7 +149,7 @@ class PackageArrows {
   static final ArchRule onlyTheConfigurationAndFeaturesSeeTheRunningPeer =
       noClasses()
           .that()
-          .resideOutsideOfPackages(named("coordination.peer"), named("config"))
+          .resideOutsideOfPackages(named("coordination.peer"), named("starter"), named("service"))
           .and()
           .resideOutsideOfPackages(FEATURES)
           .should()
@@ -258,7 +256,8 @@ class PackageArrows {
               named("rest"),
               named("observability"),
               named("storage"),
-              named("config"))
+              named("starter"),
+              named("service"))
           .and()
           .resideOutsideOfPackages(FEATURES)
           .should()
@@ -269,7 +268,7 @@ class PackageArrows {
   static final ArchRule onlyObservabilityAndFeaturesKnowMicrometer =
       noClasses()
           .that()
-          .resideOutsideOfPackages(named("observability"), named("config"))
+          .resideOutsideOfPackages(named("observability"), named("starter"), named("service"))
           .and()
           .resideOutsideOfPackages(FEATURES)
           .should()
@@ -284,7 +283,8 @@ class PackageArrows {
           .resideInAnyPackage(BASE + "*.command..", BASE + "*.folder..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage("org.springframework..", named("config"), named("rest"))
+          .resideInAnyPackage(
+              "org.springframework..", named("starter"), named("service"), named("rest"))
           .allowEmptyShould(true);
 
   @ArchTest

@@ -3,10 +3,10 @@ package io.grapevine.architecture;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.testing.Programs;
+import io.grapevine.testing.Sources;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -63,34 +63,27 @@ class SourceReviewTest {
   @Test
   void sourcesHaveNoWarning() throws IOException {
     List<String> tool = Stream.concat(HOTTEST_CODE.stream(), REVIEW.stream()).toList();
-    run(tool, Path.of("src/main/java"), Path.of("src/test/java"));
+    run(tool, Sources.matching("(?!jvm-libp2p/)([^/]+/src/(main|test)|test)/java/.*[.]java"));
   }
 
   @Test
   void reviewFindsAFaultySource() throws IOException {
-    Files.writeString(
-        scratch.resolve("Faulty.java"),
-        "@org.jspecify.annotations.NullMarked class Faulty { String name() { return null; } }");
+    Path faulty =
+        Files.writeString(
+            scratch.resolve("Faulty.java"),
+            "@org.jspecify.annotations.NullMarked class Faulty { String name() { return null; } }");
 
-    assertThatThrownBy(() -> run(REVIEW, scratch)).hasMessageContaining("[NullAway]");
+    assertThatThrownBy(() -> run(REVIEW, List.of(faulty))).hasMessageContaining("[NullAway]");
   }
 
-  private void run(List<String> tool, Path... folders) throws IOException {
+  private void run(List<String> tool, List<Path> files) throws IOException {
     List<String> command = Programs.java("-XX:ReservedCodeCacheSize=300m", "-Xms1g");
     for (String name : COMPILER_PACKAGES) {
       command.add("--add-opens=jdk.compiler/com.sun.tools.javac." + name + "=ALL-UNNAMED");
     }
     command.addAll(List.of("-cp", CLASS_PATH));
     command.addAll(tool);
-    List<String> sources = new ArrayList<>();
-    for (Path folder : folders) {
-      try (Stream<Path> files = Files.walk(folder)) {
-        files
-            .map(Path::toString)
-            .filter(file -> file.endsWith(".java") && !file.contains("node_modules"))
-            .forEach(sources::add);
-      }
-    }
+    List<String> sources = files.stream().map(Path::toString).toList();
     command.add("@" + Files.write(scratch.resolve("sources"), sources));
     Programs.run(Path.of("."), command);
   }

@@ -1,7 +1,6 @@
 package io.grapevine.architecture;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,7 +12,6 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.CacheMode;
 import com.tngtech.archunit.lang.ArchRule;
-import io.grapevine.libp2p.DependentExample;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -21,10 +19,10 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The libp2p stack could be taken out of Grapevine and published on its own. */
+/** The libp2p stack measures time with a monotonic clock. */
 @AnalyzeClasses(
     packages = "io.grapevine.libp2p",
-    importOptions = ImportOption.DoNotIncludeTests.class,
+    importOptions = {ImportOption.DoNotIncludeTests.class, WithoutTestJars.class},
     cacheMode = CacheMode.PER_CLASS)
 class StackArchTest {
 
@@ -38,24 +36,6 @@ class StackArchTest {
           InstantSource.class.getName(), Set.of("system"),
           Clock.class.getName(), Set.of("systemUTC", "systemDefaultZone", "system"),
           System.class.getName(), Set.of("currentTimeMillis"));
-
-  @ArchTest
-  static final ArchRule stackDependsOnNothingElseOfGrapevine =
-      classes()
-          .that()
-          .resideInAPackage("io.grapevine.libp2p..")
-          .should()
-          .onlyDependOnClassesThat()
-          .resideInAnyPackage(
-              "io.grapevine.libp2p..",
-              "java..",
-              "javax.crypto..",
-              "javax.jmdns..",
-              "javax.naming..",
-              "org.bouncycastle..",
-              "org.slf4j..",
-              "org.jspecify..",
-              "com.google.errorprone.annotations..");
 
   @ArchTest
   static final ArchRule onlyWhatGrowsAcrossRestartsReadsTheWallClock =
@@ -74,11 +54,17 @@ class StackArchTest {
                           .contains(access.getName())));
 
   @Test
-  void rulesFindAClassThatBreaksThem() {
-    var offender = new ClassFileImporter().importClasses(DependentExample.class);
+  void ruleFindsAClassThatBreaksIt() {
+    var offender = new ClassFileImporter().importClasses(WallClockReader.class);
 
-    assertThat(stackDependsOnNothingElseOfGrapevine.evaluate(offender).hasViolation()).isTrue();
     assertThat(onlyWhatGrowsAcrossRestartsReadsTheWallClock.evaluate(offender).hasViolation())
         .isTrue();
+  }
+
+  private static final class WallClockReader {
+    @Override
+    public String toString() {
+      return Instant.now().toString();
+    }
   }
 }

@@ -1,6 +1,6 @@
 package io.grapevine.benchmark;
 
-import io.grapevine.GrapevineApplication;
+import io.grapevine.service.GrapevineService;
 import java.util.ArrayList;
 import java.util.List;
 import org.springframework.boot.SpringApplication;
@@ -30,7 +30,7 @@ final class BenchmarkPeers {
       arguments.add("--grapevine.storage.url=memory");
     }
     options.stream().map(BenchmarkStore::withFreshDatabase).forEach(arguments::add);
-    SpringApplication application = new SpringApplication(GrapevineApplication.class);
+    SpringApplication application = new SpringApplication(GrapevineService.class);
     application.setAdditionalProfiles("local");
     return application.run(arguments.toArray(String[]::new));
   }

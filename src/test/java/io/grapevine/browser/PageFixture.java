@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.grapevine.GrapevineApplication;
 import io.grapevine.cli.CommandLine;
 import io.grapevine.cli.client.FakeTerminal;
 import io.grapevine.coordination.JobJournal;
@@ -32,6 +31,7 @@ import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.network.membership.MembershipFile;
+import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.Browser;
 import io.grapevine.testing.JobSamples;
@@ -265,7 +265,7 @@ public abstract class PageFixture {
     }
     PEERS.put(
         name,
-        new SpringApplicationBuilder(GrapevineApplication.class)
+        new SpringApplicationBuilder(GrapevineService.class)
             .initializers(initializer)
             .run(arguments.toArray(String[]::new)));
   }

@@ -2,7 +2,7 @@ package io.grapevine.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.GrapevineApplication;
+import io.grapevine.service.GrapevineService;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -44,7 +44,7 @@ public final class ChaosPeer {
     properties.removeFirst();
     properties.add("--grapevine.network.listen=/ip4/127.0.0.1/tcp/" + port);
     ConfigurableApplicationContext context =
-        new SpringApplication(GrapevineApplication.class, LoggedWork.class)
+        new SpringApplication(GrapevineService.class, LoggedWork.class)
             .run(properties.toArray(String[]::new));
     String http = context.getEnvironment().getRequiredProperty("local.server.port");
     Path note = Files.writeString(directory.resolve("ports.new"), port + " " + http, UTF_8);

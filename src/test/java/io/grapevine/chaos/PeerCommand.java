@@ -6,8 +6,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.stream.Collectors;
@@ -15,27 +13,27 @@ import java.util.stream.Stream;
 
 /**
  * The command that starts a {@link ChaosPeer}. All peers share an AOT cache, which halves the cost
- * of each start. Java caches classes from jars only, so the classes of the service are packed into
- * one.
+ * of each start. Java caches classes from jars only, so each folder of the class path is packed
+ * into one.
  */
 final class PeerCommand {
   private static final Path FOLDER = Path.of("target", "chaos-peer").toAbsolutePath();
-  private static final Path JAR = FOLDER.resolve("peer.jar");
   private static final Path CACHE = FOLDER.resolve("peer.aot");
 
   private PeerCommand() {}
 
-  /** Renews jar and cache if a class has changed. For one cluster at a time. */
+  /** Renews the jars and the cache if a class has changed. For one cluster at a time. */
   static void prepare() throws IOException {
     Files.createDirectories(FOLDER);
-    Map<String, Path> entries = new TreeMap<>();
-    collect(Path.of("target", "classes"), "", entries);
-    collect(Path.of("target", "test-classes"), "io/grapevine/chaos", entries);
-    entries.remove("");
     long cached = CACHE.toFile().lastModified();
-    if (entries.values().stream().anyMatch(file -> file.toFile().lastModified() > cached)) {
-      pack(entries);
-      train();
+    for (Path entry : testClassPath()) {
+      if (walk(entry).stream().anyMatch(file -> file.toFile().lastModified() > cached)) {
+        for (Path folder : testClassPath().stream().filter(Files::isDirectory).toList()) {
+          pack(folder);
+        }
+        train();
+        return;
+      }
     }
   }
 
@@ -44,19 +42,20 @@ final class PeerCommand {
     return java(List.of("-XX:AOTCache=" + CACHE), directory, properties);
   }
 
-  private static void collect(Path root, String folder, Map<String, Path> entries)
-      throws IOException {
-    try (Stream<Path> files = Files.walk(root.resolve(folder))) {
-      files.forEach(file -> entries.put(root.toUri().relativize(file.toUri()).getPath(), file));
+  private static List<Path> walk(Path root) throws IOException {
+    try (Stream<Path> files = Files.walk(root)) {
+      return files.sorted().toList();
     }
   }
 
-  private static void pack(Map<String, Path> entries) throws IOException {
-    try (JarOutputStream jar = new JarOutputStream(Files.newOutputStream(JAR))) {
-      for (Map.Entry<String, Path> entry : entries.entrySet()) {
-        jar.putNextEntry(new JarEntry(entry.getKey()));
-        if (Files.isRegularFile(entry.getValue())) {
-          Files.copy(entry.getValue(), jar);
+  private static void pack(Path folder) throws IOException {
+    try (JarOutputStream jar = new JarOutputStream(Files.newOutputStream(jarOf(folder)))) {
+      for (Path file : walk(folder)) {
+        if (!file.equals(folder)) {
+          jar.putNextEntry(new JarEntry(folder.toUri().relativize(file.toUri()).getPath()));
+        }
+        if (Files.isRegularFile(file)) {
+          Files.copy(file, jar);
         }
       }
     }
@@ -90,8 +89,22 @@ final class PeerCommand {
   }
 
   private static String classPath() {
+    return testClassPath().stream()
+        .map(entry -> jarOf(entry).toString())
+        .collect(Collectors.joining(File.pathSeparator));
+  }
+
+  private static Path jarOf(Path entry) {
+    return Files.isDirectory(entry)
+        ? FOLDER.resolve(testClassPath().indexOf(entry) + ".jar")
+        : entry;
+  }
+
+  private static List<Path> testClassPath() {
     return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
-        .filter(entry -> entry.endsWith(".jar"))
-        .collect(Collectors.joining(File.pathSeparator, JAR + File.pathSeparator, ""));
+        .filter(entry -> !entry.isEmpty())
+        .map(Path::of)
+        .filter(Files::exists)
+        .toList();
   }
 }

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.testing.Features;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
@@ -26,14 +25,12 @@ class DeploymentPropertiesTest {
 
   @Test
   void chartSetsOnlyPropertiesThatExist() throws IOException {
-    Features.assumeAllAreBuilt();
     assertThat(properties())
         .containsAll(variables(TEMPLATE, "- name: (GRAPEVINE_(?:ACCESS_KEYS|[A-Z_]+))"));
   }
 
   @Test
   void composeFileSetsOnlyPropertiesThatExist() throws IOException {
-    Features.assumeAllAreBuilt();
     assertThat(properties())
         .containsAll(variables(Path.of("docker-compose.yml"), "(?m)^ +(GRAPEVINE_[A-Z_]+):"))
         .containsAll(

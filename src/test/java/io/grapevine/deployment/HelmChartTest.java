@@ -68,7 +68,8 @@ class HelmChartTest {
   @Test
   void imageTagIsTheVersionOfTheService() throws IOException {
     JsonNode chart = Helm.parse(read(Helm.CHART.resolve("Chart.yaml"))).getFirst();
-    String version = first("<artifactId>grapevine</artifactId>\\s*<version>([^<]+)", "pom.xml");
+    String version =
+        first("<artifactId>grapevine-parent</artifactId>\\s*<version>([^<]+)", "pom.xml");
     assertThat(chart.path("appVersion").asString()).isEqualTo(version);
     assertThat(requester().at(CONTAINER + "/image").asString()).isEqualTo("grapevine:" + version);
   }

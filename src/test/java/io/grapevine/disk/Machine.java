@@ -1,6 +1,6 @@
 package io.grapevine.disk;
 
-import io.grapevine.GrapevineApplication;
+import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -85,7 +85,7 @@ public final class Machine implements AutoCloseable {
               + peer.addresses().getFirst().withPeer(peer.peerId().toMultihash()));
     }
     context =
-        new SpringApplicationBuilder(GrapevineApplication.class)
+        new SpringApplicationBuilder(GrapevineService.class)
             .initializers(empty -> beans.accept(this, (GenericApplicationContext) empty))
             .registerShutdownHook(false)
             .run(settings.toArray(String[]::new));

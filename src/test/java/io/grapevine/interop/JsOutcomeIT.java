@@ -8,6 +8,7 @@ import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.network.Topics;
 import io.grapevine.network.wire.Outcome;
 import io.grapevine.network.wire.OutcomeStatus;
+import io.grapevine.service.GrapevineService;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -32,6 +33,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** Peers on js-libp2p join a running network: one receives the outcome of a job, one does jobs. */
 @SpringBootTest(
+    classes = GrapevineService.class,
     webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
     properties = {
       "grapevine.identity.key-file=target/js-outcome-it/peer.key",

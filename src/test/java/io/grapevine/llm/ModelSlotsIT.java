@@ -5,8 +5,8 @@ import static java.util.Collections.nCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.GrapevineApplication;
 import io.grapevine.llm.worker.FakeServer;
+import io.grapevine.service.GrapevineService;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -163,7 +163,7 @@ class ModelSlotsIT {
 
   private void start(Path home, String modelServers, String option) {
     peers.add(
-        new SpringApplicationBuilder(GrapevineApplication.class)
+        new SpringApplicationBuilder(GrapevineService.class)
             .run(
                 "--server.port=0",
                 "--grapevine.access.open=true",

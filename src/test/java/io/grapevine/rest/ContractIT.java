@@ -2,6 +2,7 @@ package io.grapevine.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.service.GrapevineService;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -19,6 +20,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** What real peers answer, held against the contract. */
 @SpringBootTest(
+    classes = GrapevineService.class,
     webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
     properties = {
       "grapevine.storage.url=memory",

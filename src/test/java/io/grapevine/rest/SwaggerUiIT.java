@@ -3,8 +3,8 @@ package io.grapevine.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.service.GrapevineService;
 import io.grapevine.testing.Browser;
-import io.grapevine.testing.Features;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +26,7 @@ import tools.jackson.databind.json.JsonMapper;
  * here.
  */
 @SpringBootTest(
+    classes = GrapevineService.class,
     webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
     properties = {
       "grapevine.storage.url=memory",
@@ -43,7 +44,6 @@ class SwaggerUiIT {
 
   @BeforeAll
   static void startBrowser() {
-    Features.assumeAllAreBuilt();
     browser = Browser.start();
   }
 

@@ -20,6 +20,7 @@ import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Gpus;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.Lendings;
+import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.Programs;
 import java.io.IOException;
@@ -310,7 +311,7 @@ class PythonPoolIT {
     Path data = home.resolve(name);
     Lending lending = Lendings.ofNormalUser(data.resolve("lending.json"));
     SpringApplicationBuilder builder =
-        new SpringApplicationBuilder(GrapevineApplication.class)
+        new SpringApplicationBuilder(GrapevineService.class)
             .initializers(
                 (GenericApplicationContext context) -> {
                   context.registerBean(

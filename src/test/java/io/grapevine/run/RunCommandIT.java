@@ -31,6 +31,7 @@ import io.grapevine.run.folder.Folder;
 import io.grapevine.run.git.Shell;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.Lendings;
+import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.Damage;
 import io.grapevine.testing.Programs;
@@ -947,7 +948,7 @@ class RunCommandIT {
   private ConfigurableApplicationContext start(String name) throws IOException {
     Lending lending = lending(name);
     ConfigurableApplicationContext peer =
-        new SpringApplicationBuilder(GrapevineApplication.class)
+        new SpringApplicationBuilder(GrapevineService.class)
             .initializers(
                 context ->
                     ((GenericApplicationContext) context)

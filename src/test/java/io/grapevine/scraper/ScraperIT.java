@@ -3,9 +3,9 @@ package io.grapevine.scraper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.GrapevineApplication;
 import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.job.JobId;
+import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.Ports;
 import java.net.URI;
@@ -31,7 +31,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** The feature in the service, with the settings that it adds to the profile {@code local}. */
 @SpringBootTest(
-    classes = GrapevineApplication.class,
+    classes = GrapevineService.class,
     webEnvironment = SpringBootTest.WebEnvironment.DEFINED_PORT,
     properties = {
       "grapevine.access.open=false",

@@ -3,7 +3,7 @@ package io.grapevine.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.GrapevineApplication;
+import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.ItemLines;
 import java.io.IOException;
@@ -204,8 +204,7 @@ class AnyPeerAnswersIT {
             : "--grapevine.access.open=true");
     arguments.addAll(List.of(more));
     ConfigurableApplicationContext context =
-        new SpringApplicationBuilder(GrapevineApplication.class)
-            .run(arguments.toArray(String[]::new));
+        new SpringApplicationBuilder(GrapevineService.class).run(arguments.toArray(String[]::new));
     peers.add(context);
     return context;
   }

@@ -3,6 +3,7 @@ package io.grapevine.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.testing.PackagedJar;
 import io.grapevine.testing.Programs;
 import java.io.IOException;
 import java.net.URI;
@@ -17,6 +18,9 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -31,12 +35,21 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Builds the example of docs/use/spring-boot.md with Maven against the plain jar and its pom, and
- * runs it. Two variants lay the files of src/test/resources/applications over it.
+ * Builds the example of docs/use/spring-boot.md with Maven against the starter, and runs it. Two
+ * variants lay the files of src/test/resources/applications over it.
  */
 @Tag("slow")
 class ExampleApplicationIT {
-  private static final Path PLAIN_JAR = Path.of("target/grapevine-plain.jar");
+  private static final Map<String, String> MODULES_BY_ARTIFACT =
+      Map.of(
+          "grapevine-libp2p",
+          "libp2p",
+          "grapevine-protocol",
+          "protocol",
+          "grapevine-peer",
+          "peer",
+          "grapevine-spring-boot-starter",
+          "starter");
   private static final Path EXAMPLE = Path.of("docs/examples/spring-boot");
   private static final Path VARIANTS = Path.of("src/test/resources/applications");
 
@@ -53,12 +66,27 @@ class ExampleApplicationIT {
   private int port;
 
   @BeforeAll
-  static void install() throws IOException {
-    Path folder = Files.createDirectories(REPOSITORY.resolve("io/grapevine/grapevine/" + VERSION));
-    String name = "grapevine-" + VERSION;
-    Files.copy(PLAIN_JAR, folder.resolve(name + ".jar"), StandardCopyOption.REPLACE_EXISTING);
+  static void installLibraries() throws IOException {
+    // The jars of the modules are as fresh as this one.
+    Path _ = PackagedJar.path();
+    install("grapevine-parent", ".pom", Path.of("pom.xml"));
+    for (var module : MODULES_BY_ARTIFACT.entrySet()) {
+      install(module.getKey(), ".pom", Path.of("src", module.getValue(), "pom.xml"));
+      install(module.getKey(), ".jar", jar(module.getKey()));
+    }
+  }
+
+  private static void install(String artifact, String suffix, Path file) throws IOException {
+    Path folder = Files.createDirectories(REPOSITORY.resolve("io/grapevine", artifact, VERSION));
     Files.copy(
-        Path.of("pom.xml"), folder.resolve(name + ".pom"), StandardCopyOption.REPLACE_EXISTING);
+        file,
+        folder.resolve(artifact + "-" + VERSION + suffix),
+        StandardCopyOption.REPLACE_EXISTING);
+  }
+
+  private static Path jar(String artifact) {
+    return Path.of(
+        "src/%s/target/%s-%s.jar".formatted(MODULES_BY_ARTIFACT.get(artifact), artifact, VERSION));
   }
 
   @AfterEach
@@ -69,13 +97,14 @@ class ExampleApplicationIT {
   }
 
   @Test
-  void plainJarHasNothingThatSpringBootTakesForTheApplicationsOwn() throws IOException {
-    assertThat(entries(PLAIN_JAR))
-        .noneMatch(name -> name.matches(".*__.*[.]class"))
-        .filteredOn(
-            name ->
-                !name.matches(
-                    "(io/grapevine/|META-INF/maven/|META-INF/services/io.grapevine).*|.*[.]proto"))
+  void librariesHaveNothingThatSpringBootTakesForTheApplicationsOwn() throws IOException {
+    Set<String> entries = new TreeSet<>();
+    for (String artifact : MODULES_BY_ARTIFACT.keySet()) {
+      entries.addAll(entries(jar(artifact)));
+    }
+
+    assertThat(entries)
+        .filteredOn(name -> !name.matches("(io/grapevine/|META-INF/maven/).*|.*[.]proto"))
         .containsExactlyInAnyOrder(
             "META-INF/MANIFEST.MF",
             "META-INF/spring-configuration-metadata.json",
@@ -96,7 +125,7 @@ class ExampleApplicationIT {
     assertThat(Files.readString(log())).contains(":: Spring Boot ::", "[shop]");
     assertThat(String.join(" ", entries(project.resolve("target/shop.jar"))))
         .doesNotContain("pdfbox", "jsoup", "swagger", "crawler", "security", "actuator", "health")
-        .doesNotContain("spring-boot-jdbc", "spring-boot-flyway", "httpclient5", "dataformat")
+        .doesNotContain("spring-boot-jdbc", "spring-boot-flyway", "dataformat")
         .doesNotContain("opentelemetry", "prometheus", "micrometer-tracing");
   }
 

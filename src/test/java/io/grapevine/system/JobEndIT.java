@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.GrapevineApplication;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.membership.NetworkMembers;
@@ -13,6 +12,7 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
 import io.grapevine.rest.Contract;
+import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.DocumentedCode;
 import io.grapevine.testing.Ports;
@@ -286,8 +286,7 @@ class JobEndIT {
         });
     peers.put(
         peer,
-        new SpringApplicationBuilder(GrapevineApplication.class)
-            .run(arguments.toArray(String[]::new)));
+        new SpringApplicationBuilder(GrapevineService.class).run(arguments.toArray(String[]::new)));
     for (ConfigurableApplicationContext one : peers.values()) {
       await()
           .atMost(PATIENCE)

@@ -3,9 +3,9 @@ package io.grapevine.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.GrapevineApplication;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Variant;
+import io.grapevine.service.GrapevineService;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
@@ -25,7 +25,7 @@ import org.springframework.test.annotation.DirtiesContext;
 
 /** The liveness probe of a real service whose event loop dies. */
 @SpringBootTest(
-    classes = GrapevineApplication.class,
+    classes = GrapevineService.class,
     webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
     properties = {
       "grapevine.access.key-file=target/liveness-it/access.key",

@@ -14,6 +14,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
+import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.LocalNetwork;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.DocumentedCode;
@@ -50,7 +51,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The whole path as a client sees it: four peers over TCP, and HTTP in front of one of them. */
-@SpringBootTest(webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT)
+@SpringBootTest(
+    classes = GrapevineService.class,
+    webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT)
 @ActiveProfiles("local")
 @DirtiesContext
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -110,12 +113,9 @@ class NetworkIT {
         .isNotEqualTo("grapevine_store_writes_total 0.0");
   }
 
-  /** Compiled against the artifact that users get. */
   private static Path workTypeJar() {
-    Path target = Path.of("target");
     try {
-      return DocumentedCode.workTypeJar(
-          Files.createTempDirectory(target, "jar"), target.resolve("grapevine-plain.jar"));
+      return DocumentedCode.workTypeJar(Files.createTempDirectory(Path.of("target"), "jar"));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

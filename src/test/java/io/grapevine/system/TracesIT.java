@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import com.sun.net.httpserver.HttpServer;
-import io.grapevine.GrapevineApplication;
+import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import io.micrometer.tracing.Tracer;
 import java.io.IOException;
@@ -148,8 +148,7 @@ class TracesIT {
                 "--grapevine.identity.key-file=" + directory.resolve(role + ".key")));
     arguments.addAll(List.of(more));
     ConfigurableApplicationContext peer =
-        new SpringApplicationBuilder(GrapevineApplication.class)
-            .run(arguments.toArray(String[]::new));
+        new SpringApplicationBuilder(GrapevineService.class).run(arguments.toArray(String[]::new));
     peers.add(peer);
     return peer;
   }

@@ -12,7 +12,6 @@ import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
-import io.grapevine.GrapevineApplication;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.PrivateFiles;
@@ -27,6 +26,7 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
 import io.grapevine.rest.access.KeyProofs;
+import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -432,8 +432,7 @@ class WhoMayIT {
     }
     arguments.addAll(List.of(more));
     peers.add(
-        new SpringApplicationBuilder(GrapevineApplication.class)
-            .run(arguments.toArray(String[]::new)));
+        new SpringApplicationBuilder(GrapevineService.class).run(arguments.toArray(String[]::new)));
     return peers.getLast();
   }
 

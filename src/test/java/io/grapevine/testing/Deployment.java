@@ -3,8 +3,8 @@ package io.grapevine.testing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.GrapevineApplication;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.service.GrapevineService;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -84,8 +84,7 @@ public final class Deployment implements AutoCloseable {
     }
     peers.put(
         name,
-        new SpringApplicationBuilder(GrapevineApplication.class)
-            .run(arguments.toArray(String[]::new)));
+        new SpringApplicationBuilder(GrapevineService.class).run(arguments.toArray(String[]::new)));
     await()
         .atMost(PATIENCE)
         .until(() -> peers.keySet().stream().allMatch(one -> isConnected(one, name)));

@@ -1,6 +1,6 @@
 package io.grapevine.testing;
 
-import io.grapevine.GrapevineApplication;
+import io.grapevine.service.GrapevineService;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -12,7 +12,7 @@ import org.springframework.test.annotation.DirtiesContext;
 
 /** The whole service with two keys, for the tests in which a feature switches itself off. */
 @SpringBootTest(
-    classes = GrapevineApplication.class,
+    classes = GrapevineService.class,
     webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
     properties = {
       "grapevine.access.key-file=target/feature-off/access.key",

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.GrapevineApplication;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Tree;
@@ -24,6 +23,7 @@ import io.grapevine.run.consent.Consent;
 import io.grapevine.run.consent.ConsentFile;
 import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.StandardStream;
+import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -383,7 +383,7 @@ class LendingIT {
         new Lending(key(name).resolveSibling("lending.json"), false, false, Optional::empty);
     var state = new MapPropertySource("state", Map.of("XDG_STATE_HOME", data + "/state"));
     peers.add(
-        new SpringApplicationBuilder(GrapevineApplication.class)
+        new SpringApplicationBuilder(GrapevineService.class)
             .initializers(
                 (GenericApplicationContext context) ->
                     context.registerBean(

@@ -61,13 +61,12 @@ public final class DocumentedCode {
    * Makes a jar of the work type in {@code docs/use/java-work-types.md}, as the page says.
    *
    * @param directory an empty one, which the jar stays in
-   * @param api what it is compiled against
    */
-  public static Path workTypeJar(Path directory, Path api) throws IOException {
+  public static Path workTypeJar(Path directory) throws IOException {
     Path classes = Files.createDirectories(directory.resolve("out"));
     Path services = Files.createDirectories(classes.resolve("META-INF/services"));
     Files.writeString(services.resolve("io.grapevine.work.WorkHandler"), "Shout\n");
-    compile("Shout", firstBlock(Path.of("docs/use/java-work-types.md")), classes, api.toString());
+    compile("Shout", firstBlock(Path.of("docs/use/java-work-types.md")), classes, classPath());
     Path jar = directory.resolve("shout.jar");
     int exit =
         java.util.spi.ToolProvider.findFirst("jar")

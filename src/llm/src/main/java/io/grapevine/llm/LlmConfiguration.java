@@ -8,14 +8,14 @@ import io.grapevine.llm.worker.InferenceHandler;
 import io.grapevine.llm.worker.InferenceProperties;
 import io.grapevine.llm.worker.PullHandler;
 import io.grapevine.llm.worker.RecentModels;
-import io.grapevine.service.ConditionalOnFeature;
-import io.grapevine.starter.OptionalLibrary;
+import io.grapevine.starter.Peer;
 import io.grapevine.starter.PeerProperties;
 import io.grapevine.starter.Role;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
 import java.util.List;
-import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -23,7 +23,8 @@ import org.springframework.core.env.Environment;
 
 /** The beans of the feature while it is on. */
 @Configuration(proxyBeanMethods = false)
-@ConditionalOnFeature("models")
+@ConditionalOnBean(Peer.class)
+@ConditionalOnBooleanProperty(name = "grapevine.llm.enabled", matchIfMissing = true)
 @Import(ModelsApi.class)
 class LlmConfiguration {
   /** An answer that is not streamed is parsed on the heap. */
@@ -37,12 +38,11 @@ class LlmConfiguration {
   @Bean
   InferenceHandler grapevineInferenceHandler(
       InferenceProperties properties,
-      ObjectProvider<BoundedHttpClient> client,
+      BoundedHttpClient client,
       RecentModels recent,
       Environment environment) {
-    OptionalLibrary.require("grapevine.llm.enabled", OptionalLibrary.HTTP_CLIENT);
     return new InferenceHandler(
-        client.getObject(),
+        client,
         properties.urls(),
         properties.keyForServers(),
         properties.slotsOr(environment.getProperty("OLLAMA_NUM_PARALLEL", "")),

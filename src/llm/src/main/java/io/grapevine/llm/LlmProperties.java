@@ -7,7 +7,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * The switch of the feature for language models.
  *
  * @param enabled whether this peer offers the models of its machine, and has the APIs of OpenAI,
- *     Anthropic and Ollama; in an application that embeds a peer, the default is false
+ *     Anthropic and Ollama
  */
 @ConfigurationProperties("grapevine.llm")
 public record LlmProperties(@DefaultValue("true") boolean enabled) {}

@@ -10,8 +10,8 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.BidMessage;
 import io.grapevine.network.wire.RandomValues;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Randomised;
-import io.grapevine.testing.Settings;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,7 +31,7 @@ class BidReceiverTest {
           new NetworkContext(
               network,
               new NetworkConfig(
-                  Settings.spool(), Networks.CONFIG.files(), _ -> true, Set.of(FRIEND)),
+                  PeerSettings.spool(), Networks.CONFIG.files(), _ -> true, Set.of(FRIEND)),
               events,
               new NetworkObserver() {
                 @Override

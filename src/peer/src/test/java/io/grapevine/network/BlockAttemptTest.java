@@ -22,7 +22,7 @@ import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.NoFiles;
-import io.grapevine.testing.Settings;
+import io.grapevine.testing.PeerSettings;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
@@ -57,7 +57,7 @@ class BlockAttemptTest extends NoFiles {
   private final NetworkContext context =
       new NetworkContext(
           network,
-          new NetworkConfig(Settings.spool(), this, _ -> false, Set.of()),
+          new NetworkConfig(PeerSettings.spool(), this, _ -> false, Set.of()),
           events,
           NetworkObserver.NONE,
           JobTracing.NONE);

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
-import io.grapevine.testing.Settings;
+import io.grapevine.testing.PeerSettings;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketException;
@@ -31,7 +31,7 @@ class LocalAttemptExchangeTest {
     requester.sendLater(
         () -> new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, false));
     assertThat(worker.read(LIMIT)).isEqualTo(payload);
-    assertThat(worker.readContent(content.size(), Settings.spool().open(), () -> {}))
+    assertThat(worker.readContent(content.size(), PeerSettings.spool().open(), () -> {}))
         .isSameAs(content);
     assertThat(worker.read(LIMIT)).isEqualTo(new WorkMessage.Acknowledgement());
   }

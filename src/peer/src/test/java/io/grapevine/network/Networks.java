@@ -9,7 +9,7 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
 import io.grapevine.testing.NoFiles;
-import io.grapevine.testing.Settings;
+import io.grapevine.testing.PeerSettings;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.List;
@@ -20,7 +20,8 @@ import java.util.Set;
 @FunctionalInterface
 public interface Networks {
   /** The limits of a peer without settings, which takes no blocks. */
-  NetworkConfig CONFIG = new NetworkConfig(Settings.spool(), new NoFiles(), _ -> true, Set.of());
+  NetworkConfig CONFIG =
+      new NetworkConfig(PeerSettings.spool(), new NoFiles(), _ -> true, Set.of());
 
   /** On the own stack. */
   Networks OWN = () -> own(KeyPair.generate(new SecureRandom()));

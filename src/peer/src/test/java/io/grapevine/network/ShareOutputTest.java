@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.testing.Settings;
+import io.grapevine.testing.PeerSettings;
 import java.io.IOException;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ShareOutputTest {
-  private final ShareOutput output = new ShareOutput(Settings.spool().open(), 2);
+  private final ShareOutput output = new ShareOutput(PeerSettings.spool().open(), 2);
 
   @AfterEach
   void discard() {

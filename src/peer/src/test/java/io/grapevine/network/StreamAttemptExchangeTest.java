@@ -9,7 +9,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
-import io.grapevine.testing.Settings;
+import io.grapevine.testing.PeerSettings;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -83,7 +83,7 @@ class StreamAttemptExchangeTest {
   @Test
   void contentThatIsCutIsRefusedWithoutMemoryForTheRest() {
     assertThatThrownBy(
-            () -> channel.readContent(Integer.MAX_VALUE, Settings.spool().open(), () -> {}))
+            () -> channel.readContent(Integer.MAX_VALUE, PeerSettings.spool().open(), () -> {}))
         .isInstanceOf(MalformedException.class)
         .hasMessageContaining("10 of");
   }

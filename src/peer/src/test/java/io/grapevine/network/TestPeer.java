@@ -28,6 +28,7 @@ import io.grapevine.libp2p.pubsub.TopicReader;
 import io.grapevine.libp2p.pubsub.TopicSnapshot;
 import io.grapevine.network.blocks.BlockExchange;
 import io.grapevine.testing.PeerComponentsBuilder;
+import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Settings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -71,7 +72,7 @@ public final class TestPeer implements AutoCloseable {
     PeerNetwork watched = new PeerNetwork(network.host(), new WatchedGossip(), network.discovery());
     BlockStore store = new BlockStore(blocks, 1L << 30, () -> freeBytes, InstantSource.system());
     var files = new BlockExchange(network.host(), store, new Complaints());
-    var config = new NetworkConfig(Settings.spool(), files, _ -> hasSecrets, Set.of());
+    var config = new NetworkConfig(PeerSettings.spool(), files, _ -> hasSecrets, Set.of());
     exchange = new Libp2pJobNetwork(watched, config, new Complaints(), JobTracing.NONE);
     PeerComponentsBuilder setup =
         new PeerComponentsBuilder(exchange, new InMemoryJobJournal(), new EmptyCatalog());
@@ -108,7 +109,7 @@ public final class TestPeer implements AutoCloseable {
   }
 
   private static CoordinationConfig draining(Duration limit) {
-    CoordinationConfig bounds = Settings.coordination();
+    CoordinationConfig bounds = PeerSettings.coordination();
     return new CoordinationConfig(
         bounds.defaultTimeout(),
         bounds.maxTimeout(),

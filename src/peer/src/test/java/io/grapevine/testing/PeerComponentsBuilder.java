@@ -31,7 +31,7 @@ public final class PeerComponentsBuilder {
   private JobJournal journal;
   private WorkerConfig worker = Settings.worker(Map.of()).config();
   private JobRunner runner = Runners.of(new HandlerCatalog(List.of()), Map.of());
-  private CoordinationConfig bounds = Settings.coordination();
+  private CoordinationConfig bounds = PeerSettings.coordination();
   private final List<CoordinationListener> listeners = new ArrayList<>();
   private LoadProbe probe = new MachineLoad();
   private MonotonicClock clock = new MonotonicClock();

@@ -1,7 +1,5 @@
 package io.grapevine.testing;
 
-import io.grapevine.coordination.CoordinationConfig;
-import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
@@ -37,28 +35,9 @@ public final class Settings {
         10_000);
   }
 
-  /** Its files have no names, so tests can share it. */
-  public static Spool spool() {
-    return new Spool(Path.of(System.getProperty("java.io.tmpdir")));
-  }
-
   /** A new folder for the logs of shares. It does not exist until a runner needs it. */
   public static Path shareLogs() {
     return Path.of("target", "share-logs", UUID.randomUUID().toString());
-  }
-
-  public static CoordinationConfig coordination() {
-    return new CoordinationConfig(
-        Duration.ofMinutes(1),
-        Duration.ofHours(1),
-        10,
-        SelectionPolicy.SOONEST,
-        Duration.ofSeconds(3),
-        Duration.ofSeconds(5),
-        queue(),
-        clients(),
-        10_000,
-        Duration.ofSeconds(20));
   }
 
   public static JobQueueLimits queue() {

@@ -12,7 +12,6 @@ import io.grapevine.run.worker.Gpus;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.RunHandler;
 import io.grapevine.run.worker.RunPeer;
-import io.grapevine.service.ConditionalOnFeature;
 import io.grapevine.service.SettingsFiles;
 import io.grapevine.starter.IdentityProperties;
 import io.grapevine.starter.NetworkProperties;
@@ -30,6 +29,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.env.ConfigTreePropertySource;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -40,7 +41,8 @@ import org.springframework.core.env.PropertySource;
 
 /** The beans of the feature while it is on. Their files are beside the identity of the peer. */
 @Configuration(proxyBeanMethods = false)
-@ConditionalOnFeature("run")
+@ConditionalOnBean(Peer.class)
+@ConditionalOnBooleanProperty(name = "grapevine.run.enabled", matchIfMissing = true)
 @Import(RunApi.class)
 class RunConfiguration {
   @Bean

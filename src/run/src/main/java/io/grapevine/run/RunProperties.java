@@ -8,8 +8,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Settings of the feature that runs commands.
  *
- * @param enabled whether this peer sends commands and can be lent for them; in an application that
- *     embeds a peer, the default is false
+ * @param enabled whether this peer sends commands and can be lent for them
  * @param lendTo ids of the peers that may run commands here, for a machine that a tool sets up; if
  *     it is set, the command lend changes nothing
  */

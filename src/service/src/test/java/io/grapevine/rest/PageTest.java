@@ -2,6 +2,7 @@ package io.grapevine.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.testing.Sources;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** The files of the page. What they do in a browser is the business of PageIT. */
 class PageTest extends RestTest {
-  private static final Path FILES = Path.of("src/main");
+  private static final Path FILES = Path.of("src/service/src/main");
 
   @Test
   void pageRunsOnlyItsOwnFiles() throws Exception {
@@ -62,17 +63,11 @@ class PageTest extends RestTest {
 
   @Test
   void filesNameNoOtherHostAndNoPathFromTheRoot() throws IOException {
-    try (Stream<Path> files = Files.walk(FILES)) {
-      for (Path file : files.filter(PageTest::isOfThePage).toList()) {
-        assertThat(Files.readString(file).replace("xmlns=\"http://www.w3.org/2000/svg\"", ""))
-            .as(file.toString())
-            .doesNotContain("://", "innerHTML", "src=\"/", "href=\"/", "fetch('/", "style=\"");
-      }
+    // The page modules of the features are in their own Maven modules.
+    for (Path file : Sources.matching("[^/]+/src/main/.*/static/.*")) {
+      assertThat(Files.readString(file).replace("xmlns=\"http://www.w3.org/2000/svg\"", ""))
+          .as(file.toString())
+          .doesNotContain("://", "innerHTML", "src=\"/", "href=\"/", "fetch('/", "style=\"");
     }
-  }
-
-  /** The page modules of the features are in their folders. */
-  private static boolean isOfThePage(Path file) {
-    return Files.isRegularFile(file) && file.toUri().getPath().contains("/static/");
   }
 }

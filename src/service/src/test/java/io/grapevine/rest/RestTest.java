@@ -14,7 +14,7 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeFiles;
-import io.grapevine.testing.Settings;
+import io.grapevine.testing.PeerSettings;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketAddress;
@@ -156,7 +156,7 @@ public abstract class RestTest {
 
     @Bean
     Spool spool() {
-      return Settings.spool();
+      return PeerSettings.spool();
     }
 
     @Bean

@@ -2,7 +2,6 @@ package io.grapevine.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.starter.SettingsCheck;
 import io.grapevine.starter.StartupException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -41,10 +40,10 @@ public class SettingsCheckTest {
     return environment;
   }
 
-  static void check(StandardEnvironment environment) {
+  public static void check(StandardEnvironment environment) {
     try (GenericApplicationContext context = new GenericApplicationContext()) {
       context.setEnvironment(environment);
-      new SettingsCheck().initialize(context);
+      new ServiceSettingsCheck().initialize(context);
     }
   }
 
@@ -220,7 +219,7 @@ public class SettingsCheckTest {
   void pathIsAFileAndNoResourceOfTheApplication(String path) {
     try (GenericApplicationContext context = new GenericApplicationContext()) {
       context.setEnvironment(environment(Map.of(), Map.of("grapevine.network.key-file", path)));
-      new SettingsCheck().initialize(context);
+      new ServiceSettingsCheck().initialize(context);
       Binder binder =
           new Binder(
               ConfigurationPropertySources.get(context.getEnvironment()),

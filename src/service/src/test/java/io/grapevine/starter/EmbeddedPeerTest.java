@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.GrapevineApplication;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
 import io.grapevine.client.JobRejectedException;
@@ -17,6 +16,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
+import io.grapevine.service.GrapevineService;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
@@ -283,7 +283,7 @@ class EmbeddedPeerTest {
     JobClient jobs = application.getBean(JobClient.class);
     try (var service =
         SpringApplication.run(
-            GrapevineApplication.class,
+            GrapevineService.class,
             "--" + key,
             "--server.port=0",
             "--grapevine.access.open=true",

@@ -2,35 +2,24 @@ package io.grapevine.starter;
 
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.AutoConfigurationImportFilter;
-import org.springframework.boot.autoconfigure.AutoConfigurationMetadata;
 import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.util.ClassUtils;
 
 /**
- * Grapevine's own auto-configurations. A build may leave out the folder of a feature, so this
- * filter skips the entries of {@code AutoConfiguration.imports} whose class is absent.
+ * Grapevine's own auto-configurations: that of the peer, and those of the features on the class
+ * path.
  */
-final class AutoConfigurations implements AutoConfigurationImportFilter {
+final class AutoConfigurations {
   private static final ClassLoader LOADER = AutoConfigurations.class.getClassLoader();
 
-  @Override
-  public boolean[] match(@Nullable String[] candidates, AutoConfigurationMetadata metadata) {
-    boolean[] wanted = new boolean[candidates.length];
-    for (int i = 0; i < wanted.length; i++) {
-      String name = candidates[i];
-      wanted[i] = name == null || !isOwn(name) || ClassUtils.isPresent(name, LOADER);
-    }
-    return wanted;
-  }
+  private AutoConfigurations() {}
 
   /** The records of settings that they declare, including those of features that are off. */
   static List<Class<?>> settings() {
     return ImportCandidates.load(AutoConfiguration.class, LOADER).getCandidates().stream()
-        .filter(name -> isOwn(name) && ClassUtils.isPresent(name, LOADER))
+        .filter(AutoConfigurations::isOwn)
         .map(name -> ClassUtils.resolveClassName(name, LOADER))
         .flatMap(type -> Stream.of(type.getAnnotationsByType(EnableConfigurationProperties.class)))
         .<Class<?>>flatMap(declared -> Stream.of(declared.value()))

@@ -5,7 +5,7 @@ package io.grapevine.starter;
  * the secrets are derived from the keys of its HTTP API.
  */
 @FunctionalInterface
-interface CallbackSecrets {
+public interface CallbackSecrets {
   /** The secret as Standard Webhooks writes it. */
   String of(String client);
 }

@@ -9,7 +9,7 @@ import org.springframework.context.event.EventListener;
  * Stops this peer if an older one runs with the same identity, since each would receive bids and
  * jobs that are meant for the other. Only Grapevine's own libp2p stack detects this.
  */
-final class DuplicatePeerShutdown {
+public final class DuplicatePeerShutdown {
   private static final Logger LOG = LoggerFactory.getLogger(DuplicatePeerShutdown.class);
 
   private final Peer peer;
@@ -18,7 +18,7 @@ final class DuplicatePeerShutdown {
   /**
    * @param stop runs on a thread of its own, so it may wait for the peer to drain
    */
-  DuplicatePeerShutdown(Peer peer, Runnable stop) {
+  public DuplicatePeerShutdown(Peer peer, Runnable stop) {
     this.peer = peer;
     this.stop = stop;
   }

@@ -4,7 +4,6 @@ import io.grapevine.client.JobClient;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Client;
-import io.grapevine.service.ServiceConfiguration;
 import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,11 +22,11 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * What a peer needs inside another application, which owns the process and the web server. {@link
- * ServiceConfiguration} is the counterpart for Grapevine's own service.
+ * What a peer needs inside another application, which owns the process and the web server.
+ * Grapevine's own service has a counterpart of this class, which replaces it.
  */
 @Configuration(proxyBeanMethods = false)
-@ConditionalOnMissingBean(ServiceConfiguration.class)
+@ConditionalOnMissingBean(type = "io.grapevine.service.ServiceConfiguration")
 class EmbeddedConfiguration {
   private static final Logger LOG = LoggerFactory.getLogger(EmbeddedConfiguration.class);
 

@@ -17,7 +17,6 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
@@ -42,7 +41,6 @@ class HandlerConfiguration {
   }
 
   @Bean
-  @ConditionalOnClass(name = OptionalLibrary.HTTP_CLIENT_MARKER)
   BoundedHttpClient grapevineEndpointClient() throws NoSuchAlgorithmException {
     // The worker's slots already limit the number of connections.
     return new BoundedHttpClient(SSLContext.getDefault(), CONNECT_TIMEOUT, Integer.MAX_VALUE);
@@ -53,17 +51,14 @@ class HandlerConfiguration {
       List<WorkHandler> handlers,
       PeerProperties peer,
       HttpProperties http,
-      ObjectProvider<BoundedHttpClient> clients) {
+      BoundedHttpClient client) {
     List<WorkHandler> all = new ArrayList<>(handlers);
     all.addAll(WorkTypeJars.load(peer.workTypeJars()));
-    if (!http.endpoints().isEmpty()) {
-      OptionalLibrary.require("grapevine.http.endpoints", OptionalLibrary.HTTP_CLIENT);
-    }
     try {
       http.endpoints()
           .forEach(
               (name, endpoint) ->
-                  all.add(new HttpForwardHandler(endpoint(name, endpoint), clients.getObject())));
+                  all.add(new HttpForwardHandler(endpoint(name, endpoint), client)));
       return new HandlerCatalog(all);
     } catch (IllegalArgumentException wrong) {
       throw new StartupException("The work types are invalid: " + wrong.getMessage(), wrong);

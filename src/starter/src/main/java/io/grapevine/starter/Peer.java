@@ -50,7 +50,7 @@ public record Peer(
   }
 
   /** The host with the features that only the own stack has; empty on jvm-libp2p. */
-  Optional<Host> ownHost() {
+  public Optional<Host> ownHost() {
     return host() instanceof Host own ? Optional.of(own) : Optional.empty();
   }
 

@@ -6,19 +6,19 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
 /** The health indicators of a peer. */
-final class PeerHealth {
+public final class PeerHealth {
   private PeerHealth() {}
 
-  static HealthIndicator network(Peer peer, NetworkProperties properties) {
+  public static HealthIndicator network(Peer peer, NetworkProperties properties) {
     return new NetworkHealthIndicator(
         peer.coordination()::network, !properties.bootstrap().isEmpty(), new MonotonicClock());
   }
 
-  static HealthIndicator loop(Peer peer) {
+  public static HealthIndicator loop(Peer peer) {
     return () -> (peer.coordination().hasLoopDied() ? Health.down() : Health.up()).build();
   }
 
-  static HealthIndicator store(Peer peer) {
+  public static HealthIndicator store(Peer peer) {
     return () -> {
       JobJournal.Health store = peer.journal().health();
       return store.works()

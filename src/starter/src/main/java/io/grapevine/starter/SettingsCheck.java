@@ -3,8 +3,6 @@ package io.grapevine.starter;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.NetworkRange;
-import io.grapevine.rest.RestProperties;
-import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.work.http.AllowedTarget;
 import io.grapevine.worker.AllowedRequester;
 import jakarta.validation.Validation;
@@ -45,7 +43,6 @@ import org.springframework.boot.context.properties.source.IterableConfigurationP
 import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
 import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.boot.env.OriginTrackedMapPropertySource;
-import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.convert.ConverterNotFoundException;
 import org.springframework.core.convert.converter.ConverterRegistry;
@@ -58,15 +55,9 @@ import org.springframework.util.unit.DataSize;
  * This class refuses what Spring would let pass: an unknown name, a number without its unit, a
  * missing variable, a value out of range. It prints no values, since a misplaced one may be a key.
  */
-final class SettingsCheck
-    implements ApplicationContextInitializer<ConfigurableApplicationContext>, BindHandler {
-  /** The settings of the HTTP API, which is not an auto-configuration. */
-  private static final List<Class<?>> OF_HTTP_API =
-      List.of(AccessProperties.class, RestProperties.class);
+public final class SettingsCheck implements BindHandler {
 
   private static final Logger LOG = LoggerFactory.getLogger(SettingsCheck.class);
-  private static final String TOKENS = "spring.security.oauth2.resourceserver.jwt.";
-  private static final int PORT_MAX = 65_535;
 
   /** First words of the settings of Spring Boot, which are not checked. */
   private static final Set<String> OF_SPRING =
@@ -77,8 +68,17 @@ final class SettingsCheck
 
   private final Set<String> mistakes = new LinkedHashSet<>();
 
-  @Override
-  public void initialize(ConfigurableApplicationContext context) {
+  /**
+   * Checks the settings of a process that Grapevine owns, and gives its context the converters and
+   * the validator for them.
+   *
+   * @param furtherRecords the records of settings that no auto-configuration declares
+   * @param otherMistakes what the caller has found, which is reported in the same message
+   */
+  public void checkProcess(
+      ConfigurableApplicationContext context,
+      List<Class<?>> furtherRecords,
+      List<String> otherMistakes) {
     ConfigurableEnvironment environment = context.getEnvironment();
     addConverters(environment.getConversionService());
     context.getBeanFactory().registerCustomEditor(Path.class, FilePathEditor.class);
@@ -92,20 +92,10 @@ final class SettingsCheck
             sources,
             new PropertySourcesPlaceholdersResolver(environment),
             environment.getConversionService());
-    Stream.concat(OF_HTTP_API.stream(), AutoConfigurations.settings().stream())
+    Stream.concat(furtherRecords.stream(), AutoConfigurations.settings().stream())
         .forEach(type -> checkValues(type, binder, validator));
     sources.forEach(source -> checkNames(source, isOnlyForThisProcess(source)));
-    if (binder.bind("server.port", Integer.class).orElse(0) > PORT_MAX) {
-      mistakes.add("server.port must be at most %d.".formatted(PORT_MAX));
-    }
-    // Without an audience the peer would accept tokens that are meant for another service.
-    if ((environment.containsProperty(TOKENS + "issuer-uri")
-            || environment.containsProperty(TOKENS + "jwk-set-uri"))
-        && !binder.bind(TOKENS + "audiences", String[].class).isBound()) {
-      mistakes.add(
-          "%sissuer-uri is set without %<saudiences; set the audience that the issuer writes into tokens for this peer."
-              .formatted(TOKENS));
-    }
+    mistakes.addAll(otherMistakes);
     reportMistakes();
   }
 

@@ -6,11 +6,9 @@
  * io.grapevine.starter.PeerAutoConfiguration} declares the beans of a peer, and {@link
  * io.grapevine.starter.PeerFactory} assembles and starts it.
  *
- * <p>A peer runs in one of two places. In Grapevine's own service, {@link
- * io.grapevine.service.ServiceConfiguration} and the hooks in {@code META-INF/spring.factories}
- * apply, and may change the whole process. Inside another application, {@link
- * io.grapevine.starter.EmbeddedConfiguration} applies instead. The plain jar has no {@code
- * spring.factories}, and its beans must leave the application's behaviour alone.
+ * <p>These beans share their context with an application, so they must leave its behaviour alone.
+ * {@link io.grapevine.starter.EmbeddedConfiguration} applies in every application but Grapevine's
+ * own service.
  */
 @NullMarked
 package io.grapevine.starter;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 class WorkTypeJarsTest {
   @Test
   void documentedWorkTypeIsFoundInAJarAndInAFolder(@TempDir Path folder) throws Exception {
-    Path jar = DocumentedCode.workTypeJar(folder, Path.of("target", "classes"));
+    Path jar = DocumentedCode.workTypeJar(folder);
 
     assertThat(WorkTypeJars.load(List.of(jar, folder)))
         .extracting(handler -> handler.type().name())

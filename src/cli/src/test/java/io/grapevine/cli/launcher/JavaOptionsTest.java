@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.libp2p.identity.SecretFile;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -62,7 +64,13 @@ class JavaOptionsTest {
     attributes.putValue("Enable-Native-Access", "ALL-UNNAMED");
     attributes.put(
         Attributes.Name.CLASS_PATH,
-        "%s %s %s".formatted(place(Program.class), place(JavaOptions.class), optionsFolder()));
+        "%s %s %s %s %s"
+            .formatted(
+                place(Program.class),
+                place(JavaOptions.class),
+                place(PrivateFiles.class),
+                place(SecretFile.class),
+                optionsFolder()));
     Path jar = directory.resolve("program.jar");
     try (var out = new JarOutputStream(Files.newOutputStream(jar), manifest)) {
       out.putNextEntry(new JarEntry("release"));

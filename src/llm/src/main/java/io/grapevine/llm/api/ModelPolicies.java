@@ -7,12 +7,10 @@ import io.grapevine.llm.worker.PullHandler;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.Right;
 import io.grapevine.rest.jobs.SubmissionPolicy;
-import io.grapevine.rest.jobs.Submissions;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.security.core.Authentication;
@@ -22,7 +20,6 @@ import org.springframework.security.core.Authentication;
  * does not know, so these policies must also hold while the feature is off.
  */
 @Configuration(proxyBeanMethods = false)
-@ConditionalOnBean(Submissions.class)
 public class ModelPolicies {
   /** A download fills the disk of another machine. */
   @Bean

@@ -5,7 +5,6 @@ import io.grapevine.llm.worker.InferenceProperties;
 import io.grapevine.rest.Feature;
 import io.grapevine.rest.access.AccessRule;
 import io.grapevine.rest.access.Right;
-import io.grapevine.rest.jobs.Submissions;
 import io.grapevine.rest.problem.CompatibleApi;
 import io.grapevine.rest.problem.CompatibleApis;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -15,7 +14,6 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -27,9 +25,8 @@ import org.springframework.web.servlet.function.RouterFunction;
 import org.springframework.web.servlet.function.RouterFunctions;
 import org.springframework.web.servlet.function.ServerResponse;
 
-/** What the feature adds to the HTTP API and to the page, if the application has them. */
+/** What the feature adds to the HTTP API and to the page. */
 @Configuration(proxyBeanMethods = false)
-@ConditionalOnBean(Submissions.class)
 @Import({
   InferenceController.class,
   ModelController.class,

@@ -84,7 +84,7 @@ public final class AddressFile {
   }
 
   /** The token of a peer that {@link #find} has just found; empty if it needs none. */
-  static Optional<String> token(Path keyFile) throws IOException {
+  public static Optional<String> token(Path keyFile) throws IOException {
     return Optional.of(Files.readString(keyFile.resolveSibling(TOKEN)))
         .filter(token -> !token.isEmpty());
   }

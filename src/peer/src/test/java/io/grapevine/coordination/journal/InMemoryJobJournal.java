@@ -21,7 +21,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.health.contributor.Health;
 
 /** A journal for simulations and unit tests: it needs no thread, and keeps every job. */
 public final class InMemoryJobJournal implements JobJournal {

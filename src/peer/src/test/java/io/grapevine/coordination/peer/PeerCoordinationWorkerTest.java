@@ -30,6 +30,7 @@ import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.FakeResultStore;
 import io.grapevine.testing.PeerComponentsBuilder;
+import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Settings;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredAttempt;
@@ -276,7 +277,7 @@ class PeerCoordinationWorkerTest {
     try (PeerFixture small =
         new PeerFixture(PeerFixture.bounds(10, Duration.ZERO), setup -> setup.listener(counting))) {
       small.network.onSend(sending -> awaitQuietly(busy));
-      int capacity = Settings.coordination().mailboxCapacity();
+      int capacity = PeerSettings.coordination().mailboxCapacity();
       for (int i = 0; i < capacity + 10; i++) {
         small.network.events().offerHeard(offer());
       }

@@ -30,6 +30,7 @@ import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.queue.JobQueueLimits;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.PeerComponentsBuilder;
+import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
 import java.time.Duration;
@@ -40,7 +41,7 @@ import java.util.function.UnaryOperator;
 /** A real peer between a fake network and a fake runner. */
 final class PeerFixture implements AutoCloseable {
   private static final Duration SLOT_FOR = Duration.ofSeconds(3);
-  private static final Duration DIAL_TIMEOUT = Settings.coordination().dialTimeout();
+  private static final Duration DIAL_TIMEOUT = PeerSettings.coordination().dialTimeout();
 
   /** A bid must still hold when the test answers it, also after a pause of this process. */
   private static final Duration RESERVATION = Duration.ofMinutes(1);
@@ -84,7 +85,7 @@ final class PeerFixture implements AutoCloseable {
 
   static CoordinationConfig bounds(
       int activeJobsMax, int queueMax, ClientLimits clients, Duration drainLimit) {
-    int capacity = Settings.coordination().mailboxCapacity();
+    int capacity = PeerSettings.coordination().mailboxCapacity();
     return bounds(activeJobsMax, queueMax, clients, capacity, DIAL_TIMEOUT, drainLimit);
   }
 
@@ -95,7 +96,7 @@ final class PeerFixture implements AutoCloseable {
       int mailboxCapacity,
       Duration dialTimeout,
       Duration drainLimit) {
-    CoordinationConfig d = Settings.coordination();
+    CoordinationConfig d = PeerSettings.coordination();
     JobQueueLimits q = d.queue();
     return new CoordinationConfig(
         d.defaultTimeout(),

@@ -22,7 +22,7 @@ import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
-import io.grapevine.testing.Settings;
+import io.grapevine.testing.PeerSettings;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
@@ -38,7 +38,7 @@ class RequestAdmissionTest {
   private static final Requirement TINY = new Requirement("model", Comparison.EQUALS, "tiny");
   private static final Requirement NEAR = new Requirement("region", Comparison.EQUALS, "eu");
 
-  private static final CoordinationConfig CONFIG = Settings.coordination();
+  private static final CoordinationConfig CONFIG = PeerSettings.coordination();
 
   private final RequestAdmission admission =
       new RequestAdmission(CONFIG, new HandlerCatalog(List.of(new ModelHandler())));

@@ -17,6 +17,7 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.JobContext;
@@ -76,7 +77,7 @@ class HandlerRunnerTest {
             new HandlerCatalog(List.of(handler)),
             Map.of(TestHandler.TYPE, 2),
             new RunnerConfig(
-                Settings.spool(),
+                PeerSettings.spool(),
                 Settings.shareLogs(),
                 RESULT_SIZE_MAX,
                 GRACE,
@@ -561,7 +562,7 @@ class HandlerRunnerTest {
         new HandlerRunner(
             new HandlerCatalog(List.of(TestHandler.of(_ -> WorkResult.json(1)))),
             Map.of(TestHandler.TYPE, 2),
-            RunnerConfig.of(Settings.spool(), Settings.shareLogs()),
+            RunnerConfig.of(PeerSettings.spool(), Settings.shareLogs()),
             new Availability(
                 new Pause(null, Clock.systemUTC()), later, false, Clock.systemUTC(), () -> 0),
             JobTracing.NONE);

@@ -14,8 +14,8 @@ import io.grapevine.job.StopSignal;
 import io.grapevine.job.Usage;
 import io.grapevine.job.batch.ItemResult;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Runners;
-import io.grapevine.testing.Settings;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.Runs;
 import io.grapevine.work.WorkException;
@@ -188,7 +188,7 @@ class LongRunningShareTest {
         Runners.of(
             new HandlerCatalog(List.of(TestHandler.longRunning(work))),
             Map.of(TestHandler.TYPE, 1),
-            RunnerConfig.of(Settings.spool(), logs)));
+            RunnerConfig.of(PeerSettings.spool(), logs)));
     return runners.getLast();
   }
 

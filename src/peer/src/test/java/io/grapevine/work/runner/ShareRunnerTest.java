@@ -13,6 +13,7 @@ import io.grapevine.job.ShareFormat;
 import io.grapevine.job.batch.ItemResult;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.testing.ItemLines;
+import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.Runs;
@@ -69,7 +70,7 @@ class ShareRunnerTest {
             new HandlerCatalog(List.of(handler)),
             Map.of(TestHandler.TYPE, 2),
             new RunnerConfig(
-                Settings.spool(),
+                PeerSettings.spool(),
                 Settings.shareLogs(),
                 RESULT_SIZE_MAX,
                 Duration.ofSeconds(2),

@@ -87,7 +87,7 @@ public final class JsonText {
   }
 
   /** Whether the bytes are UTF-8 and exactly one JSON value of at most this many levels. */
-  static boolean isValue(byte[] text, int depthMax) {
+  public static boolean isValue(byte[] text, int depthMax) {
     try (JsonParser parser =
         FACTORY.createParser(
             ObjectReadContext.empty(),
@@ -123,7 +123,7 @@ public final class JsonText {
   }
 
   /** A JSON string. Lone surrogates become question marks when it is encoded. */
-  static String quoted(String text) {
+  public static String quoted(String text) {
     StringBuilder out = new StringBuilder(text.length() + 2).append('"');
     JsonStringEncoder.getInstance().quoteAsString(text, out);
     return out.append('"').toString();

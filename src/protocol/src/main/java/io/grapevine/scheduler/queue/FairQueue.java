@@ -36,7 +36,7 @@ import java.util.TreeSet;
  * others. A job keeps its {@link Place} when it has to wait again, so a retry does not go to the
  * back.
  */
-final class FairQueue {
+public final class FairQueue {
   static final int HIGH = 6;
   static final int NORMAL = 3;
   static final int LOW = 1;
@@ -97,7 +97,7 @@ final class FairQueue {
   }
 
   /** The next job of the queues that are not held; empty if none waits there. */
-  Optional<JobId> next() {
+  public Optional<JobId> next() {
     return bands.values().stream()
         .filter(band -> !band.firsts.isEmpty())
         .min(Comparator.comparingLong(band -> band.position))
@@ -105,12 +105,12 @@ final class FairQueue {
   }
 
   /** Skips a queue whose first job cannot start, until {@link #release}. */
-  void hold(KindQueue queue) {
+  public void hold(KindQueue queue) {
     bands.values().forEach(band -> band.hold(queue));
   }
 
   /** Stops skipping the queues that were held. */
-  void release() {
+  public void release() {
     bands.values().forEach(Band::release);
   }
 
@@ -130,7 +130,7 @@ final class FairQueue {
   }
 
   /** Removes a job at any place; does nothing if it does not wait. */
-  void remove(JobId job) {
+  public void remove(JobId job) {
     Entry entry = entries.remove(job);
     if (entry != null) {
       band(entry.place().priority()).remove(entry);
@@ -144,17 +144,17 @@ final class FairQueue {
     }
   }
 
-  boolean has(JobId job) {
+  public boolean has(JobId job) {
     return entries.containsKey(job);
   }
 
   /** The queue of a waiting job. */
-  Optional<KindQueue> queueOf(JobId job) {
+  public Optional<KindQueue> queueOf(JobId job) {
     return Optional.ofNullable(entries.get(job)).map(Entry::queue);
   }
 
   /** The queues of a kind. */
-  Set<KindQueue> queuesOf(Kind kind) {
+  public Set<KindQueue> queuesOf(Kind kind) {
     return queues(kind).keySet();
   }
 
@@ -163,12 +163,12 @@ final class FairQueue {
   }
 
   /** The number of waiting jobs of a kind, the items of batches included. */
-  int size(Kind kind) {
+  public int size(Kind kind) {
     return waiting.getOrDefault(kind, 0);
   }
 
   /** The number of jobs of a priority. */
-  int size(Priority priority) {
+  public int size(Priority priority) {
     return band(priority).size;
   }
 
@@ -218,7 +218,7 @@ final class FairQueue {
       size++;
     }
 
-    void remove(Entry entry) {
+    public void remove(Entry entry) {
       SortedSet<Entry> queue = queues.get(entry.queue());
       if (queue == null || !queue.contains(entry)) {
         throw new IllegalStateException("a waiting job is in its queue");
@@ -244,12 +244,12 @@ final class FairQueue {
       }
     }
 
-    void hold(KindQueue queue) {
+    public void hold(KindQueue queue) {
       held.add(queue);
       close(queues.getOrDefault(queue, Collections.emptySortedSet()));
     }
 
-    void release() {
+    public void release() {
       List<KindQueue> closed = List.copyOf(held);
       held.clear();
       closed.forEach(queue -> open(queues.getOrDefault(queue, Collections.emptySortedSet())));

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A batch has room of its own. It waits as long as it has items that can run, and each of its
  * turns starts a share, which is a job.
  */
-final class JobQueue {
+public final class JobQueue {
   /** The client of resumed jobs, whose real client is unknown. No client has this name. */
   private static final String RESUMED = "\n";
 
@@ -49,7 +49,7 @@ final class JobQueue {
    */
   private record Entry(JobSpec job, FairQueue.Place place, String client, @Nullable Room room) {}
 
-  JobQueue(JobQueueLimits limits) {
+  public JobQueue(JobQueueLimits limits) {
     this.limits = limits;
   }
 
@@ -59,7 +59,7 @@ final class JobQueue {
    *
    * @return false if there is no room
    */
-  boolean enter(JobSpec job, String client) {
+  public boolean enter(JobSpec job, String client) {
     Room all = job.isBatch() ? batches : unfinished;
     if (all.hasRoom(
         size(job), limits.activeMax(), limits.activeBytesMax() / (job.isBatch() ? 2 : 1))) {
@@ -75,12 +75,12 @@ final class JobQueue {
    * Adds a job that was accepted before a restart, or by another requester. No limit applies,
    * because its client has the answer already.
    */
-  void resume(JobSpec job) {
+  public void resume(JobSpec job) {
     put(new Entry(job, newPlace(job, RESUMED), RESUMED, job.isBatch() ? null : waiting(job)));
   }
 
   /** Adds a share, which is active at once. If it has to wait again, it does so at the front. */
-  void addShare(JobSpec share) {
+  public void addShare(JobSpec share) {
     put(new Entry(share, queue.presentPlace(share.options().priority()), RESUMED, active));
   }
 
@@ -113,7 +113,7 @@ final class JobQueue {
    *
    * @param size 1, or the number of items of a batch that can run
    */
-  void await(JobId job, KindQueue kindQueue, int size) {
+  public void await(JobId job, KindQueue kindQueue, int size) {
     Entry entry = entries.get(job);
     if (entry != null) {
       queue.add(job, kindQueue, entry.place(), size);
@@ -121,12 +121,12 @@ final class JobQueue {
   }
 
   /** The jobs that wait for a slot. They join it with {@link #await}. */
-  FairQueue fairQueue() {
+  public FairQueue fairQueue() {
     return queue;
   }
 
   /** Whether the limits allow one more active job. Any job has room alone. */
-  boolean mayStart(JobId job) {
+  public boolean mayStart(JobId job) {
     Entry entry = entries.get(job);
     return entry != null
         && (entry.room() == active
@@ -137,7 +137,7 @@ final class JobQueue {
   }
 
   /** The job gets a slot. A batch waits again with {@link #await}, behind other clients. */
-  void start(JobId job) {
+  public void start(JobId job) {
     Entry entry = entries.get(job);
     if (entry == null) {
       return;
@@ -154,7 +154,7 @@ final class JobQueue {
    *
    * @return the client that it entered for; empty if it was resumed or is unknown
    */
-  Optional<String> over(JobId job, Instant now) {
+  public Optional<String> over(JobId job, Instant now) {
     Entry entry = entries.remove(job);
     if (entry == null) {
       return Optional.empty();
@@ -174,7 +174,7 @@ final class JobQueue {
    * When a rejected client should submit again: after the time in which a tenth of the waiting jobs
    * will end at the current rate.
    */
-  Duration retryAfter(Instant now) {
+  public Duration retryAfter(Instant now) {
     int others = (entries.size() - active.jobs - batches.jobs) / 10 + 1;
     Duration seen = ends.isEmpty() ? Duration.ZERO : Duration.between(ends.getFirst(), now);
     Duration estimate = seen.multipliedBy(others).dividedBy(Math.max(1, ends.size()));
@@ -182,22 +182,22 @@ final class JobQueue {
   }
 
   /** Whether this is an unfinished job. */
-  boolean has(JobId job) {
+  public boolean has(JobId job) {
     return entries.containsKey(job);
   }
 
   /** The number of active jobs, without batches. */
-  int active() {
+  public int active() {
     return active.jobs;
   }
 
   /** The number of unfinished jobs. */
-  int size() {
+  public int size() {
     return entries.size();
   }
 
   /** The number of waiting jobs of each priority. */
-  Map<Priority, Integer> waiting() {
+  public Map<Priority, Integer> waiting() {
     Map<Priority, Integer> counts = new EnumMap<>(Priority.class);
     for (Priority priority : Priority.values()) {
       counts.put(priority, queue.size(priority));

@@ -17,9 +17,9 @@ import java.util.Set;
  * @param kibibytes the size of the payloads, rounded up, since some workers accept only small ones
  * @param pausing the workers that must not get these jobs yet, because they declined or failed them
  */
-record KindQueue(
+public record KindQueue(
     Kind kind, Set<PeerId> workers, String client, int kibibytes, Set<PeerId> pausing) {
-  static KindQueue of(JobSpec job, Set<PeerId> pausing) {
+  public static KindQueue of(JobSpec job, Set<PeerId> pausing) {
     return new KindQueue(
         Kind.of(job),
         job.options().workers(),

@@ -1,16 +1,13 @@
 package io.grapevine.run.api;
 
 import io.grapevine.rest.Feature;
-import io.grapevine.rest.jobs.Submissions;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 
-/** What the feature adds to the HTTP API and to the page, if the application has them. */
+/** What the feature adds to the HTTP API and to the page. */
 @Configuration(proxyBeanMethods = false)
-@ConditionalOnBean(Submissions.class)
 @Import({
   ChannelController.class,
   ConsoleController.class,

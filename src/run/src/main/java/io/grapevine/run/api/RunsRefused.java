@@ -3,13 +3,11 @@ package io.grapevine.run.api;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.jobs.SubmissionPolicy;
-import io.grapevine.rest.jobs.Submissions;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Lending;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.security.core.Authentication;
 
@@ -17,7 +15,6 @@ import org.springframework.security.core.Authentication;
  * Refuses commands while the feature is off. A peer accepts jobs of types that it does not know, so
  * without this policy any key could run commands on the machines that lend to this peer.
  */
-@ConditionalOnBean(Submissions.class)
 @ConditionalOnMissingBean(Consent.class)
 public final class RunsRefused implements SubmissionPolicy {
   @Override

@@ -3,17 +3,14 @@ package io.grapevine.scraper.api;
 import io.grapevine.rest.Feature;
 import io.grapevine.rest.access.AccessRule;
 import io.grapevine.rest.access.Right;
-import io.grapevine.rest.jobs.Submissions;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 
-/** What the feature adds to the HTTP API and to the page, if the application has them. */
+/** What the feature adds to the HTTP API and to the page. */
 @Configuration(proxyBeanMethods = false)
-@ConditionalOnBean(Submissions.class)
 @Import({CrawlController.class, CrawlKind.class})
 public class CrawlsApi {
   private static final Pattern SUBMISSION = Pattern.compile(CrawlKind.PATH + "(/[^/]+/cancel)?");

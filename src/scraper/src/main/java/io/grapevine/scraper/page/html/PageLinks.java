@@ -13,8 +13,8 @@ import org.jsoup.nodes.Document;
 import org.jsoup.nodes.Element;
 
 /** The addresses that a document names. */
-final class PageLinks {
-  static final int URL_LENGTH_MAX = 2_048;
+public final class PageLinks {
+  public static final int URL_LENGTH_MAX = 2_048;
 
   /** Elements examined in vain for each address that may be kept. */
   private static final int MISSES_PER_URL = 20;

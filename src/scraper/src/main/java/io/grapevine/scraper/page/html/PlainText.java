@@ -14,7 +14,7 @@ public final class PlainText {
   private int tabsDue;
   private boolean isCell;
 
-  PlainText(int lengthMax) {
+  public PlainText(int lengthMax) {
     this.lengthMax = lengthMax;
   }
 
@@ -45,7 +45,7 @@ public final class PlainText {
     isSpaceDue = false;
   }
 
-  void append(String words) {
+  public void append(String words) {
     for (int index = 0; index < words.length() && !isFull(); index++) {
       char character = words.charAt(index);
       if (isSpace(character)) {
@@ -96,7 +96,7 @@ public final class PlainText {
   }
 
   /** The first text that is not empty, or an empty one. */
-  static String first(Stream<String> texts) {
+  public static String first(Stream<String> texts) {
     return texts.filter(text -> !text.isEmpty()).findFirst().orElse("");
   }
 

@@ -1,0 +1,31 @@
+package io.grapevine.testing;
+
+import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.coordination.machine.Spool;
+import io.grapevine.job.selection.SelectionPolicy;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/** What a whole peer needs beyond the {@link Settings} of its cores. */
+public final class PeerSettings {
+  private PeerSettings() {}
+
+  /** Its files have no names, so tests can share it. */
+  public static Spool spool() {
+    return new Spool(Path.of(System.getProperty("java.io.tmpdir")));
+  }
+
+  public static CoordinationConfig coordination() {
+    return new CoordinationConfig(
+        Duration.ofMinutes(1),
+        Duration.ofHours(1),
+        10,
+        SelectionPolicy.SOONEST,
+        Duration.ofSeconds(3),
+        Duration.ofSeconds(5),
+        Settings.queue(),
+        Settings.clients(),
+        10_000,
+        Duration.ofSeconds(20));
+  }
+}

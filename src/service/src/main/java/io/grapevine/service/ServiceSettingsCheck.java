@@ -1,0 +1,47 @@
+package io.grapevine.service;
+
+import io.grapevine.rest.RestProperties;
+import io.grapevine.rest.access.AccessProperties;
+import io.grapevine.starter.SettingsCheck;
+import java.util.ArrayList;
+import java.util.List;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationContextInitializer;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.Environment;
+
+/**
+ * Runs the {@link SettingsCheck} before the service starts, and adds the settings of the HTTP API
+ * to it.
+ */
+final class ServiceSettingsCheck
+    implements ApplicationContextInitializer<ConfigurableApplicationContext> {
+  private static final String TOKENS = "spring.security.oauth2.resourceserver.jwt.";
+  private static final int PORT_MAX = 65_535;
+
+  @Override
+  public void initialize(ConfigurableApplicationContext context) {
+    new SettingsCheck()
+        .checkProcess(
+            context,
+            List.of(AccessProperties.class, RestProperties.class),
+            serverMistakes(context.getEnvironment()));
+  }
+
+  private static List<String> serverMistakes(Environment environment) {
+    Binder binder = Binder.get(environment);
+    List<String> mistakes = new ArrayList<>();
+    if (binder.bind("server.port", Integer.class).orElse(0) > PORT_MAX) {
+      mistakes.add("server.port must be at most %d.".formatted(PORT_MAX));
+    }
+    // Without an audience the peer would accept tokens that are meant for another service.
+    if ((environment.containsProperty(TOKENS + "issuer-uri")
+            || environment.containsProperty(TOKENS + "jwk-set-uri"))
+        && !binder.bind(TOKENS + "audiences", String[].class).isBound()) {
+      mistakes.add(
+          "%sissuer-uri is set without %<saudiences; set the audience that the issuer writes into tokens for this peer."
+              .formatted(TOKENS));
+    }
+    return mistakes;
+  }
+}
