@@ -154,18 +154,6 @@
         </executions>
       </plugin>
       <plugin>
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <configuration>
-          <groups>${integrationTests}</groups><argLine>${testJvm}</argLine>
-          <workingDirectory>${root}</workingDirectory><failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-          <reportsDirectory>${testReports}/failsafe-reports</reportsDirectory><redirectTestOutputToFile>true</redirectTestOutputToFile>
-          <includes><include>**/*IT.java</include></includes>
-          <runOrder>alphabetical</runOrder>
-          <skipTests>${skipTests}</skipTests>
-          <systemPropertyVariables><grapevine.test.jar>${dist}/grapevine.jar</grapevine.test.jar></systemPropertyVariables>
-        </configuration>
-      </plugin>
-      <plugin>
         <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.12.0</version>
         <inherited>false</inherited>
         <configuration>

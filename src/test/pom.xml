@@ -45,6 +45,18 @@
     <testResources><testResource><directory>resources</directory></testResource></testResources>
     <plugins>
       <plugin>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <groups>${integrationTests}</groups><argLine>${testJvm}</argLine>
+          <workingDirectory>${root}</workingDirectory><failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+          <reportsDirectory>${testReports}/failsafe-reports</reportsDirectory><redirectTestOutputToFile>true</redirectTestOutputToFile>
+          <includes><include>**/*IT.java</include></includes>
+          <runOrder>alphabetical</runOrder>
+          <skipTests>${skipTests}</skipTests>
+          <systemPropertyVariables><grapevine.test.jar>${dist}/grapevine.jar</grapevine.test.jar></systemPropertyVariables>
+        </configuration>
+      </plugin>
+      <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution><id>default-jar</id><phase>none</phase></execution>
