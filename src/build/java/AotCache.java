@@ -26,7 +26,8 @@ import java.util.stream.Stream;
  * With another one Grapevine starts as it does without a cache.
  */
 final class AotCache {
-  private static final Path JVM_OPTIONS = Path.of("src/cli/src/main/resources/io/grapevine/cli/options");
+  private static final Path JVM_OPTIONS =
+      Path.of("src/cli/src/main/resources/io/grapevine/cli/options");
   private static final String JAVA =
       Path.of(System.getProperty("java.home"), "bin", "java").toString();
   private static final int JOBS = 100;
