@@ -3933,11 +3933,11 @@ components:
         name: {type: string, example: echo}
         description:
           type: string
-          description: What it does.
+          description: What it does; empty if its handler does not say.
         payloadSchema:
           description: JSON Schema (draft 2020-12) of the payload.
         example:
-          description: A valid payload.
+          description: A valid payload; null if its handler gives none.
       required: [description, example, name, payloadSchema]
 
     WorkTypeName:

@@ -221,7 +221,7 @@ class PackageArrows {
 
   @ArchTest
   static final ArchRule httpSeesTheInterface =
-      only("work.http", with(HTTP_WORK, "libp2p.multiformats", "libp2p.resources"));
+      only("work.http", with(HTTP_WORK, "libp2p.peer", "libp2p.multiformats", "libp2p.resources"));
 
   @ArchTest
   static final ArchRule callbacksSeeTheirPortsAndTheHttpClient =

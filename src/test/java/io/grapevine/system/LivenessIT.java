@@ -3,11 +3,14 @@ package io.grapevine.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.job.Readiness;
+import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Variant;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkHandler;
+import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkResult;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -16,6 +19,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -41,8 +45,13 @@ class LivenessIT {
   @Autowired private BreakingHandler handler;
 
   /** The event loop asks each handler for its variants once a second. */
-  static final class BreakingHandler implements WorkHandler {
+  static final class BreakingHandler implements ReadinessReporter {
     final AtomicBoolean isBroken = new AtomicBoolean();
+
+    @Override
+    public Readiness readiness(Requirements wanted, @Nullable PeerId requester) {
+      return Readiness.READY;
+    }
 
     @Override
     public List<Variant> variants() {

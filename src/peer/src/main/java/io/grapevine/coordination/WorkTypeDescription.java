@@ -1,13 +1,14 @@
 package io.grapevine.coordination;
 
 import io.grapevine.job.WorkType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The description of a work type.
  *
  * @param description one or two sentences
  * @param payloadSchema JSON Schema (draft 2020-12) of the payload, as text
- * @param example a valid payload, as JSON text
+ * @param example a valid payload, as JSON text; null if the handler gives none
  */
 public record WorkTypeDescription(
-    WorkType type, String description, String payloadSchema, String example) {}
+    WorkType type, String description, String payloadSchema, @Nullable String example) {}

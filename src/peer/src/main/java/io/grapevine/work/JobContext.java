@@ -58,9 +58,9 @@ public interface JobContext {
   boolean isCancelled();
 
   /**
-   * The strongest signal so far, for a handler that {@linkplain WorkHandler#handlesSignals handles
-   * them}. Check it a few times a second, or use {@link #onSignal}. The end of the job's time is
-   * {@link StopSignal#TERMINATE}.
+   * The strongest signal so far, for a handler that {@linkplain LongRunningHandler#handlesSignals
+   * handles them}. Check it a few times a second, or use {@link #onSignal}. The end of the job's
+   * time is {@link StopSignal#TERMINATE}.
    */
   default Optional<StopSignal> signal() {
     return Optional.empty();
@@ -82,8 +82,8 @@ public interface JobContext {
   default void onSignal(Runnable listener) {}
 
   /**
-   * Whether a {@linkplain WorkHandler#isLongRunning long-running} run was interrupted only because
-   * the peer stops. Leave the work as it is: the run is resumed after the next start.
+   * Whether a {@linkplain LongRunningHandler long-running} run was interrupted only because the
+   * peer stops. Leave the work as it is: the run is resumed after the next start.
    */
   default boolean isSuspended() {
     return false;
@@ -168,8 +168,8 @@ public interface JobContext {
 
   /**
    * Whether the owner has paused this machine, so that the job has to move to another one. A
-   * {@linkplain WorkHandler#isLongRunning long-running} handler then has 90 seconds to save what it
-   * can and to throw {@link WorkException#retryable}. After that it is interrupted.
+   * {@linkplain LongRunningHandler long-running} handler then has 90 seconds to save what it can
+   * and to throw {@link WorkException#retryable}. After that it is interrupted.
    */
   default boolean isEvicted() {
     return false;

@@ -16,9 +16,9 @@ import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.testing.ItemLines;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
+import io.grapevine.work.BatchPlanner;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
-import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
@@ -34,7 +34,7 @@ class GrowingBatchTest {
   private static final WorkType TYPE = new WorkType("tree");
 
   /** Number n leads to 2n, 2n + 1 and back to 1. Number 13 fails. */
-  private record Tree(BatchPlan plan) implements WorkHandler {
+  private record Tree(BatchPlan plan) implements BatchPlanner {
     @Override
     public WorkType type() {
       return TYPE;

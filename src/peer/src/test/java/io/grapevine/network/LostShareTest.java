@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.BatchResults;
-import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.JobRunner.RunListener;
+import io.grapevine.coordination.JobRunner;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.FailureCode;
@@ -21,6 +21,7 @@ import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.echo.EchoHandler;
 import io.grapevine.work.runner.HandlerCatalog;
@@ -95,7 +96,7 @@ class LostShareTest {
           }
           return result;
         };
-    ScriptedEcho handler = new ScriptedEcho(new EchoHandler(2), work, true);
+    WorkHandler handler = new ScriptedEcho.LongRunning(new EchoHandler(2).type(), 2, work);
     HandlerCatalog catalog = new HandlerCatalog(List.of(handler));
     try (TestPeer requester = TestPeer.of(Networks.OWN, setup -> setup.catalog(catalog));
         TestPeer worker = BatchClient.worker(handler, 2)) {

@@ -12,8 +12,8 @@ import io.grapevine.coordination.machine.Spool;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.doctor.BootstrapCheck;
-import io.grapevine.doctor.EndpointCheck;
 import io.grapevine.doctor.EndpointCheck.Server;
+import io.grapevine.doctor.EndpointCheck;
 import io.grapevine.doctor.FailedJoin;
 import io.grapevine.doctor.MachineCheck;
 import io.grapevine.doctor.NetworkCheck;
@@ -29,6 +29,7 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.storage.jobs.SqlLoginStore;
 import io.grapevine.storage.jobs.SqlUsageStore;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.work.LongRunningHandler;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.runner.SleepInhibitor;
 import java.io.IOException;
@@ -230,11 +231,15 @@ public class PeerAutoConfiguration {
       Peer peer, LocalNetwork others, ObjectProvider<WorkHandler> handlers) {
     List<Callable<Void>> drains = new ArrayList<>(List.of(drain(peer)));
     others.workers().forEach(worker -> drains.add(drain(worker)));
-    handlers.forEach(handler -> drains.add(drain(handler)));
+    for (WorkHandler handler : handlers) {
+      if (handler instanceof LongRunningHandler longRunning) {
+        drains.add(drain(longRunning));
+      }
+    }
     return new PeerDrain(drains);
   }
 
-  private static Callable<Void> drain(WorkHandler handler) {
+  private static Callable<Void> drain(LongRunningHandler handler) {
     return () -> {
       handler.drain();
       return null;

@@ -8,9 +8,11 @@ import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.JobContext;
+import io.grapevine.work.PayloadInspector;
+import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkException;
-import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
@@ -37,7 +39,7 @@ import tools.jackson.databind.json.JsonMapper;
  * <p>Jobs require the attribute {@code model}. For each model the worker has as many slots as its
  * servers answer requests at once, so further requests wait at their requester.
  */
-public final class InferenceHandler implements WorkHandler {
+public final class InferenceHandler implements ReadinessReporter, PayloadInspector {
   /** Name of the work type. */
   public static final WorkType TYPE = new WorkType("inference");
 
@@ -188,7 +190,7 @@ public final class InferenceHandler implements WorkHandler {
   }
 
   @Override
-  public Readiness readiness(Requirements wanted) {
+  public Readiness readiness(Requirements wanted, @Nullable PeerId requester) {
     if (states().allMatch(state -> state.models().isEmpty())) {
       return NO_SERVER;
     }

@@ -5,9 +5,11 @@ import io.grapevine.job.message.Variant;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.JobContext;
+import io.grapevine.work.LongRunningHandler;
+import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkException;
-import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.Responses;
@@ -21,6 +23,7 @@ import java.util.function.Supplier;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.ContentType;
 import org.apache.hc.core5.http.io.entity.StringEntity;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -32,7 +35,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 public record PullHandler(
     InferenceHandler models, boolean isAllowed, Supplier<Attributes> freeMemory)
-    implements WorkHandler {
+    implements ReadinessReporter, LongRunningHandler {
   /** Name of the work type. */
   public static final WorkType TYPE = new WorkType("pull-model");
 
@@ -69,11 +72,6 @@ public record PullHandler(
   }
 
   @Override
-  public boolean isLongRunning() {
-    return true;
-  }
-
-  @Override
   public List<Variant> variants() {
     Map<String, String> details = new HashMap<>(freeMemory.get().values());
     models.ollama().ifPresent(_ -> details.put("server", "Ollama"));
@@ -81,7 +79,7 @@ public record PullHandler(
   }
 
   @Override
-  public Readiness readiness(Requirements wanted) {
+  public Readiness readiness(Requirements wanted, @Nullable PeerId requester) {
     return isAllowed && models.ollama().isPresent()
         ? new Readiness(null, freeMemory.get())
         : Readiness.unequipped(REFUSAL);

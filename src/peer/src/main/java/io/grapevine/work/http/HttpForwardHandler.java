@@ -3,18 +3,20 @@ package io.grapevine.work.http;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.JobContext;
+import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkException;
-import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Posts the payload to an HTTP endpoint and returns its response, so that a work type can be
  * written in any language. The only time limit is the job's own. {@code docs/use/work-types.md} has
  * the contract: the headers that the endpoint gets and the meaning of each status.
  */
-public final class HttpForwardHandler implements WorkHandler {
+public final class HttpForwardHandler implements ReadinessReporter {
   private final HttpEndpoint endpoint;
   private final BoundedHttpClient client;
   private final EndpointHealth health;
@@ -54,7 +56,7 @@ public final class HttpForwardHandler implements WorkHandler {
   }
 
   @Override
-  public Readiness readiness(Requirements wanted) {
+  public Readiness readiness(Requirements wanted, @Nullable PeerId requester) {
     return health.obstacle().map(Readiness::unavailable).orElse(Readiness.READY);
   }
 

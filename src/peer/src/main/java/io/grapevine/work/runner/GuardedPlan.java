@@ -6,7 +6,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.work.WorkHandler;
+import io.grapevine.work.BatchPlanner;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,7 +23,7 @@ final class GuardedPlan implements BatchPlan {
   private final BatchPlan plan;
   private final Growth growth;
 
-  GuardedPlan(WorkHandler handler, Content items) {
+  GuardedPlan(BatchPlanner handler, Content items) {
     this.type = handler.type();
     this.plan = guarded(() -> handler.plan(items), FIXED);
     this.growth = guarded(plan::growth, Growth.NONE);

@@ -9,7 +9,11 @@ import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.work.BatchPlanner;
 import io.grapevine.work.HostPlan;
+import io.grapevine.work.LongRunningHandler;
+import io.grapevine.work.PayloadInspector;
+import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkHandler;
 import java.util.Collection;
 import java.util.Collections;
@@ -56,8 +60,12 @@ public final class HandlerCatalog implements WorkCatalog {
                     handler.getClass().getName()));
       }
     }
-    longRunning = types(handlers, WorkHandler::isLongRunning);
-    oncePerMachine = types(handlers, WorkHandler::isOncePerMachine);
+    longRunning = types(handlers, LongRunningHandler.class::isInstance);
+    oncePerMachine =
+        types(
+            handlers,
+            handler ->
+                handler instanceof ReadinessReporter reporter && reporter.isOncePerMachine());
   }
 
   private static Set<WorkType> types(
@@ -97,35 +105,42 @@ public final class HandlerCatalog implements WorkCatalog {
 
   @Override
   public Requirements requirements(WorkType type, Content payload) {
-    return handler(type).map(handler -> handler.requirements(payload)).orElse(Requirements.NONE);
+    return handler(type, PayloadInspector.class)
+        .map(handler -> handler.requirements(payload))
+        .orElse(Requirements.NONE);
   }
 
   @Override
   public boolean savesCheckpoints(WorkType type, Content payload) {
-    return handler(type).filter(handler -> handler.savesCheckpoints(payload)).isPresent();
+    return handler(type, LongRunningHandler.class)
+        .filter(handler -> handler.savesCheckpoints(payload))
+        .isPresent();
   }
 
   @Override
   public Content withoutSecrets(WorkType type, Content payload) {
-    return hasSecrets(type)
-        ? SecretMembers.hidden(payload, handler(type).orElseThrow().secrets())
-        : payload;
+    return hasSecrets(type) ? SecretMembers.hidden(payload, secrets(type)) : payload;
   }
 
   @Override
   public boolean hasSecrets(WorkType type) {
-    return handler(type).filter(handler -> !handler.secrets().isEmpty()).isPresent();
+    return !secrets(type).isEmpty();
+  }
+
+  private Set<String> secrets(WorkType type) {
+    return handler(type, PayloadInspector.class).map(PayloadInspector::secrets).orElse(Set.of());
   }
 
   @Override
   public BatchPlan plan(WorkType type, Content items) {
-    Entry entry = entries.get(type);
-    return entry == null ? new HostPlan() : new GuardedPlan(entry.handler, items);
+    return handler(type, BatchPlanner.class)
+        .<BatchPlan>map(planner -> new GuardedPlan(planner, items))
+        .orElseGet(HostPlan::new);
   }
 
   @Override
   public Set<String> files(WorkType type) {
-    return handler(type).map(WorkHandler::files).orElse(Set.of());
+    return handler(type, PayloadInspector.class).map(PayloadInspector::files).orElse(Set.of());
   }
 
   /** The concurrency that each handler asks for. */
@@ -139,6 +154,11 @@ public final class HandlerCatalog implements WorkCatalog {
     return Optional.ofNullable(entries.get(type)).map(Entry::handler);
   }
 
+  /** The handler of a work type, if it implements this optional interface. */
+  <T extends WorkHandler> Optional<T> handler(WorkType type, Class<T> optional) {
+    return handler(type).filter(optional::isInstance).map(optional::cast);
+  }
+
   private record Entry(WorkHandler handler, WorkTypeDescription description, JsonSchema schema) {
     static Entry of(WorkHandler handler) {
       WorkType type = handler.type();
@@ -146,8 +166,11 @@ public final class HandlerCatalog implements WorkCatalog {
         throw new IllegalArgumentException("the work type " + type + " has a negative concurrency");
       }
       JsonSchema schema = compile(type, handler.payloadSchema());
-      Content example = Content.of(Content.JSON, handler.example().getBytes(UTF_8));
-      List<PayloadError> errors = schema.check(example);
+      String example = handler.example();
+      List<PayloadError> errors =
+          example == null
+              ? List.of()
+              : schema.check(Content.of(Content.JSON, example.getBytes(UTF_8)));
       if (!errors.isEmpty()) {
         throw new IllegalArgumentException(
             "the example of the work type %s does not satisfy its schema: %s"
@@ -155,8 +178,7 @@ public final class HandlerCatalog implements WorkCatalog {
       }
       return new Entry(
           handler,
-          new WorkTypeDescription(
-              type, handler.description(), handler.payloadSchema(), handler.example()),
+          new WorkTypeDescription(type, handler.description(), handler.payloadSchema(), example),
           schema);
     }
 

@@ -17,6 +17,8 @@ import io.grapevine.job.message.Variant;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.work.LongRunningHandler;
+import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
@@ -37,7 +39,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -120,12 +121,13 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
 
   @Override
   public Readiness readiness(WorkType type, Requirements wanted, @Nullable PeerId requester) {
-    Function<WorkHandler, Readiness> ask =
-        handler ->
-            requester == null ? handler.readiness(wanted) : handler.readiness(wanted, requester);
     return offDuty()
         .map(why -> Readiness.unequipped(why).withCode(pausedFor().isZero() ? "" : Pause.CODE))
-        .or(() -> catalog.handler(type).map(ask))
+        .or(
+            () ->
+                catalog
+                    .handler(type, ReadinessReporter.class)
+                    .map(handler -> handler.readiness(wanted, requester)))
         .orElse(Readiness.READY);
   }
 
@@ -167,7 +169,7 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
     return offDuty().isPresent()
         ? List.of()
         : enabled.stream()
-            .flatMap(type -> catalog.handler(type).stream())
+            .flatMap(type -> catalog.handler(type, ReadinessReporter.class).stream())
             .flatMap(handler -> handler.variants().stream())
             .limit(Variant.COUNT_MAX)
             .toList();
@@ -226,7 +228,10 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
   }
 
   private boolean handlesSignals(HandlerRun run) {
-    return catalog.handler(run.type()).filter(WorkHandler::handlesSignals).isPresent();
+    return catalog
+        .handler(run.type(), LongRunningHandler.class)
+        .filter(LongRunningHandler::handlesSignals)
+        .isPresent();
   }
 
   private static Failure outOfTime(Duration limit) {
@@ -291,7 +296,7 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
         new ShareRunner(
             run,
             config,
-            handler.isLongRunning(),
+            catalog.longRunning().contains(run.type()),
             item -> guarded(run, () -> result(item, handler)),
             lines -> stop(run, guarded(run, lines)));
     return guarded(run, share::work);

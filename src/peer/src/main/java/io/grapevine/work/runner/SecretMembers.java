@@ -10,7 +10,7 @@ import tools.jackson.databind.MappingIterator;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Hides the {@linkplain io.grapevine.work.WorkHandler#secrets secrets} of payloads. */
+/** Hides the {@linkplain io.grapevine.work.PayloadInspector#secrets secrets} of payloads. */
 final class SecretMembers {
   private static final String HIDDEN = "***";
 

@@ -24,7 +24,8 @@ import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkHandler;
+import io.grapevine.work.LongRunningHandler;
+import io.grapevine.work.PayloadInspector;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.time.Duration;
@@ -44,7 +45,7 @@ class RequestAdmissionTest {
       new RequestAdmission(CONFIG, new HandlerCatalog(List.of(new ModelHandler())));
 
   /** Derives a requirement from its payload. */
-  private static final class ModelHandler implements WorkHandler {
+  private static final class ModelHandler implements PayloadInspector, LongRunningHandler {
     static final WorkType TYPE = new WorkType("chat");
 
     @Override

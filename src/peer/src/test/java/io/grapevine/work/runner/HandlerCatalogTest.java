@@ -7,7 +7,9 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
+import io.grapevine.work.JobContext;
 import io.grapevine.work.Runs;
+import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -202,5 +204,31 @@ class HandlerCatalogTest {
     TestHandler idle = new TestHandler(TestHandler.TYPE, "{}", "{}", -1, job -> WorkResult.json(1));
     assertThatThrownBy(() -> new HandlerCatalog(List.of(idle)))
         .hasMessageContaining("negative concurrency");
+  }
+
+  @Test
+  void handlerNeedsOnlyItsTypeAndRun() {
+    record Minimal(WorkType type) implements WorkHandler {
+      @Override
+      public WorkResult run(JobContext job) {
+        return WorkResult.json(1);
+      }
+    }
+
+    assertThat(new HandlerCatalog(List.of(new Minimal(TestHandler.TYPE))).all())
+        .containsExactly(new WorkTypeDescription(TestHandler.TYPE, "", "{}", null));
+  }
+
+  @Test
+  void handlerWithASchemaNeedsNoExample() {
+    record Texts(WorkType type, String payloadSchema) implements WorkHandler {
+      @Override
+      public WorkResult run(JobContext job) {
+        return WorkResult.json(1);
+      }
+    }
+    WorkHandler handler = new Texts(TestHandler.TYPE, "{\"type\":\"string\"}");
+
+    assertThat(new HandlerCatalog(List.of(handler)).all().getFirst().example()).isNull();
   }
 }

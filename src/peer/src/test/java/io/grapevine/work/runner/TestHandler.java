@@ -2,18 +2,13 @@ package io.grapevine.work.runner;
 
 import io.grapevine.job.WorkType;
 import io.grapevine.work.JobContext;
+import io.grapevine.work.LongRunningHandler;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 
 /** A handler that is one lambda. */
-record TestHandler(
-    WorkType type,
-    String payloadSchema,
-    String example,
-    int concurrency,
-    Work work,
-    boolean isLongRunning)
+record TestHandler(WorkType type, String payloadSchema, String example, int concurrency, Work work)
     implements WorkHandler {
   static final WorkType TYPE = new WorkType("test");
 
@@ -22,18 +17,22 @@ record TestHandler(
     WorkResult run(JobContext job) throws WorkException, InterruptedException;
   }
 
-  TestHandler(WorkType type, String payloadSchema, String example, int concurrency, Work work) {
-    this(type, payloadSchema, example, concurrency, work, false);
-  }
-
   /** A long-running handler that handles signals, as that of commands. */
-  static TestHandler longRunning(Work work) {
-    return new TestHandler(TYPE, "{}", "{}", 2, work, true);
+  static LongRunningHandler longRunning(Work work) {
+    return new LongRunning(TYPE, 2, work);
   }
 
-  @Override
-  public boolean handlesSignals() {
-    return isLongRunning;
+  private record LongRunning(WorkType type, int concurrency, Work work)
+      implements LongRunningHandler {
+    @Override
+    public boolean handlesSignals() {
+      return true;
+    }
+
+    @Override
+    public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+      return work.run(job);
+    }
   }
 
   static TestHandler of(Work work) {

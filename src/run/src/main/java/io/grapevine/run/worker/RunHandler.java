@@ -15,9 +15,12 @@ import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.work.BatchPlanner;
 import io.grapevine.work.JobContext;
+import io.grapevine.work.LongRunningHandler;
+import io.grapevine.work.PayloadInspector;
+import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkException;
-import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.io.File;
 import java.io.IOException;
@@ -57,7 +60,12 @@ import tools.jackson.databind.json.JsonMapper;
  * <p>Failures and refusals reach all peers, so their texts quote nothing of the command but the
  * name of a missing program.
  */
-public final class RunHandler implements WorkHandler, AutoCloseable {
+public final class RunHandler
+    implements ReadinessReporter,
+        LongRunningHandler,
+        PayloadInspector,
+        BatchPlanner,
+        AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RunHandler.class);
 
   /** The worker counts processors, memory and GPUs, so this only has to be enough. */
@@ -220,11 +228,6 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   }
 
   @Override
-  public boolean isLongRunning() {
-    return true;
-  }
-
-  @Override
   public boolean handlesSignals() {
     return true;
   }
@@ -272,14 +275,12 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   }
 
   @Override
-  public Readiness readiness(Requirements wanted) {
-    return machine.lending().terms().to().isEmpty()
-        ? Readiness.unequipped("is not lent")
-        : obstacle().orElse(Readiness.READY);
-  }
-
-  @Override
-  public Readiness readiness(Requirements wanted, PeerId requester) {
+  public Readiness readiness(Requirements wanted, @Nullable PeerId requester) {
+    if (requester == null) {
+      return machine.lending().terms().to().isEmpty()
+          ? Readiness.unequipped("is not lent")
+          : obstacle().orElse(Readiness.READY);
+    }
     if (!machine.lending().isLentTo(requester)) {
       return Lack.NOT_LENT.readiness();
     }

@@ -8,11 +8,14 @@ import io.grapevine.job.message.SharedPace;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.scraper.page.html.PlainText;
+import io.grapevine.work.BatchPlanner;
 import io.grapevine.work.JobContext;
+import io.grapevine.work.PayloadInspector;
+import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkException;
-import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.NameResolver;
 import java.net.InetAddress;
@@ -23,6 +26,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -30,7 +34,8 @@ import tools.jackson.databind.node.ObjectNode;
  * 404 for example. If this worker cannot reach the site, or the site refuses it with 403, 429 or
  * 503, another worker tries.
  */
-public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
+public final class WebScrapeHandler
+    implements ReadinessReporter, PayloadInspector, BatchPlanner, AutoCloseable {
   /** Headers that reveal nothing, in lower case. Others may be secret, such as cookies. */
   public static final Set<String> HEADERS_FOR_ALL_SITES =
       Set.of("user-agent", "accept", "accept-language");
@@ -145,7 +150,7 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
   }
 
   @Override
-  public Readiness readiness(Requirements wanted) {
+  public Readiness readiness(Requirements wanted, @Nullable PeerId requester) {
     return readiness;
   }
 

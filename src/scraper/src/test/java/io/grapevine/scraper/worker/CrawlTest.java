@@ -23,9 +23,9 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
+import io.grapevine.work.BatchPlanner;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
-import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
@@ -79,7 +79,7 @@ class CrawlTest {
    * A site without an end: page n links to the pages 3n + 1 to 3n + 3 and to the first one. Each
    * seventh page is missing.
    */
-  private final class Site implements WorkHandler {
+  private final class Site implements BatchPlanner {
     @Override
     public WorkType type() {
       return PAGE;

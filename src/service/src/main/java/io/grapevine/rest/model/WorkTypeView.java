@@ -14,6 +14,6 @@ public record WorkTypeView(
         type.type().name(),
         type.description(),
         RawJson.of(type.payloadSchema().getBytes(UTF_8)),
-        RawJson.of(type.example().getBytes(UTF_8)));
+        type.example() == null ? null : RawJson.of(type.example().getBytes(UTF_8)));
   }
 }

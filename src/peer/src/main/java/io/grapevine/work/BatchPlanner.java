@@ -1,0 +1,16 @@
+package io.grapevine.work;
+
+import io.grapevine.job.BatchPlan;
+import io.grapevine.job.Content;
+
+/** A handler that plans its batches itself. Batches of other handlers follow a {@link HostPlan}. */
+public interface BatchPlanner extends WorkHandler {
+  /**
+   * The plan for a batch of this type. With it, results can add further items to their batch.
+   * Called at the peer that has accepted the batch; it must return at once.
+   *
+   * @param items as they were submitted, one per line; empty if the batch is over and they were
+   *     deleted
+   */
+  BatchPlan plan(Content items);
+}
