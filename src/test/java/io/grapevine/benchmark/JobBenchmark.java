@@ -2,9 +2,9 @@ package io.grapevine.benchmark;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobOptions;
@@ -39,7 +39,7 @@ final class JobBenchmark {
   private static final int ROUNDS = 3;
   private static final List<Integer> CALLERS = List.of(1, 16, 64, 256);
 
-  private final CoordinationService service;
+  private final PeerCoordination service;
   private final PlainStreamEcho bare;
   private final JobSteps steps = new JobSteps();
   private final byte[] block = ("\"" + "x".repeat(PAYLOAD_BYTES - 2) + "\"").getBytes(UTF_8);

@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.grapevine.GrapevineApplication;
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.launcher.Installer;
-import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -890,7 +890,7 @@ class RunCommandIT {
         .orElseThrow();
   }
 
-  private CoordinationService coordination(String machine) {
+  private PeerCoordination coordination(String machine) {
     return Objects.requireNonNull(peers.get(machine)).getBean(Peer.class).coordination();
   }
 

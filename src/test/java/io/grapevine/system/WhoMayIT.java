@@ -12,7 +12,7 @@ import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
-import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.job.JobId;
@@ -32,11 +32,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -405,7 +405,7 @@ class WhoMayIT {
 
   private static boolean knows(
       ConfigurableApplicationContext peer, ConfigurableApplicationContext other) {
-    return peer.getBean(CoordinationService.class).names().find(id(other)).isPresent();
+    return peer.getBean(PeerNames.class).find(id(other)).isPresent();
   }
 
   /**

@@ -4,14 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.service.GrapevineService;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -91,10 +92,10 @@ public final class Deployment implements AutoCloseable {
   }
 
   private boolean isConnected(String one, String other) {
-    return service(one).names().find(service(other).names().self()).isPresent()
+    return bean(one, PeerNames.class).find(bean(other, PeerNames.class).self()).isPresent()
         && (one.equals(other)
             || service(one).network().connections().stream()
-                .anyMatch(to -> to.peerId().equals(service(other).names().self())));
+                .anyMatch(to -> to.peerId().equals(bean(other, PeerNames.class).self())));
   }
 
   /** Stops a peer in order. */

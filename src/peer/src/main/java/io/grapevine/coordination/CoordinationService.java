@@ -6,7 +6,6 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.WaitReason;
-import io.grapevine.ledger.OutcomeLedger;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -28,9 +27,6 @@ public interface CoordinationService {
    * The caller reads and closes it; without that, the job fails.
    */
   LiveJob follow(JobId id);
-
-  /** The jobs of this requester, with their histories and results. */
-  JournalReader journal();
 
   /** What a job waits for; empty if it has a worker, or is not an unfinished job of this peer. */
   Optional<WaitReason> waitReason(JobId id);
@@ -91,20 +87,11 @@ public interface CoordinationService {
   /** The minutes of the last hour in which this process ran, the oldest first. */
   List<Activity> activity();
 
-  /** The work types that this peer knows. */
-  WorkCatalog catalog();
-
   /** The known peers, this one included, in the order of their ids. */
   List<KnownPeer> workers();
 
   /** The connections of this peer. */
   NetworkSnapshot network();
-
-  /** The names of the peers. */
-  PeerNames names();
-
-  /** The outcomes that this peer has received. */
-  OutcomeLedger ledger();
 
   /** Ends a watch. Closing twice is harmless. */
   interface Watch extends AutoCloseable {

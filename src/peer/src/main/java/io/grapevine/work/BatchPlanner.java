@@ -1,6 +1,6 @@
 package io.grapevine.work;
 
-import io.grapevine.job.BatchPlan;
+import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.Content;
 
 /** A handler that plans its batches itself. Batches of other handlers follow a {@link HostPlan}. */

@@ -1,8 +1,8 @@
 package io.grapevine.work;
 
-import io.grapevine.job.Readiness;
-import io.grapevine.job.Requirements;
-import io.grapevine.job.Variant;
+import io.grapevine.job.message.Variant;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -48,6 +48,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /**
  * A service in which nothing happens but what the test makes happen: jobs stay as they are until
@@ -62,11 +63,11 @@ public final class FakeCoordinationService
   private final List<Watcher> watchers = new CopyOnWriteArrayList<>();
   private final List<Consumer<JobEvent>> watchersOfAll = new CopyOnWriteArrayList<>();
   private final List<JobRequest> requests = new ArrayList<>();
-  private OutcomeLedger ledger = new FakeLedger();
+  private final FakeLedger ledger = new FakeLedger();
   private final List<KnownPeer> workers = new ArrayList<>();
   private NetworkSnapshot network =
       new NetworkSnapshot(Peers.SELF, List.of(), List.of(), List.of(), Map.of());
-  private PeerNames names = new PeerNames(Peers.SELF, "me", new NoArchive());
+  private final PeerNames names = new PeerNames(Peers.SELF, "me", new NoArchive());
   private final Queue<Function<Job, LiveJob.Step>> steps = new ArrayDeque<>();
   private final List<JobId> closed = new ArrayList<>();
 
@@ -90,9 +91,13 @@ public final class FakeCoordinationService
     steps.clear();
     closed.clear();
     cancelled.clear();
-    ledger = new FakeLedger();
+    ledger.clear();
     workers.clear();
-    names = new PeerNames(Peers.SELF, "me", new NoArchive());
+    // Controllers keep this instance, and PeerNames has no way to forget all peers.
+    for (String field : List.of("names", "counts")) {
+      ((Map<?, ?>) requireNonNull(ReflectionTestUtils.getField(names, field))).clear();
+    }
+    names.heard(Peers.SELF, names.own(), null);
     network = new NetworkSnapshot(Peers.SELF, List.of(), List.of(), List.of(), Map.of());
     nextAnswer = null;
     fault = null;
@@ -336,7 +341,6 @@ public final class FakeCoordinationService
     return find(id);
   }
 
-  @Override
   public JournalReader journal() {
     return this;
   }
@@ -344,11 +348,6 @@ public final class FakeCoordinationService
   @Override
   public synchronized List<JobId> open() {
     return jobs.values().stream().filter(job -> !job.status().isFinal()).map(Job::id).toList();
-  }
-
-  @Override
-  public WorkCatalog catalog() {
-    return this;
   }
 
   @Override
@@ -376,7 +375,6 @@ public final class FakeCoordinationService
     return List.of(new Activity(Instant.EPOCH, 3, 5, 2, Duration.ofSeconds(1)));
   }
 
-  @Override
   public synchronized PeerNames names() {
     return names;
   }
@@ -387,7 +385,6 @@ public final class FakeCoordinationService
     return network;
   }
 
-  @Override
   public synchronized OutcomeLedger ledger() {
     return ledger;
   }

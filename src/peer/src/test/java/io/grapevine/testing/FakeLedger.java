@@ -30,6 +30,12 @@ public final class FakeLedger implements OutcomeLedger {
   private final SortedMap<Long, Bytes> envelopes = new TreeMap<>();
   private Consumer<List<LedgerEntry>> listener = _ -> {};
 
+  /** Forgets all outcomes. */
+  synchronized void clear() {
+    entries.clear();
+    envelopes.clear();
+  }
+
   @Override
   public synchronized void append(OutcomeEnvelope envelope, Instant receivedAt) {
     long number = entries.size() + 1L;

@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.LoginStore;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.coordination.monitoring.Finding;
+import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.starter.PeerAutoConfiguration;
 import io.grapevine.storage.jobs.SqlLoginStore;
@@ -20,10 +22,10 @@ import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -152,6 +154,16 @@ public abstract class RestTest {
     @Bean
     FakeCoordinationService coordinationService() {
       return new FakeCoordinationService();
+    }
+
+    @Bean
+    PeerNames names(FakeCoordinationService service) {
+      return service.names();
+    }
+
+    @Bean
+    OutcomeLedger ledger(FakeCoordinationService service) {
+      return service.ledger();
     }
 
     @Bean

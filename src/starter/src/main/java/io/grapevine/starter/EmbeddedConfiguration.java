@@ -2,6 +2,7 @@ package io.grapevine.starter;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Client;
 import java.util.Map;
@@ -39,10 +40,16 @@ class EmbeddedConfiguration {
   @Bean
   @ConditionalOnMissingBean(JobClient.class)
   PeerJobClient grapevineJobClient(
-      ObjectProvider<CoordinationService> service, Environment environment) {
+      ObjectProvider<CoordinationService> service,
+      ObjectProvider<JournalReader> journal,
+      PeerNames names,
+      Environment environment) {
     String name = environment.getProperty("spring.application.name", "");
     return new PeerJobClient(
-        SingletonSupplier.of(service::getObject), Client.isName(name) ? name : "application");
+        SingletonSupplier.of(service::getObject),
+        SingletonSupplier.of(journal::getObject),
+        names,
+        Client.isName(name) ? name : "application");
   }
 
   /** Logs the id and the addresses, which the operator needs to configure other peers. */

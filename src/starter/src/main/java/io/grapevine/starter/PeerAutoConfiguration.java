@@ -2,6 +2,7 @@ package io.grapevine.starter;
 
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.LoginStore;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.UsageStore;
@@ -21,6 +22,7 @@ import io.grapevine.doctor.PeerDoctor;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.WorkType;
+import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
@@ -160,6 +162,18 @@ public class PeerAutoConfiguration {
   @Bean(destroyMethod = "")
   CoordinationService grapevineCoordinationService(Peer peer) {
     return peer.coordination();
+  }
+
+  /** Unlike {@link Peer#journal}, this reader also has the live jobs. The peer closes it. */
+  @Bean(destroyMethod = "")
+  JournalReader grapevineJournalReader(Peer peer) {
+    return peer.coordination().journal();
+  }
+
+  /** The peer closes the ledger, so Spring must not. */
+  @Bean(destroyMethod = "")
+  OutcomeLedger grapevineOutcomeLedger(Peer peer) {
+    return peer.ledger();
   }
 
   @Bean

@@ -2,12 +2,14 @@ package io.grapevine.starter;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
-import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobRejectedException.Reason;
+import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobResult;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
@@ -49,6 +51,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, VIRTUAL);
 
   private final Supplier<CoordinationService> service;
+  private final Supplier<JournalReader> journal;
+  private final PeerNames names;
   private final String name;
 
   /** One check for each future that is not complete. */
@@ -59,10 +63,17 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   /**
    * @param service is resolved at the first call. The peer depends on its handlers, so a handler
    *     that submits jobs would otherwise be part of a dependency cycle
+   * @param journal is resolved at the first call, for the same reason
    * @param name the submitter of the jobs
    */
-  PeerJobClient(Supplier<CoordinationService> service, String name) {
+  PeerJobClient(
+      Supplier<CoordinationService> service,
+      Supplier<JournalReader> journal,
+      PeerNames names,
+      String name) {
     this.service = service;
+    this.journal = journal;
+    this.names = names;
     this.name = name;
   }
 
@@ -147,7 +158,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public Optional<Job> find(JobId id) {
-    return service.get().journal().find(id);
+    return journal.get().find(id);
   }
 
   @Override
@@ -181,7 +192,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       Job job = find(id).orElseThrow(() -> unknown(id));
       Outcome outcome = job.outcome();
       if (outcome != null && outcome.hasResult()) {
-        Content content = service.get().journal().result(id).orElseThrow(() -> unknown(id));
+        Content content = journal.get().result(id).orElseThrow(() -> unknown(id));
         JobResult result = new JobResult(id, content);
         if (outcome.failure() != null) {
           throw new JobFailedException(outcome, result);
@@ -202,7 +213,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   private boolean isOwn(Job job) {
-    return job.requester().equals(service.get().names().self());
+    return job.requester().equals(names.self());
   }
 
   private static NoSuchElementException unknown(JobId id) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Delivery;
@@ -59,6 +60,7 @@ final class InferenceController {
       Bytes.wrap(InferenceHandler.USAGE_COMMENT.getBytes(UTF_8));
 
   private final CoordinationService service;
+  private final JournalReader journal;
   private final Submissions submissions;
   private final Spool spool;
   private final LiveResponses responses;
@@ -70,6 +72,7 @@ final class InferenceController {
 
   InferenceController(
       CoordinationService service,
+      JournalReader journal,
       Submissions submissions,
       Spool spool,
       LiveResponses responses,
@@ -79,6 +82,7 @@ final class InferenceController {
       @Value("${grapevine.jobs.max-attempts:10}") int attemptsMax) {
     this.attemptsMax = attemptsMax;
     this.service = service;
+    this.journal = journal;
     this.submissions = submissions;
     this.spool = spool;
     this.responses = responses;
@@ -123,7 +127,7 @@ final class InferenceController {
     try {
       responses.send(job, answer, request, response);
     } finally {
-      service.journal().find(job).ifPresent(answer::ended);
+      journal.find(job).ifPresent(answer::ended);
     }
   }
 
@@ -163,7 +167,7 @@ final class InferenceController {
     @Override
     public Optional<MediaType> waited(Duration time) {
       String model = call.model();
-      boolean hasWorker = service.journal().find(job).flatMap(Job::liveAttempt).isPresent();
+      boolean hasWorker = journal.find(job).flatMap(Job::liveAttempt).isPresent();
       if (!hasWorker && time.toMillisPart() == 0) {
         // Once a second, or a key could queue any number of requests while it has tokens.
         usage.requireTokens(client);

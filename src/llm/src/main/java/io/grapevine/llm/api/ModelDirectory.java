@@ -1,9 +1,11 @@
 package io.grapevine.llm.api;
 
 import static io.grapevine.limits.Comparables.max;
+import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.KnownPeer;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.llm.worker.InferenceHandler;
 import io.grapevine.llm.worker.Model;
@@ -41,6 +43,7 @@ final class ModelDirectory implements WorkTypeCustomizer, AutoCloseable {
   private static final long READ_SECONDS = 5;
 
   private final CoordinationService service;
+  private final PeerNames names;
   private final RecentModels recent;
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
@@ -53,8 +56,9 @@ final class ModelDirectory implements WorkTypeCustomizer, AutoCloseable {
   private Map<String, List<Entry>> index = Map.of();
 
   /** Reads the announcements regularly, to know also models that no client has asked for. */
-  ModelDirectory(CoordinationService service, RecentModels recent) {
+  ModelDirectory(CoordinationService service, PeerNames names, RecentModels recent) {
     this.service = service;
+    this.names = names;
     this.recent = recent;
     Future<?> _ = timer.scheduleWithFixedDelay(this::read, 1, READ_SECONDS, TimeUnit.SECONDS);
   }
@@ -87,7 +91,7 @@ final class ModelDirectory implements WorkTypeCustomizer, AutoCloseable {
     served = new ArrayList<>();
     index = new HashMap<>();
     for (KnownPeer peer : now) {
-      Set<String> machine = Set.of(service.names().label(peer.announcement().peer()));
+      Set<String> machine = Set.of(names.label(peer.announcement().peer()));
       for (Model model : Model.allOf(peer.announcement())) {
         Entry entry = new Entry(model, machine, peer.lastSeen());
         served.add(entry);
@@ -130,7 +134,7 @@ final class ModelDirectory implements WorkTypeCustomizer, AutoCloseable {
     if (!type.type().equals(InferenceHandler.TYPE)) {
       return type;
     }
-    ObjectNode example = (ObjectNode) JsonBody.VALUES.readTree(type.example());
+    ObjectNode example = (ObjectNode) JsonBody.VALUES.readTree(requireNonNull(type.example()));
     List<String> names = all().stream().map(entry -> entry.model().name()).toList();
     ObjectNode body = example.withObject("body");
     if (names.isEmpty() || find(body.path("model").asString("")).isPresent()) {

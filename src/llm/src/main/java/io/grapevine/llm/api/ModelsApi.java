@@ -1,6 +1,6 @@
 package io.grapevine.llm.api;
 
-import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.llm.worker.InferenceProperties;
 import io.grapevine.rest.Feature;
 import io.grapevine.rest.access.AccessRule;
@@ -74,16 +74,15 @@ public class ModelsApi {
    * Adds the name of this peer to all responses of the APIs for models, also to errors. So a worker
    * does not take this peer for a model server.
    *
-   * @param service absent when the web server starts
+   * @param names absent when the web server starts
    */
   @Bean
-  FilterRegistrationBean<Filter> peerHeader(ObjectProvider<CoordinationService> service) {
+  FilterRegistrationBean<Filter> peerHeader(ObjectProvider<PeerNames> names) {
     FilterRegistrationBean<Filter> registration =
         new FilterRegistrationBean<>(
             (request, response, chain) -> {
               if (CompatibleApis.of((HttpServletRequest) request).orElse(null) instanceof Vendor) {
-                ((HttpServletResponse) response)
-                    .setHeader(HEADER, service.getObject().names().own());
+                ((HttpServletResponse) response).setHeader(HEADER, names.getObject().own());
               }
               chain.doFilter(request, response);
             });

@@ -3,8 +3,10 @@ package io.grapevine.llm.api;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.UsageStore;
+import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.UsageStore.Use;
+import io.grapevine.coordination.UsageStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -36,6 +38,8 @@ final class UsageController {
   private static final String PATH = "/api/v1/usage";
 
   private final CoordinationService service;
+  private final JournalReader journal;
+  private final PeerNames names;
   private final ModelDirectory models;
   private final UsageStore store;
   private final Access access;
@@ -52,11 +56,15 @@ final class UsageController {
 
   UsageController(
       CoordinationService service,
+      JournalReader journal,
+      PeerNames names,
       ModelDirectory models,
       UsageStore store,
       Access access,
       UsageMeters meters) {
     this.service = service;
+    this.journal = journal;
+    this.names = names;
     this.models = models;
     this.store = store;
     this.access = access;
@@ -106,7 +114,7 @@ final class UsageController {
             .map(entry -> entry.model().name())
             .orElse("other");
     long input = answer.input(requests, payload.size(), isWhole);
-    String machine = service.names().label(requireNonNull(job.worker()));
+    String machine = names.label(requireNonNull(job.worker()));
     Use use = new Use(client, model, machine, requests, input, answer.output(isWhole));
     store.add(today(), use);
     meters.used(use);
@@ -116,8 +124,7 @@ final class UsageController {
     if (event instanceof JobEvent.Concluded end
         && end.outcome().type().equals(InferenceHandler.TYPE)
         && end.outcome().worker() != null) {
-      Thread.startVirtualThread(
-          () -> service.journal().find(end.job()).ifPresent(this::recordStored));
+      Thread.startVirtualThread(() -> journal.find(end.job()).ifPresent(this::recordStored));
     }
   }
 
@@ -125,7 +132,7 @@ final class UsageController {
   private void recordStored(Job job) {
     if (!job.spec().isLive() && !job.spec().isBatch()) {
       // A share that has failed has the lines of the items that it had finished.
-      Optional<Content> result = service.journal().result(job.id());
+      Optional<Content> result = journal.result(job.id());
       if (result.isPresent()) {
         TokenCount answer = new TokenCount();
         answer.add(result.get().bytes());

@@ -124,7 +124,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             batches,
             listeners,
             loop);
-    this.live = new LiveJobs(this);
+    this.live = new LiveJobs(this, components.journal());
     this.admission = new RequestAdmission(bounds, components.catalog());
     this.worker = new WorkerDriver(components, listeners, loop);
     this.announcer = new Announcer(this::announcement, this::announce, clock.instant());
@@ -228,7 +228,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return live.follow(id);
   }
 
-  @Override
+  /** The jobs of this requester, including the live ones, which are not stored. */
   public JournalReader journal() {
     return components.journal();
   }
@@ -305,7 +305,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         + batches.furtherWaitingItems();
   }
 
-  @Override
+  /** The work types that this peer knows. */
   public WorkCatalog catalog() {
     return components.catalog();
   }
@@ -315,7 +315,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return directory.all(clock.instant());
   }
 
-  @Override
+  /** The names of the peers. */
   public PeerNames names() {
     return components.names();
   }
@@ -325,7 +325,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return components.network().view();
   }
 
-  @Override
+  /** The outcomes that this peer has received. */
   public OutcomeLedger ledger() {
     return components.ledger();
   }

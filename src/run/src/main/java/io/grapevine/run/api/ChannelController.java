@@ -1,7 +1,8 @@
 package io.grapevine.run.api;
 
 import io.grapevine.coordination.Caller;
-import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.channel.ChannelException;
 import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.coordination.channel.JobChannels;
@@ -44,14 +45,17 @@ final class ChannelController {
   /** How long a call waits for a job that has not started. */
   private static final Duration START_WAIT = Duration.ofSeconds(10);
 
-  private final CoordinationService service;
+  private final JournalReader journal;
+  private final PeerNames names;
   private final RequestWatches watches;
   private final JobChannels channels;
   private final Semaphore sockets = new Semaphore(OPEN_MAX);
 
-  ChannelController(CoordinationService service, RequestWatches watches, JobChannels channels) {
+  ChannelController(
+      JournalReader journal, PeerNames names, RequestWatches watches, JobChannels channels) {
     this.watches = watches;
-    this.service = service;
+    this.journal = journal;
+    this.names = names;
     this.channels = channels;
   }
 
@@ -109,11 +113,11 @@ final class ChannelController {
 
   private void requireAllowed(Job job, Caller caller, HttpServletRequest request) {
     // The worker accepts channels from the requester only, and peers forward no WebSocket.
-    if (Access.isForwarded(request) || !job.requester().equals(service.names().self())) {
+    if (Access.isForwarded(request) || !job.requester().equals(names.self())) {
       throw ProblemException.of(
           ProblemType.CHANNEL_REFUSED,
           "Only the peer that has the job opens its channels. Connect to %s."
-              .formatted(service.names().label(job.requester())));
+              .formatted(names.label(job.requester())));
     }
     if (!caller.mayDirect(job.spec())) {
       throw ProblemException.of(
@@ -146,19 +150,14 @@ final class ChannelController {
     if (failure instanceof ChannelException refusal && !refusal.isTemporary()) {
       return ProblemException.of(ProblemType.CHANNEL_REFUSED, reason);
     }
-    if (service
-        .journal()
-        .find(attempt.id().job())
-        .filter(job -> job.status().isFinal())
-        .isPresent()) {
+    if (journal.find(attempt.id().job()).filter(job -> job.status().isFinal()).isPresent()) {
       return over();
     }
     return ProblemException.temporary(
         ProblemType.PEER_UNREACHABLE,
         failure instanceof ChannelException
             ? reason
-            : "The connection to the worker %s is lost."
-                .formatted(service.names().label(attempt.worker())));
+            : "The connection to the worker %s is lost.".formatted(names.label(attempt.worker())));
   }
 
   private static ProblemException over() {

@@ -1,6 +1,7 @@
 package io.grapevine.run.api;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.job.AttemptId;
@@ -35,6 +36,7 @@ final class JobWatch implements AutoCloseable {
   private record Guarded(AttemptId attempt, JobChannel channel) {}
 
   private final CoordinationService service;
+  private final JournalReader journal;
   private final JobId id;
   private final Consumer<JobWatch> onClose;
   private final Semaphore changes = new Semaphore(0);
@@ -44,9 +46,11 @@ final class JobWatch implements AutoCloseable {
   private volatile boolean isAborted;
   private long pauseMillis = PAUSE_MIN_MILLIS;
 
-  JobWatch(CoordinationService service, JobId id, Consumer<JobWatch> onClose) {
+  JobWatch(
+      CoordinationService service, JournalReader journal, JobId id, Consumer<JobWatch> onClose) {
     this.onClose = onClose;
     this.service = service;
+    this.journal = journal;
     this.id = id;
     this.watch = service.watch(id, _ -> onChange());
   }
@@ -81,7 +85,7 @@ final class JobWatch implements AutoCloseable {
     isCheckDue.set(false);
     Guarded open = guarded;
     if (open != null) {
-      Job.Attempt current = service.journal().find(id).map(JobWatch::current).orElse(null);
+      Job.Attempt current = journal.find(id).map(JobWatch::current).orElse(null);
       if (current == null || !current.id().equals(open.attempt())) {
         open.channel().close();
       }
@@ -113,7 +117,7 @@ final class JobWatch implements AutoCloseable {
       throw stopping();
     }
     changes.drainPermits();
-    return service.journal().find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
+    return journal.find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
   }
 
   /** Whether the job has changed since {@link #get}. */
@@ -143,8 +147,7 @@ final class JobWatch implements AutoCloseable {
   /** The result of a command; a missing node if there is none. */
   JsonNode result(Job job) {
     try {
-      return service
-          .journal()
+      return journal
           .result(id)
           .filter(result -> !result.bytes().isLarge())
           .filter(_ -> job.spec().type().equals(Lending.TYPE))

@@ -1,7 +1,9 @@
 package io.grapevine.run.api;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.Contract;
@@ -43,11 +45,20 @@ final class LendingController {
   private final Lending lending;
   private final Consent consent;
   private final CoordinationService service;
+  private final JournalReader journal;
+  private final PeerNames names;
   private final NetworkMembers members;
 
   LendingController(
-      Lending lending, Consent consent, CoordinationService service, NetworkMembers members) {
+      Lending lending,
+      Consent consent,
+      CoordinationService service,
+      JournalReader journal,
+      PeerNames names,
+      NetworkMembers members) {
     this.service = service;
+    this.journal = journal;
+    this.names = names;
     this.members = members;
     this.lending = lending;
     this.consent = consent;
@@ -124,19 +135,17 @@ final class LendingController {
 
   @GetMapping("/jobs/{id}/obstacles")
   Obstacles obstacles(@PathVariable String id) {
-    var job =
-        service.journal().find(Parameters.jobId(id)).orElseThrow(() -> Parameters.jobNotFound(id));
+    var job = journal.find(Parameters.jobId(id)).orElseThrow(() -> Parameters.jobNotFound(id));
     var workers = job.spec().options().workers();
     // Unless the client has named them, these are the requester and the machines that it trusts.
     boolean areTrusted =
         workers.contains(job.requester())
-            && (!job.requester().equals(service.names().self())
-                || workers.containsAll(consent.trusted()));
+            && (!job.requester().equals(names.self()) || workers.containsAll(consent.trusted()));
     boolean isNamed = !areTrusted && !workers.isEmpty();
     return service
         .waitReason(job.id())
         .filter(_ -> job.spec().type().equals(Lending.TYPE))
-        .map(reason -> Obstacles.of(job, isNamed, reason, members.members(), service))
+        .map(reason -> Obstacles.of(job, isNamed, reason, members.members(), service, names))
         .orElse(Obstacles.NONE);
   }
 

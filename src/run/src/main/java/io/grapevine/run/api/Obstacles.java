@@ -4,10 +4,11 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.Pause;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Job;
 import io.grapevine.job.Refusal;
-import io.grapevine.job.WaitReason;
 import io.grapevine.job.WaitReason.Cause;
+import io.grapevine.job.WaitReason;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.worker.Lack;
@@ -107,8 +108,9 @@ record Obstacles(String text, String remedy, boolean lacksProgram, Map<String, M
       boolean isNamed,
       WaitReason reason,
       Collection<PeerId> members,
-      CoordinationService service) {
-    PeerId self = service.names().self();
+      CoordinationService service,
+      PeerNames names) {
+    PeerId self = names.self();
     Set<PeerId> workers = job.spec().options().workers();
     List<Announcement> heard = service.workers().stream().map(KnownPeer::announcement).toList();
     Set<PeerId> connected =
@@ -118,12 +120,12 @@ record Obstacles(String text, String remedy, boolean lacksProgram, Map<String, M
     Comparator<PeerId> nearestFirst =
         Comparator.comparing((PeerId id) -> !id.equals(self))
             .thenComparing(id -> !connected.contains(id))
-            .thenComparing(service.names()::label);
+            .thenComparing(names::label);
 
     Map<String, Machine> machines = new LinkedHashMap<>();
     String untrusted = "";
     for (PeerId id : members.stream().sorted(nearestFirst).toList()) {
-      String name = service.names().label(id);
+      String name = names.label(id);
       Optional<Announcement> said = heard.stream().filter(it -> it.peer().equals(id)).findAny();
       boolean isAllowed = workers.isEmpty() || workers.contains(id);
       Machine machine;
@@ -141,7 +143,7 @@ record Obstacles(String text, String remedy, boolean lacksProgram, Map<String, M
         machines.put(id.toString(), machine);
       }
     }
-    return of(machines, service.names().find(job.requester()).orElse("NAME"), untrusted);
+    return of(machines, names.find(job.requester()).orElse("NAME"), untrusted);
   }
 
   private static Machine reachable(

@@ -1,6 +1,7 @@
 package io.grapevine.run.api;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.job.JobId;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -13,16 +14,18 @@ import org.springframework.context.SmartLifecycle;
  */
 final class RequestWatches implements SmartLifecycle {
   private final CoordinationService service;
+  private final JournalReader journal;
   private final Set<JobWatch> open = ConcurrentHashMap.newKeySet();
   private volatile boolean isRunning;
   private volatile boolean hasStopped;
 
-  RequestWatches(CoordinationService service) {
+  RequestWatches(CoordinationService service, JournalReader journal) {
     this.service = service;
+    this.journal = journal;
   }
 
   JobWatch open(JobId id) {
-    JobWatch watch = new JobWatch(service, id, open::remove);
+    JobWatch watch = new JobWatch(service, journal, id, open::remove);
     open.add(watch);
     if (hasStopped) {
       watch.abort();

@@ -2,6 +2,7 @@ package io.grapevine.run.api;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.access.Access;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.security.core.Authentication;
 
 /** Admits a command if its client has the right {@code run}, and sends it to trusted machines. */
-record RunPolicy(CoordinationService service, Access access, Consent consent)
+record RunPolicy(CoordinationService service, PeerNames names, Access access, Consent consent)
     implements SubmissionPolicy {
   @Override
   public WorkType type() {
@@ -48,9 +49,7 @@ record RunPolicy(CoordinationService service, Access access, Consent consent)
       throw ProblemException.of(
           ProblemType.NOT_TRUSTED,
           "%s would get the files of this run, and is not trusted. To trust it, run: grapevine trust %s"
-              .formatted(
-                  service.names().label(machine),
-                  service.names().find(machine).orElse("" + machine)));
+              .formatted(names.label(machine), names.find(machine).orElse("" + machine)));
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.grapevine.run.api;
 
-import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.run.consent.Consent;
@@ -48,12 +48,9 @@ public class RunSlice {
 
   @Bean
   Consent consent(
-      IdentityProperties identity,
-      Lending lending,
-      NetworkMembers members,
-      CoordinationService service)
+      IdentityProperties identity, Lending lending, NetworkMembers members, PeerNames names)
       throws IOException {
     Path data = identity.keyFile().resolveSibling("");
-    return Consent.start(data, lending, members, service.names(), Runnable::run);
+    return Consent.start(data, lending, members, names, Runnable::run);
   }
 }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.springframework.http.MediaType.APPLICATION_JSON_VALUE;
 import static org.springframework.http.MediaType.APPLICATION_OCTET_STREAM_VALUE;
 
-import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
@@ -67,12 +67,12 @@ final class TreeController {
 
   private final Trees trees;
   private final BlockStore store;
-  private final CoordinationService service;
+  private final PeerNames names;
 
-  TreeController(Trees trees, FileExchange files, CoordinationService service) {
+  TreeController(Trees trees, FileExchange files, PeerNames names) {
     this.trees = trees;
     this.store = files.store();
-    this.service = service;
+    this.names = names;
   }
 
   @PostMapping(consumes = APPLICATION_OCTET_STREAM_VALUE, produces = APPLICATION_JSON_VALUE)
@@ -107,7 +107,7 @@ final class TreeController {
     List<PeerId> sources =
         Parameters.list(from).stream()
             .limit(SOURCES_MAX)
-            .map(name -> Objects.requireNonNull(Parameters.peer("from", name, service.names())))
+            .map(name -> Objects.requireNonNull(Parameters.peer("from", name, names)))
             .toList();
     return trees.fetch(BlobId.ofText(id).orElseThrow(Trees::notFound), sources, FETCH_WAIT);
   }

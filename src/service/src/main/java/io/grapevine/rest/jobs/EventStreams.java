@@ -2,9 +2,11 @@ package io.grapevine.rest.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Watch;
+import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -53,6 +55,9 @@ final class EventStreams implements SmartLifecycle {
   private static final Duration COALESCING = Duration.ofMillis(100);
 
   private final CoordinationService service;
+  private final JournalReader journal;
+  private final PeerNames names;
+  private final JobViews views;
   private final JobChanges changes;
   private final JsonMapper json;
   private final Duration heartbeat;
@@ -66,8 +71,17 @@ final class EventStreams implements SmartLifecycle {
   private volatile boolean isRunning;
 
   EventStreams(
-      CoordinationService service, JobChanges changes, JsonMapper json, RestProperties properties) {
+      CoordinationService service,
+      JournalReader journal,
+      PeerNames names,
+      JobViews views,
+      JobChanges changes,
+      JsonMapper json,
+      RestProperties properties) {
     this.service = service;
+    this.journal = journal;
+    this.names = names;
+    this.views = views;
     this.changes = changes;
     this.json = json;
     this.heartbeat = properties.eventStreamHeartbeat();
@@ -208,8 +222,8 @@ final class EventStreams implements SmartLifecycle {
 
     @Override
     boolean sendNews(OutputStream out) throws IOException {
-      List<JobEvent> history = service.journal().history(job);
-      for (JobEventView event : JobTimeline.of(history, service.names())) {
+      List<JobEvent> history = journal.history(job);
+      for (JobEventView event : JobTimeline.of(history, names)) {
         if (event.sequence() > sent) {
           sent = event.sequence();
           write(out, Integer.toString(sent), event.kind().name(), json.writeValueAsString(event));
@@ -241,9 +255,9 @@ final class EventStreams implements SmartLifecycle {
       } else if (!changed.isEmpty()) {
         for (Map.Entry<JobId, Long> change : changed.entrySet()) {
           sent = change.getValue();
-          Optional<Job> job = service.journal().find(change.getKey()).filter(wanted::matches);
+          Optional<Job> job = journal.find(change.getKey()).filter(wanted::matches);
           if (job.isPresent()) {
-            JobView view = JobView.summary(job.get(), service.names());
+            JobView view = views.summary(job.get());
             write(out, changes.eventId(sent), "job", json.writeValueAsString(view));
           }
         }

@@ -1,6 +1,8 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.RestProperties;
@@ -18,8 +20,8 @@ import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 class ForwardedCallsConfiguration {
 
   @Bean
-  Callers callers(Access access, AccessRules rules, CoordinationService service) {
-    return new Callers(access, rules, service.names().self());
+  Callers callers(Access access, AccessRules rules, PeerNames names) {
+    return new Callers(access, rules, names.self());
   }
 
   @Bean
@@ -29,18 +31,20 @@ class ForwardedCallsConfiguration {
 
   @Bean
   RequesterForwarding requesterForwarding(
-      CoordinationService service,
+      PeerNames names,
+      JobViews views,
       NetworkMembers members,
       PeerHttp peers,
       Callers callers,
       BatchKinds kinds,
       RestProperties properties) {
-    return new RequesterForwarding(service, members, peers, callers, kinds, properties);
+    return new RequesterForwarding(names, views, members, peers, callers, kinds, properties);
   }
 
   @Bean
   WebMvcConfigurer jobGate(
       CoordinationService service,
+      JournalReader journal,
       PeerHttp peers,
       Callers callers,
       RequesterForwarding forwarding,
@@ -53,7 +57,8 @@ class ForwardedCallsConfiguration {
       @Override
       public void addInterceptors(InterceptorRegistry registry) {
         registry
-            .addInterceptor(new JobGate(service, callers, forwarding, properties.waitMax()))
+            .addInterceptor(
+                new JobGate(service, journal, callers, forwarding, properties.waitMax()))
             .addPathPatterns(JobController.PATH + "/{id}/**")
             .addPathPatterns(kinds.pathPatterns());
       }

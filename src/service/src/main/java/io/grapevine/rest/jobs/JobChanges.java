@@ -2,6 +2,7 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Watch;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.job.JobId;
 import jakarta.annotation.PreDestroy;
 import java.util.LinkedHashMap;
@@ -33,9 +34,9 @@ final class JobChanges {
   private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
   private final Watch watch;
 
-  JobChanges(CoordinationService service) {
+  JobChanges(CoordinationService service, JournalReader journal) {
     watch = service.watchAll(event -> add(event.job()));
-    service.journal().shared().watch(this::add, this::missed);
+    journal.shared().watch(this::add, this::missed);
   }
 
   @PreDestroy

@@ -4,23 +4,16 @@ import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.machine.Spool;
-import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobStatus;
-import io.grapevine.job.Refusal;
-import io.grapevine.job.WaitReason;
-import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.PageView;
-import io.grapevine.rest.model.ResultView;
-import io.grapevine.rest.model.WaitText;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
-import java.util.List;
-import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
@@ -42,16 +35,25 @@ final class JobController {
   static final String PATH = "/api/v1/jobs";
 
   private final CoordinationService service;
+  private final JournalReader journal;
+  private final PeerNames names;
+  private final JobViews views;
   private final SubmissionReader reader;
   private final Submissions submissions;
   private final JobPages pages;
 
   JobController(
       CoordinationService service,
+      JournalReader journal,
+      PeerNames names,
+      JobViews views,
       SubmissionReader reader,
       Submissions submissions,
       JobPages pages) {
     this.service = service;
+    this.journal = journal;
+    this.names = names;
+    this.views = views;
     this.reader = reader;
     this.submissions = submissions;
     this.pages = pages;
@@ -64,8 +66,7 @@ final class JobController {
     // The store has its own copy of a large payload by the time the job is accepted.
     try (Spool.Scope files = reader.openFiles(request, client)) {
       JobRequest job = reader.job(reader.body(request, files), client, key);
-      return submissions.submit(
-          job, request, this::view, accepted -> JobView.summary(accepted, service.names()));
+      return submissions.submit(job, request, views::full, views::summary);
     }
   }
 
@@ -83,57 +84,34 @@ final class JobController {
     JobQuery query =
         filter.toQuery(
             request,
-            service.names(),
+            names,
             Parameters.instant("submittedAfter", submittedAfter),
             Parameters.instant("submittedBefore", submittedBefore),
             Parameters.jobId("cursor", cursor),
             Parameters.limit(limit),
             shares == null ? new JobQuery.Scope.Jobs() : new JobQuery.Scope.SharesOf(shares));
-    Predicate<Job> isFound = search == null ? _ -> true : new JobSearch(service, search);
-    return pages.read(query, isFound, job -> JobView.summary(job, service.names()));
+    Predicate<Job> isFound = search == null ? _ -> true : new JobSearch(service, names, search);
+    return pages.read(query, isFound, views::summary);
   }
 
   /** Other clients get the outcome, which is public. */
   @GetMapping("/{id}")
   JobView find(@PathVariable String id, @RequestAttribute(JobGate.CALLER) Caller caller) {
     JobId job = Parameters.jobId(id);
-    return service
-        .journal()
+    return journal
         .find(job)
         .filter(found -> caller.mayUse(found.spec()))
-        .map(this::view)
-        .or(() -> broadcastOutcome(service, job).map(entry -> JobView.of(entry, service.names())))
+        .map(views::full)
+        .or(() -> views.broadcastOutcome(job).map(entry -> JobView.of(entry, names)))
         .orElseThrow(() -> Parameters.jobNotFound(id));
   }
 
   @PostMapping("/{id}/cancel")
   @ResponseStatus(HttpStatus.ACCEPTED)
   JobView cancel(@PathVariable String id, @RequestParam(required = false) @Nullable String signal) {
-    return view(
+    return views.full(
         submissions
             .cancel(Parameters.jobId(id), Parameters.stopSignal(signal))
             .orElseThrow(() -> Parameters.jobNotFound(id)));
-  }
-
-  /** The job with its result, which is read only if there is one. */
-  private JobView view(Job job) {
-    ResultView result =
-        job.outcome() != null && job.outcome().hasResult()
-            ? service.journal().result(job.id()).map(ResultView::of).orElse(null)
-            : null;
-    boolean isWaiting = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
-    Optional<WaitReason> reason = isWaiting ? service.waitReason(job.id()) : Optional.empty();
-    String waitsFor = reason.map(one -> WaitText.of(job.spec(), one, service)).orElse(null);
-    List<Refusal> refusals = reason.map(WaitReason::refusals).orElse(job.refusals());
-    CallbackStatus callback = service.journal().callbackStatus(job).orElse(null);
-    return JobView.of(job, result, waitsFor, refusals, callback, service.names());
-  }
-
-  /** The outcome that the requester of the job has broadcast. */
-  static Optional<LedgerEntry> broadcastOutcome(CoordinationService service, JobId id) {
-    return service.names().peers().stream()
-        .filter(id::mayBelongTo)
-        .flatMap(requester -> service.ledger().find(requester, id).stream())
-        .findFirst();
   }
 }

@@ -1,7 +1,8 @@
 package io.grapevine.rest.jobs;
 
-import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.Parameters;
@@ -26,11 +27,13 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class JobEventsController {
 
-  private final CoordinationService service;
+  private final JournalReader journal;
+  private final PeerNames names;
   private final EventStreams streams;
 
-  JobEventsController(CoordinationService service, EventStreams streams) {
-    this.service = service;
+  JobEventsController(JournalReader journal, PeerNames names, EventStreams streams) {
+    this.journal = journal;
+    this.names = names;
     this.streams = streams;
   }
 
@@ -44,11 +47,11 @@ final class JobEventsController {
       HttpServletRequest request,
       HttpServletResponse response) {
     JobId job = Parameters.jobId(id);
-    List<JobEvent> history = service.journal().history(job);
+    List<JobEvent> history = journal.history(job);
     if (history.isEmpty()) {
       throw Parameters.jobNotFound(id);
     }
-    List<JobEventView> events = JobTimeline.of(history, service.names());
+    List<JobEventView> events = JobTimeline.of(history, names);
     if (!wantsStream(request)) {
       return ResponseEntity.ok()
           .contentType(MediaType.APPLICATION_JSON)
@@ -84,7 +87,7 @@ final class JobEventsController {
       HttpServletRequest request,
       HttpServletResponse response) {
     JobQuery wanted =
-        filter.toQuery(request, service.names(), null, null, null, 1, new JobQuery.Scope.Jobs());
+        filter.toQuery(request, names, null, null, null, 1, new JobQuery.Scope.Jobs());
     streams.sendChanges(wanted, lastEventId, request, response);
   }
 }

@@ -2,6 +2,7 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
@@ -43,16 +44,19 @@ public final class JobGate implements HandlerInterceptor {
   private final Semaphore waits = new Semaphore(WAITS_MAX);
   private final Duration waitMax;
   private final CoordinationService service;
+  private final JournalReader journal;
   private final Callers callers;
   private final RequesterForwarding forwarding;
 
   JobGate(
       CoordinationService service,
+      JournalReader journal,
       Callers callers,
       RequesterForwarding forwarding,
       Duration waitMax) {
     this.waitMax = waitMax;
     this.service = service;
+    this.journal = journal;
     this.callers = callers;
     this.forwarding = forwarding;
   }
@@ -70,11 +74,11 @@ public final class JobGate implements HandlerInterceptor {
     request.setAttribute(CALLER, caller);
     // That call falls back on the public outcome.
     boolean hasFallback = request.getServletPath().equals(JobController.PATH + "/" + text);
-    Job job = service.journal().find(id).orElse(null);
+    Job job = journal.find(id).orElse(null);
     if (job != null && caller.mayUse(job.spec())) {
       Optional<PeerId> other =
           canForward(request) && LIVE_CALLS.matcher(request.getServletPath()).matches()
-              ? service.journal().shared().requesterOf(id)
+              ? journal.shared().requesterOf(id)
               : Optional.empty();
       if (other.isPresent()) {
         forwarding.forwardTo(other.get(), id, request, response);

@@ -1,6 +1,7 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -40,17 +41,19 @@ final class JobResultController {
   private static final long CHECKED_FIRST_MAX = 16 << 20;
 
   private final CoordinationService service;
+  private final JournalReader journal;
 
-  JobResultController(CoordinationService service) {
+  JobResultController(CoordinationService service, JournalReader journal) {
     this.service = service;
+    this.journal = journal;
   }
 
   @GetMapping(JobController.PATH + "/{id}/result")
   ResponseEntity<Resource> result(
       @PathVariable String id, HttpServletRequest request, HttpServletResponse response) {
     JobId jobId = Parameters.jobId(id);
-    Job job = service.journal().find(jobId).orElseThrow(() -> Parameters.jobNotFound(id));
-    Content content = service.journal().result(jobId).orElseThrow(() -> noResult(job));
+    Job job = journal.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id));
+    Content content = journal.result(jobId).orElseThrow(() -> noResult(job));
     return send(jobId, content, request, response);
   }
 

@@ -1,6 +1,7 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
@@ -21,10 +22,12 @@ final class JobSearch implements Predicate<Job> {
   private static final Pattern ESCAPE = Pattern.compile("\\\\(?:u(\\p{XDigit}{4})|([\"/\\\\]))");
 
   private final CoordinationService service;
+  private final PeerNames names;
   private final List<String> words;
 
-  JobSearch(CoordinationService service, String text) {
+  JobSearch(CoordinationService service, PeerNames names, String text) {
     this.service = service;
+    this.names = names;
     this.words = List.of(text.toLowerCase(Locale.ROOT).split("\\s+", -1));
   }
 
@@ -44,7 +47,7 @@ final class JobSearch implements Predicate<Job> {
     spec.options().requirements().hard().forEach(one -> text.add(one.value()));
     PeerId worker = job.worker();
     if (worker != null) {
-      text.add(service.names().label(worker));
+      text.add(names.label(worker));
     }
     Outcome outcome = job.outcome();
     if (outcome != null && outcome.failure() != null) {

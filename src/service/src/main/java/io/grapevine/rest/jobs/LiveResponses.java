@@ -3,8 +3,9 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.LiveJob.Step;
+import io.grapevine.coordination.LiveJob;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -46,6 +47,7 @@ public final class LiveResponses {
   private static final Bytes SPACE = Bytes.wrap(" ".getBytes(UTF_8));
 
   private final CoordinationService service;
+  private final PeerNames names;
   private final Duration heartbeat;
 
   /** Follows the response to one request, on its thread. */
@@ -74,8 +76,9 @@ public final class LiveResponses {
     }
   }
 
-  LiveResponses(CoordinationService service, RestProperties properties) {
+  LiveResponses(CoordinationService service, PeerNames names, RestProperties properties) {
     this.service = service;
+    this.names = names;
     this.heartbeat = properties.eventStreamHeartbeat();
   }
 
@@ -149,7 +152,7 @@ public final class LiveResponses {
 
   private void begin(@Nullable PeerId worker, String mediaType, HttpServletResponse response) {
     if (worker != null) {
-      response.setHeader("Grapevine-Worker", service.names().label(worker));
+      response.setHeader("Grapevine-Worker", names.label(worker));
     }
     response.setContentType(ResponseHeaders.contentType(mediaType).toString());
     ResponseHeaders.sandbox(response);
@@ -173,10 +176,10 @@ public final class LiveResponses {
       return ProblemException.temporary(
           ProblemType.NOT_ACCEPTING, "This peer is stopping. Retry at another peer.");
     }
-    String detail = Views.withNames(service.names(), job, failure.detail());
+    String detail = Views.withNames(names, job, failure.detail());
     PeerId worker = job.worker();
     if (failure.code() == FailureCode.WORK_FAILED && worker != null) {
-      detail = "The job failed at %s: %s".formatted(service.names().label(worker), detail);
+      detail = "The job failed at %s: %s".formatted(names.label(worker), detail);
     }
     return switch (job.status()) {
       case REFUSED ->

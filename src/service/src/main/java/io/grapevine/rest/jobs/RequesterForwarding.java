@@ -1,6 +1,6 @@
 package io.grapevine.rest.jobs;
 
-import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
@@ -56,7 +56,8 @@ final class RequesterForwarding implements UnknownKeys {
           "retry-after",
           "x-accel-buffering");
 
-  private final CoordinationService service;
+  private final PeerNames names;
+  private final JobViews views;
   private final NetworkMembers members;
   private final PeerHttp peers;
   private final Callers callers;
@@ -67,13 +68,15 @@ final class RequesterForwarding implements UnknownKeys {
   private final Semaphore unknownKeys = new Semaphore(UNKNOWN_KEYS_MAX);
 
   RequesterForwarding(
-      CoordinationService service,
+      PeerNames names,
+      JobViews views,
       NetworkMembers members,
       PeerHttp peers,
       Callers callers,
       BatchKinds kinds,
       RestProperties properties) {
-    this.service = service;
+    this.names = names;
+    this.views = views;
     this.members = members;
     this.peers = peers;
     this.callers = callers;
@@ -118,7 +121,7 @@ final class RequesterForwarding implements UnknownKeys {
       if (isOverAfter(gone, response)) {
         return true;
       }
-      if (hasFallback && JobController.broadcastOutcome(service, id).isPresent()) {
+      if (hasFallback && views.broadcastOutcome(id).isPresent()) {
         return false;
       }
       throw unreachable(requester, id);
@@ -181,7 +184,7 @@ final class RequesterForwarding implements UnknownKeys {
    * the ids of another one, to answer in its place. So no call is forwarded if several fit.
    */
   private List<PeerId> origins(JobId id) {
-    return id.mayBelongTo(service.names().self())
+    return id.mayBelongTo(names.self())
         ? List.of()
         : members.members().stream().filter(id::mayBelongTo).toList();
   }
@@ -288,10 +291,11 @@ final class RequesterForwarding implements UnknownKeys {
   }
 
   private ProblemException unreachable(PeerId requester, JobId id) {
-    String name = service.names().label(requester);
+    String name = names.label(requester);
     return ProblemException.temporary(
         ProblemType.REQUESTER_UNREACHABLE,
-        JobController.broadcastOutcome(service, id)
+        views
+            .broadcastOutcome(id)
             .map(entry -> entry.outcome().status())
             .map(
                 status ->

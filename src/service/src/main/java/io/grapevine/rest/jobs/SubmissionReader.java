@@ -2,9 +2,10 @@ package io.grapevine.rest.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
@@ -65,19 +66,21 @@ final class SubmissionReader {
           .collect(Collectors.toUnmodifiableSet());
 
   private final JsonSchema schema = Contract.schema("JobSubmission");
-  private final CoordinationService service;
+  private final JournalReader journal;
+  private final PeerNames names;
   private final Spool spool;
 
   /** Reads an example, so that the first client does not wait until the classes are loaded. */
-  SubmissionReader(CoordinationService service, Spool spool) {
-    this.service = service;
+  SubmissionReader(JournalReader journal, PeerNames names, Spool spool) {
+    this.journal = journal;
+    this.names = names;
     this.spool = spool;
     job("{\"type\":\"echo\",\"payload\":{},\"timeout\":\"PT10S\"}".getBytes(UTF_8), "", null);
   }
 
   /** Opens the scope for the {@link #body} of one request. */
   Spool.Scope openFiles(HttpServletRequest request, String client) {
-    return spool.openFor(Access.shareOf(request), () -> service.journal().bytesHeldBy(client));
+    return spool.openFor(Access.shareOf(request), () -> journal.bytesHeldBy(client));
   }
 
   /**
@@ -292,8 +295,7 @@ final class SubmissionReader {
       options.remove(optionOf(error));
     }
     JsonNode type = options.path("type");
-    JobOptions read =
-        JsonBody.VALUES.treeToValue(options, OptionsView.class).read(service.names(), errors);
+    JobOptions read = JsonBody.VALUES.treeToValue(options, OptionsView.class).read(names, errors);
     if (!errors.isEmpty()) {
       throw problem.apply(errors);
     }

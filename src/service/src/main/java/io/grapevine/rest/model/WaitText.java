@@ -2,7 +2,6 @@ package io.grapevine.rest.model;
 
 import static java.util.stream.Collectors.joining;
 
-import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.JobSpec;
@@ -38,9 +37,8 @@ public final class WaitText {
   }
 
   /** The sentence for a job without a worker, with times in the zone of this peer. */
-  public static String of(JobSpec job, WaitReason reason, CoordinationService service) {
-    return new WaitText(
-            service.names(), service.workers(), ZonedDateTime.now(ZoneId.systemDefault()))
+  public static String of(JobSpec job, WaitReason reason, PeerNames names, List<KnownPeer> peers) {
+    return new WaitText(names, peers, ZonedDateTime.now(ZoneId.systemDefault()))
         .sentence(job, reason);
   }
 

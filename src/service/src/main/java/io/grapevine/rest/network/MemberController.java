@@ -1,8 +1,10 @@
 package io.grapevine.rest.network;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Version;
 import io.grapevine.libp2p.peer.PeerId;
@@ -39,10 +41,15 @@ final class MemberController {
   private static final int JOBS_NAMED = 10;
 
   private final CoordinationService service;
+  private final JournalReader journal;
+  private final PeerNames names;
   private final NetworkMembers members;
 
-  MemberController(CoordinationService service, NetworkMembers members) {
+  MemberController(
+      CoordinationService service, JournalReader journal, PeerNames names, NetworkMembers members) {
     this.service = service;
+    this.journal = journal;
+    this.names = names;
     this.members = members;
   }
 
@@ -55,7 +62,7 @@ final class MemberController {
 
   @GetMapping("/members")
   Members list() {
-    PeerId self = service.names().self();
+    PeerId self = names.self();
     Set<PeerId> connected = connected();
     List<PeerId> administrators = members.administrators();
     Set<PeerId> own = members.ownMachines();
@@ -70,13 +77,13 @@ final class MemberController {
                 peer ->
                     new MemberView(
                         peer.toString(),
-                        service.names().find(peer).orElse(null),
+                        names.find(peer).orElse(null),
                         peer.equals(self),
                         administrators.contains(peer),
                         own.contains(peer),
                         members.inviterOf(peer).map(PeerId::toString).orElse(null),
                         connected.contains(peer),
-                        service.names().lastSeen(peer).orElse(null),
+                        names.lastSeen(peer).orElse(null),
                         pauses.get(peer),
                         versions.get(peer)))
             .sorted(
@@ -100,7 +107,7 @@ final class MemberController {
       Version.ofAgent(connection.agent()).ifPresent(one -> versions.put(connection.peerId(), one));
     }
     versions.values().removeIf(version -> !Version.isValid(version));
-    versions.put(service.names().self(), Version.CURRENT);
+    versions.put(names.self(), Version.CURRENT);
     return versions;
   }
 
@@ -108,7 +115,7 @@ final class MemberController {
     Set<PeerId> present = members.members();
     return members.removalCounts().keySet().stream()
         .filter(peer -> !present.contains(peer))
-        .map(peer -> new RemovedView(peer.toString(), service.names().find(peer).orElse(null)))
+        .map(peer -> new RemovedView(peer.toString(), names.find(peer).orElse(null)))
         .toList();
   }
 
@@ -116,7 +123,7 @@ final class MemberController {
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void remove(@PathVariable String peerId) throws MembershipException {
     PeerId peer = member(peerId);
-    if (peer.equals(service.names().self())) {
+    if (peer.equals(names.self())) {
       throw ProblemException.of(
           ProblemType.MEMBERS_FIXED,
           "A peer cannot remove itself. Run leave on it, or send the request to an administrator.");
@@ -128,7 +135,7 @@ final class MemberController {
   @PostMapping("/leave")
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void leave() throws MembershipException {
-    List<JobId> open = service.journal().open();
+    List<JobId> open = journal.open();
     if (!open.isEmpty()) {
       throw new MembershipException(
           "This machine has unfinished jobs: %s%s. Wait for them or cancel them, and leave again."

@@ -3,6 +3,8 @@ package io.grapevine.rest.network;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.job.WorkType;
@@ -26,21 +28,27 @@ import org.springframework.web.bind.annotation.RestController;
 @RequestMapping(path = "/api/v1", produces = MediaType.APPLICATION_JSON_VALUE)
 final class NetworkController {
   private final CoordinationService service;
+  private final PeerNames names;
+  private final WorkCatalog catalog;
   private final List<WorkTypeCustomizer> customizers;
   private final Finding.Doctor doctor;
 
   NetworkController(
       CoordinationService service,
+      PeerNames names,
+      WorkCatalog catalog,
       ObjectProvider<WorkTypeCustomizer> customizers,
       Finding.Doctor doctor) {
     this.service = service;
+    this.names = names;
+    this.catalog = catalog;
     this.customizers = customizers.orderedStream().toList();
     this.doctor = doctor;
   }
 
   @GetMapping("/network")
   NetworkView network() {
-    return NetworkView.of(service.network(), service.names());
+    return NetworkView.of(service.network(), names);
   }
 
   @GetMapping("/workers")
@@ -60,7 +68,7 @@ final class NetworkController {
     List<KnownPeer> shown = found.subList(0, Math.min(most, found.size()));
     NetworkSnapshot network = service.network();
     return new PageView<>(
-        shown.stream().map(peer -> WorkerView.of(peer, network, service.names())).toList(),
+        shown.stream().map(peer -> WorkerView.of(peer, network, names)).toList(),
         found.size() > most ? shown.getLast().announcement().peer().toString() : null);
   }
 
@@ -72,8 +80,7 @@ final class NetworkController {
   @GetMapping("/work-types")
   PageView<WorkTypeView> workTypes() {
     return new PageView<>(
-        service.catalog().all().stream().map(this::customized).map(WorkTypeView::of).toList(),
-        null);
+        catalog.all().stream().map(this::customized).map(WorkTypeView::of).toList(), null);
   }
 
   private WorkTypeDescription customized(WorkTypeDescription type) {

@@ -1,8 +1,9 @@
 package io.grapevine.rest.network;
 
-import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.OutcomePage;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.WorkRole;
@@ -24,10 +25,12 @@ import org.springframework.web.bind.annotation.RestController;
 /** The outcomes in the ledger of this peer, of the jobs of all requesters. */
 @RestController
 final class OutcomeController {
-  private final CoordinationService service;
+  private final OutcomeLedger ledger;
+  private final PeerNames names;
 
-  OutcomeController(CoordinationService service) {
-    this.service = service;
+  OutcomeController(OutcomeLedger ledger, PeerNames names) {
+    this.ledger = ledger;
+    this.names = names;
   }
 
   @GetMapping(path = "/api/v1/outcomes", produces = MediaType.APPLICATION_JSON_VALUE)
@@ -40,19 +43,17 @@ final class OutcomeController {
       @RequestParam @Nullable String limit,
       @RequestParam @Nullable String cursor) {
     OutcomePage page =
-        service
-            .ledger()
-            .page(
-                new OutcomeQuery(
-                    Parameters.number("cursor", cursor, Long.MAX_VALUE, Long.MAX_VALUE),
-                    Parameters.limit(limit),
-                    Parameters.status(status, JobStatus::isFinal),
-                    Parameters.peer("requester", requester, service.names()),
-                    Parameters.peer("worker", worker, service.names()),
-                    Parameters.workType(type),
-                    Parameters.instant("since", since)));
+        ledger.page(
+            new OutcomeQuery(
+                Parameters.number("cursor", cursor, Long.MAX_VALUE, Long.MAX_VALUE),
+                Parameters.limit(limit),
+                Parameters.status(status, JobStatus::isFinal),
+                Parameters.peer("requester", requester, names),
+                Parameters.peer("worker", worker, names),
+                Parameters.workType(type),
+                Parameters.instant("since", since)));
     return new PageView<>(
-        page.outcomes().stream().map(entry -> OutcomeView.of(entry, service.names())).toList(),
+        page.outcomes().stream().map(entry -> OutcomeView.of(entry, names)).toList(),
         Views.text(page.next()));
   }
 
@@ -61,7 +62,7 @@ final class OutcomeController {
       produces = MediaType.APPLICATION_OCTET_STREAM_VALUE)
   byte[] envelope(@PathVariable String number) {
     long wanted = Parameters.number("number", number, 1, Long.MAX_VALUE);
-    Bytes envelope = service.ledger().envelopes(wanted, 1, Integer.MAX_VALUE).get(wanted);
+    Bytes envelope = ledger.envelopes(wanted, 1, Integer.MAX_VALUE).get(wanted);
     if (envelope == null) {
       throw ProblemException.of(
           ProblemType.NOT_FOUND,
@@ -74,9 +75,9 @@ final class OutcomeController {
   PageView<WorkTotalView> totals(
       @RequestParam @Nullable String by, @RequestParam @Nullable String limit) {
     List<WorkTotalView> items =
-        service.ledger().totals(role(by)).stream()
+        ledger.totals(role(by)).stream()
             .limit(Parameters.limit(limit))
-            .map(total -> WorkTotalView.of(total, service.names()))
+            .map(total -> WorkTotalView.of(total, names))
             .toList();
     return new PageView<>(items, null);
   }

@@ -17,8 +17,9 @@ public final class BodyFuzz {
   /** A parser of JSON for each item, and the shortest item takes two bytes of the longest input. */
   private static final int ALLOWANCE_BYTES = 2048 * 1536;
 
+  private static final FakeCoordinationService service = new FakeCoordinationService();
   private static final SubmissionReader READER =
-      new SubmissionReader(new FakeCoordinationService(), PeerSettings.spool());
+      new SubmissionReader(service, service.names(), PeerSettings.spool());
 
   private BodyFuzz() {}
 

@@ -32,6 +32,7 @@ import org.springframework.mock.web.MockHttpServletResponse;
 class HostileRequesterTest extends RestTest {
   private static final String PAGE = "<script>fetch('api/v1/jobs')</script>";
 
+  @Autowired private JobViews views;
   @Autowired private Callers callers;
   private final FakeMembers members = new FakeMembers();
 
@@ -110,7 +111,8 @@ class HostileRequesterTest extends RestTest {
     MockHttpServletRequest request = new MockHttpServletRequest("GET", path);
     request.setServletPath(path);
     new RequesterForwarding(
-            service,
+            service.names(),
+            views,
             members,
             new Answering(headers, body),
             callers,

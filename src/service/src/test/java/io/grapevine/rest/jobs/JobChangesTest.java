@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class JobChangesTest {
   private final FakeCoordinationService service = new FakeCoordinationService();
-  private final JobChanges changes = new JobChanges(service);
+  private final JobChanges changes = new JobChanges(service, service);
 
   @Test
   void changesOfOneJobCountAsItsLatest() {
@@ -46,7 +46,7 @@ class JobChangesTest {
 
     assertThat(changes.changeOf(changes.eventId(1))).isEqualTo(1);
     assertThat(changes.changeOf(changes.eventId(2))).as("not yet").isEqualTo(-1);
-    assertThat(changes.changeOf(new JobChanges(service).eventId(1))).isEqualTo(-1);
+    assertThat(changes.changeOf(new JobChanges(service, service).eventId(1))).isEqualTo(-1);
     assertThat(changes.changeOf("1")).isEqualTo(-1);
     assertThat(changes.changeOf(null)).isEqualTo(-1);
   }

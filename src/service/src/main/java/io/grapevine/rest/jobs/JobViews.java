@@ -1,0 +1,117 @@
+package io.grapevine.rest.jobs;
+
+import io.grapevine.job.batch.BatchProgress;
+import io.grapevine.coordination.BatchService;
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.CallbackStatus;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.job.WaitReason;
+import io.grapevine.ledger.LedgerEntry;
+import io.grapevine.ledger.OutcomeLedger;
+import io.grapevine.rest.model.BatchView;
+import io.grapevine.rest.model.JobView;
+import io.grapevine.rest.model.LeftOutView;
+import io.grapevine.rest.model.ResultView;
+import io.grapevine.rest.model.WaitText;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.stereotype.Component;
+
+/** Renders jobs and batches for clients. */
+@Component
+final class JobViews {
+  private final CoordinationService service;
+  private final JournalReader journal;
+  private final OutcomeLedger ledger;
+  private final PeerNames names;
+  private final BatchService batches;
+  private final BatchKinds kinds;
+
+  JobViews(
+      CoordinationService service,
+      JournalReader journal,
+      OutcomeLedger ledger,
+      PeerNames names,
+      BatchService batches,
+      BatchKinds kinds) {
+    this.service = service;
+    this.journal = journal;
+    this.ledger = ledger;
+    this.names = names;
+    this.batches = batches;
+    this.kinds = kinds;
+  }
+
+  /** The job as lists show it, without its result. */
+  JobView summary(Job job) {
+    return JobView.summary(job, names);
+  }
+
+  /** The job with its result, which is read only if there is one. */
+  JobView full(Job job) {
+    ResultView result =
+        job.outcome() != null && job.outcome().hasResult()
+            ? journal.result(job.id()).map(ResultView::of).orElse(null)
+            : null;
+    boolean isWaiting = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
+    Optional<WaitReason> reason = isWaiting ? service.waitReason(job.id()) : Optional.empty();
+    String waitsFor =
+        reason.map(one -> WaitText.of(job.spec(), one, names, service.workers())).orElse(null);
+    List<Refusal> refusals = reason.map(WaitReason::refusals).orElse(job.refusals());
+    CallbackStatus callback = journal.callbackStatus(job).orElse(null);
+    return JobView.of(job, result, waitsFor, refusals, callback, names);
+  }
+
+  /** The outcome that the requester of the job has broadcast. */
+  Optional<LedgerEntry> broadcastOutcome(JobId id) {
+    return names.peers().stream()
+        .filter(id::mayBelongTo)
+        .flatMap(requester -> ledger.find(requester, id).stream())
+        .findFirst();
+  }
+
+  /** The batch with its progress. */
+  BatchView batch(Job batch) {
+    Optional<WaitReason> reason =
+        batch.status().isFinal() ? Optional.empty() : service.waitReason(batch.id());
+    String waitsFor =
+        reason.map(one -> WaitText.of(batch.spec(), one, names, service.workers())).orElse(null);
+    List<Refusal> refusals = reason.map(WaitReason::refusals).orElse(List.of());
+    CallbackStatus callback = journal.callbackStatus(batch).orElse(null);
+    return batches
+        .progress(batch.id())
+        .map(progress -> view(batch, progress, waitsFor, refusals, callback))
+        .orElseGet(() -> acceptedBatch(batch));
+  }
+
+  /** A batch that was accepted, before it has any progress. */
+  BatchView acceptedBatch(Job batch) {
+    int items = ShareFormat.items(batch.spec().payload()).size();
+    return view(batch, new BatchProgress(items, 0, 0, 0, 0, 0), null, List.of(), null);
+  }
+
+  private BatchView view(
+      Job batch,
+      BatchProgress progress,
+      @Nullable String waitsFor,
+      List<Refusal> refusals,
+      @Nullable CallbackStatus callback) {
+    Optional<BatchKind> kind = kinds.of(batch.spec().payload());
+    List<LeftOutView> leftOut =
+        progress.leftOut().stream()
+            .map(
+                part ->
+                    LeftOutView.of(
+                        part, kind.flatMap(it -> it.explain(part.reason())).orElse(null)))
+            .toList();
+    String name = kind.map(BatchKind::name).orElse("batch");
+    return BatchView.of(batch, name, progress, leftOut, waitsFor, refusals, callback, names);
+  }
+}
