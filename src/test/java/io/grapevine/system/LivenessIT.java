@@ -3,10 +3,10 @@ package io.grapevine.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.job.Readiness;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Variant;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.work.JobContext;

@@ -24,7 +24,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class Pause {
   /** The longest pause. */
-  public static final Duration LENGTH_MAX = Duration.ofDays(7);
+  public static final Duration LENGTH_MAX = Duration.ofSeconds(Pause.SECONDS_MAX);
+
+  /** The longest pause, a week, as a constant that annotations can use. */
+  public static final long SECONDS_MAX = 7 * 24 * 3_600;
 
   /** The code in the refusals of a paused worker. */
   public static final String CODE = "paused";

@@ -1,7 +1,7 @@
 package io.grapevine.work;
 
-import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.Content;
+import io.grapevine.job.batch.BatchPlan;
 
 /** A handler that plans its batches itself. Batches of other handlers follow a {@link HostPlan}. */
 public interface BatchPlanner extends WorkHandler {

@@ -1,7 +1,7 @@
 package io.grapevine.work;
 
-import io.grapevine.job.selection.Requirements;
 import io.grapevine.job.Content;
+import io.grapevine.job.selection.Requirements;
 import java.util.Set;
 
 /** A handler that tells the requester what its payloads contain: requirements, files or secrets. */

@@ -1,10 +1,6 @@
 package io.grapevine.work;
 
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.BatchPlan;
-import io.grapevine.job.message.Variant;
-import io.grapevine.job.selection.Readiness;
-import io.grapevine.job.selection.Requirements;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.BatchResults;
-import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.coordination.JobRunner;
+import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.FailureCode;

@@ -5,10 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Client;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobStatus;
 import io.grapevine.job.Labels;
 import io.grapevine.job.StopSignal;
-import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.access.Access;
@@ -16,21 +14,23 @@ import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ValidationError;
 import jakarta.servlet.http.HttpServletRequest;
-import java.time.Instant;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeParseException;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads parameters and headers. A problem names the one that is wrong. */
+/**
+ * Reads the parameters and headers that a type and its constraints cannot describe. A problem names
+ * the one that is wrong.
+ */
 public final class Parameters {
-  private static final int LIMIT_DEFAULT = 50;
-  private static final int LIMIT_MAX = 1_000;
+  /** The number of items on a page if the client names no limit. */
+  public static final String LIMIT_DEFAULT = "50";
+
+  /** The most items on a page. */
+  public static final int LIMIT_MAX = 1_000;
+
   private static final int KEY_LENGTH_MAX = 255;
   private static final int CLIENT_LENGTH_MAX = 128;
 
@@ -60,17 +60,6 @@ public final class Parameters {
                 .formatted(what));
   }
 
-  public static @Nullable JobStatus status(@Nullable String text, Predicate<JobStatus> possible) {
-    if (text == null) {
-      return null;
-    }
-    List<JobStatus> all = Stream.of(JobStatus.values()).filter(possible).toList();
-    return all.stream()
-        .filter(status -> status.name().equals(text))
-        .findFirst()
-        .orElseThrow(() -> wrong("status", "must be one of " + all));
-  }
-
   /**
    * The parameter {@code signal} of a cancellation; {@code TERMINATE} if it is absent.
    *
@@ -86,20 +75,6 @@ public final class Parameters {
       case "NONE" -> null;
       default -> throw wrong("signal", "must be one of [INTERRUPT, QUIT, TERMINATE, KILL, NONE]");
     };
-  }
-
-  public static @Nullable WorkType workType(@Nullable String text) {
-    if (text != null && !WorkType.isValid(text)) {
-      throw wrong("type", "must be the name of a work type, such as echo");
-    }
-    return text == null ? null : new WorkType(text);
-  }
-
-  /** The id of a job or batch in a query. */
-  public static @Nullable JobId jobId(String name, @Nullable String text) {
-    return text == null
-        ? null
-        : JobId.parse(text).orElseThrow(() -> wrong(name, "must be a UUID from an earlier answer"));
   }
 
   /**
@@ -135,15 +110,6 @@ public final class Parameters {
                     text + " is not a peer id. Take one from the list of members."));
   }
 
-  public static @Nullable Instant instant(String name, @Nullable String text) {
-    try {
-      // A plus sign in a query means a space, unless the client encodes it.
-      return text == null ? null : OffsetDateTime.parse(text.replace(' ', '+')).toInstant();
-    } catch (DateTimeParseException notATime) {
-      throw wrong(name, "must be an RFC 3339 time, such as 2026-01-31T12:00:00Z");
-    }
-  }
-
   /**
    * The values of a parameter that may be repeated; clients send an empty list as one empty value.
    */
@@ -153,10 +119,10 @@ public final class Parameters {
         : List.of(values);
   }
 
-  /** Reads the request itself, since Spring splits a single value at its commas. */
-  public static Map<String, String> labels(HttpServletRequest request) {
+  /** Takes the values as the client sent them, since Spring splits a single value at its commas. */
+  public static Map<String, String> labels(String @Nullable [] values) {
     Map<String, String> labels = new LinkedHashMap<>();
-    for (String text : list(request.getParameterValues("label"))) {
+    for (String text : list(values)) {
       int split = text.indexOf('=');
       if (split < 1 || !Labels.isValid(text.substring(0, split), text.substring(split + 1))) {
         throw wrong("label", "must be of the form name=value; it " + Labels.RULE);
@@ -169,30 +135,12 @@ public final class Parameters {
     return labels;
   }
 
-  public static int limit(@Nullable String text) {
-    return (int) number("limit", text, LIMIT_DEFAULT, LIMIT_MAX);
-  }
-
-  /**
-   * A whole number from 1.
-   *
-   * @param otherwise the value if the client sends none
-   */
-  public static long number(String name, @Nullable String text, long otherwise, long most) {
-    long number = text == null ? otherwise : digits(text);
-    if (number < 1 || number > most) {
-      throw wrong(name, "must be a whole number from 1 to " + most);
-    }
-    return number;
-  }
-
-  private static long digits(String text) {
-    return text.matches("[0-9]{1,18}") ? Long.parseLong(text) : -1;
-  }
-
   /** Number of the last event that the client has; 0 if it has none. */
   public static int lastEventId(@Nullable String text) {
-    long id = text == null || text.isEmpty() ? 0 : digits(text);
+    long id =
+        text == null || text.isEmpty()
+            ? 0
+            : text.matches("[0-9]{1,18}") ? Long.parseLong(text) : -1;
     if (id < 0 || id > Integer.MAX_VALUE) {
       throw ProblemException.invalidRequest(
           ValidationError.inHeader("Last-Event-ID", "must be the id of an event of this stream"));

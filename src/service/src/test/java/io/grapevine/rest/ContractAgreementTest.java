@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.grapevine.coordination.Caller;
 import io.grapevine.rest.access.AccessRules;
 import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.OptionsView;
@@ -32,6 +33,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.core.ResolvableType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.MultiValueMap;
 import org.springframework.web.bind.annotation.RequestMethod;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.method.HandlerMethod;
@@ -110,6 +112,9 @@ public class ContractAgreementTest extends RestTest {
       String byHand = READ_BY_HAND.get(route.operation().path("operationId").asString(""));
       Set<String> read = new TreeSet<>(byHand == null ? List.of() : List.of(byHand.split(" ")));
       for (Parameter parameter : route.handler().getMethod().getParameters()) {
+        if (parameter.getType() == Caller.class || parameter.getType() == MultiValueMap.class) {
+          continue; // Neither stands for a parameter of its name.
+        }
         if (parameter.isAnnotationPresent(RequestParam.class)) {
           read.add(parameter.getName());
         } else if (parameter.getType().isRecord() && parameter.getAnnotations().length == 0) {

@@ -2,8 +2,8 @@ package io.grapevine.starter;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
-import io.grapevine.client.JobRejectedException.Reason;
 import io.grapevine.client.JobRejectedException;
+import io.grapevine.client.JobRejectedException.Reason;
 import io.grapevine.client.JobResult;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;

@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.UsageStore.Use;
 import io.grapevine.coordination.UsageStore;
+import io.grapevine.coordination.UsageStore.Use;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -19,6 +19,8 @@ import io.grapevine.rest.access.Right;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
+import jakarta.validation.constraints.Max;
+import jakarta.validation.constraints.Min;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -76,9 +78,10 @@ final class UsageController {
   /** An administrator sees all keys, and another client its own. */
   @GetMapping(path = PATH, produces = MediaType.APPLICATION_JSON_VALUE)
   UsageView usage(
-      @RequestParam @Nullable String days, Authentication caller, HttpServletRequest request) {
-    LocalDate from =
-        today().minusDays(Parameters.number("days", days, 1, UsageStore.DAYS_KEPT) - 1);
+      @RequestParam(defaultValue = "1") @Min(1) @Max(UsageStore.DAYS_KEPT) int days,
+      Authentication caller,
+      HttpServletRequest request) {
+    LocalDate from = today().minusDays(days - 1L);
     String client = Parameters.client(request, "");
     List<Use> uses = store.since(from, Right.ADMIN.isHeldBy(caller) ? null : client);
     return new UsageView(uses.stream().map(Item::of).toList(), access.tokensPerDay(client));

@@ -1,5 +1,7 @@
 package io.grapevine.scraper.api;
 
+import io.grapevine.job.BatchItem;
+import io.grapevine.job.JobId;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.rest.jobs.BatchController;
 import io.grapevine.rest.jobs.BatchResultsController;
@@ -7,6 +9,8 @@ import io.grapevine.rest.model.BatchView;
 import io.grapevine.scraper.worker.WebScrapeHandler;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import jakarta.validation.constraints.Max;
+import jakarta.validation.constraints.Min;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
@@ -45,22 +49,22 @@ final class CrawlController {
   }
 
   @GetMapping("/{id}")
-  BatchView find(@PathVariable String id) {
+  BatchView find(@PathVariable JobId id) {
     return batches.find(id);
   }
 
   @PostMapping("/{id}/cancel")
   @ResponseStatus(HttpStatus.ACCEPTED)
-  BatchView cancel(@PathVariable String id) {
+  BatchView cancel(@PathVariable JobId id) {
     return batches.cancel(id, null);
   }
 
   @GetMapping(path = "/{id}/results", produces = ShareFormat.ITEMS_MEDIA_TYPE)
   void results(
-      @PathVariable String id,
+      @PathVariable JobId id,
       @RequestParam(defaultValue = "false") boolean follow,
       @RequestParam(defaultValue = "false") boolean failed,
-      @RequestParam @Nullable String after,
+      @RequestParam @Min(1) @Max(BatchItem.NUMBER_MAX) @Nullable Integer after,
       HttpServletRequest request,
       HttpServletResponse response)
       throws IOException, InterruptedException {

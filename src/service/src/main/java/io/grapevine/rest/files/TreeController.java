@@ -22,6 +22,8 @@ import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import jakarta.validation.constraints.Max;
+import jakarta.validation.constraints.Min;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -79,7 +81,7 @@ final class TreeController {
   @ResponseStatus(HttpStatus.CREATED)
   Stored add(
       @RequestParam @Nullable String path,
-      @RequestParam @Nullable String base,
+      @RequestParam @Nullable BlobId base,
       @RequestParam(defaultValue = "false") boolean executable,
       HttpServletRequest request)
       throws IOException {
@@ -102,27 +104,27 @@ final class TreeController {
   }
 
   @PostMapping(path = "/{id}/fetch", produces = APPLICATION_JSON_VALUE)
-  Trees.Fetched fetch(@PathVariable String id, @RequestParam String @Nullable [] from)
+  Trees.Fetched fetch(@PathVariable BlobId id, @RequestParam String @Nullable [] from)
       throws InterruptedException {
     List<PeerId> sources =
         Parameters.list(from).stream()
             .limit(SOURCES_MAX)
             .map(name -> Objects.requireNonNull(Parameters.peer("from", name, names)))
             .toList();
-    return trees.fetch(BlobId.ofText(id).orElseThrow(Trees::notFound), sources, FETCH_WAIT);
+    return trees.fetch(id, sources, FETCH_WAIT);
   }
 
   @GetMapping(path = "/{id}", produces = APPLICATION_JSON_VALUE)
   PageView<TreeEntry> list(
-      @PathVariable String id,
-      @RequestParam @Nullable String limit,
-      @RequestParam @Nullable String cursor) {
-    long first = Parameters.number("cursor", cursor, 1, Long.MAX_VALUE) - 1;
-    int count = Parameters.limit(limit);
+      @PathVariable BlobId id,
+      @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(Parameters.LIMIT_MAX)
+          int limit,
+      @RequestParam(defaultValue = "1") @Min(1) long cursor) {
+    long first = cursor - 1;
     List<Tree.Entry> entries = tree(id).entries();
     return new PageView<>(
-        entries.stream().skip(first).limit(count).map(TreeController::view).toList(),
-        first + count < entries.size() ? Long.toString(first + count + 1) : null);
+        entries.stream().skip(first).limit(limit).map(TreeController::view).toList(),
+        first < entries.size() - limit ? Long.toString(first + limit + 1) : null);
   }
 
   private static TreeEntry view(Tree.Entry entry) {
@@ -137,24 +139,24 @@ final class TreeController {
 
   @GetMapping("/{id}/file")
   ResponseEntity<Resource> file(
-      @PathVariable String id,
+      @PathVariable BlobId id,
       @RequestParam @Nullable String path,
       HttpServletRequest request,
       HttpServletResponse response)
       throws IOException {
     String name = Objects.requireNonNullElse(path, "");
     BlobId file = tree(id).find(name).map(Tree.Entry::content).orElseThrow(() -> noEntry("file"));
-    if (!trees.has(BlobId.parse(id), file)) {
+    if (!trees.has(id, file)) {
       throw Trees.notFound();
     }
     attach(response, APPLICATION_OCTET_STREAM_VALUE, name.substring(name.lastIndexOf('/') + 1));
     var answer = ResponseEntity.ok().contentType(MediaType.APPLICATION_OCTET_STREAM);
-    return new ContentResource(trees.bytes(BlobId.parse(id), file), request).send(answer);
+    return new ContentResource(trees.bytes(id, file), request).send(answer);
   }
 
   @GetMapping("/{id}/archive")
   void archive(
-      @PathVariable String id,
+      @PathVariable BlobId id,
       @RequestParam @Nullable String path,
       HttpServletRequest request,
       HttpServletResponse response)
@@ -167,13 +169,12 @@ final class TreeController {
         }
         tree = tree.subtree(path);
       }
-      BlobId whole = BlobId.parse(id);
-      if (!tree.blobs().stream().allMatch(file -> trees.has(whole, file))) {
+      if (!tree.blobs().stream().allMatch(file -> trees.has(id, file))) {
         throw Trees.notFound();
       }
       attach(response, "application/x-tar", "files.tar");
       if (request.getMethod().equals("GET")) {
-        new TarWriter(trees, whole, response.getOutputStream()).write(tree);
+        new TarWriter(trees, id, response.getOutputStream()).write(tree);
       }
     }
   }
@@ -189,8 +190,8 @@ final class TreeController {
             .toString());
   }
 
-  private Tree tree(String id) {
-    return BlobId.ofText(id).flatMap(trees::find).orElseThrow(Trees::notFound);
+  private Tree tree(BlobId id) {
+    return trees.find(id).orElseThrow(Trees::notFound);
   }
 
   /** For the calls that keep a few chunks on the heap while their client is slow. */

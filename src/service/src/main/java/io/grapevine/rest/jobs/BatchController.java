@@ -1,5 +1,6 @@
 package io.grapevine.rest.jobs;
 
+import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalReader;
@@ -8,12 +9,13 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.BatchView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.problem.ProblemException;
 import jakarta.servlet.http.HttpServletRequest;
+import jakarta.validation.constraints.Max;
+import jakarta.validation.constraints.Min;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -80,28 +82,29 @@ public final class BatchController {
 
   /** Shows a batch. */
   @GetMapping(PATH + "/{id}")
-  public BatchView find(@PathVariable String id) {
+  public BatchView find(@PathVariable JobId id) {
     return views.batch(batch(id));
   }
 
   @GetMapping(PATH)
   PageView<BatchView> list(
-      @RequestParam @Nullable String type,
-      @RequestParam @Nullable String limit,
-      @RequestParam @Nullable String cursor,
-      HttpServletRequest request) {
+      @RequestParam @Nullable WorkType type,
+      @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(Parameters.LIMIT_MAX)
+          int limit,
+      @RequestParam @Nullable JobId cursor,
+      Caller caller) {
     JobQuery query =
         new JobQuery(
             null,
-            Parameters.workType(type),
+            type,
             Map.of(),
             null,
             null,
             null,
-            Parameters.jobId("cursor", cursor),
-            Parameters.limit(limit),
+            cursor,
+            limit,
             new JobQuery.Scope.Batches(),
-            Callers.local(request));
+            caller);
     return pages.read(query, _ -> true, views::batch);
   }
 
@@ -109,11 +112,11 @@ public final class BatchController {
   @PostMapping(PATH + "/{id}/cancel")
   @ResponseStatus(HttpStatus.ACCEPTED)
   public BatchView cancel(
-      @PathVariable String id, @RequestParam(required = false) @Nullable String signal) {
+      @PathVariable JobId id, @RequestParam(required = false) @Nullable String signal) {
     return views.batch(
         submissions
             .cancel(batch(id).id(), Parameters.stopSignal(signal))
-            .orElseThrow(() -> Parameters.batchNotFound(id)));
+            .orElseThrow(() -> Parameters.batchNotFound(id.toString())));
   }
 
   /**
@@ -121,10 +124,10 @@ public final class BatchController {
    *
    * @throws ProblemException if there is none with this id
    */
-  private Job batch(String id) {
-    return JobId.parse(id)
-        .flatMap(journal::find)
+  private Job batch(JobId id) {
+    return journal
+        .find(id)
         .filter(job -> job.spec().isBatch())
-        .orElseThrow(() -> Parameters.batchNotFound(id));
+        .orElseThrow(() -> Parameters.batchNotFound(id.toString()));
   }
 }

@@ -15,6 +15,8 @@ import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import jakarta.validation.constraints.Max;
+import jakarta.validation.constraints.Min;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -57,18 +59,17 @@ public final class BatchResultsController {
       path = BatchController.PATH + "/{id}/results",
       produces = ShareFormat.ITEMS_MEDIA_TYPE)
   public void results(
-      @PathVariable String id,
+      @PathVariable JobId id,
       @RequestParam(defaultValue = "false") boolean follow,
       @RequestParam(defaultValue = "false") boolean failed,
-      @RequestParam @Nullable String after,
+      @RequestParam @Min(1) @Max(BatchItem.NUMBER_MAX) @Nullable Integer after,
       HttpServletRequest request,
       HttpServletResponse response)
       throws IOException, InterruptedException {
-    int last = after == null ? 0 : (int) Parameters.number("after", after, 1, BatchItem.NUMBER_MAX);
     BatchResults results =
-        JobId.parse(id)
-            .flatMap(batch -> batches.results(batch, last))
-            .orElseThrow(() -> Parameters.batchNotFound(id));
+        batches
+            .results(id, after == null ? 0 : after)
+            .orElseThrow(() -> Parameters.batchNotFound(id.toString()));
     // Nothing is written to such a client, so its stream would not notice that it has left.
     boolean follows = follow && !request.getMethod().equals(HttpMethod.HEAD.name());
     if (!streams.tryAcquire()) {

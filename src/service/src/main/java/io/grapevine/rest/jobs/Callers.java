@@ -28,7 +28,7 @@ import org.springframework.security.core.Authentication;
  * that the client has there, and proves the client's key. The requester believes the name only as
  * that of a client of the forwarder, and checks the proof against its own keys.
  */
-final class Callers {
+public final class Callers {
   private static final String BEARER = "Bearer ";
 
   private final Access access;
@@ -42,7 +42,7 @@ final class Callers {
   }
 
   /** The client that made a call at this peer. */
-  static Caller local(HttpServletRequest request) {
+  public static Caller local(HttpServletRequest request) {
     if (Access.isForwarded(request) || !(request.getUserPrincipal() instanceof Authentication by)) {
       return new Caller(Set.of(), false);
     }

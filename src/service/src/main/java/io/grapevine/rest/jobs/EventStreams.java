@@ -2,8 +2,8 @@ package io.grapevine.rest.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.CoordinationService.Watch;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.CoordinationService.Watch;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PeerNames;

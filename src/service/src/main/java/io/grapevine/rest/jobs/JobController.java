@@ -13,16 +13,19 @@ import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.PageView;
 import jakarta.servlet.http.HttpServletRequest;
+import jakarta.validation.constraints.Max;
+import jakarta.validation.constraints.Min;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
+import org.springframework.util.MultiValueMap;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
-import org.springframework.web.bind.annotation.RequestAttribute;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
@@ -73,45 +76,46 @@ final class JobController {
   @GetMapping
   PageView<JobView> list(
       JobFilter filter,
-      @RequestParam @Nullable String batch,
-      @RequestParam @Nullable String submittedAfter,
-      @RequestParam @Nullable String submittedBefore,
+      @RequestParam @Nullable JobId batch,
+      @RequestParam @Nullable Instant submittedAfter,
+      @RequestParam @Nullable Instant submittedBefore,
       @RequestParam @Nullable String search,
-      @RequestParam @Nullable String limit,
-      @RequestParam @Nullable String cursor,
-      HttpServletRequest request) {
-    JobId shares = Parameters.jobId("batch", batch);
+      @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(Parameters.LIMIT_MAX)
+          int limit,
+      @RequestParam @Nullable JobId cursor,
+      @RequestParam MultiValueMap<String, String> parameters,
+      Caller caller) {
     JobQuery query =
         filter.toQuery(
-            request,
+            parameters,
+            caller,
             names,
-            Parameters.instant("submittedAfter", submittedAfter),
-            Parameters.instant("submittedBefore", submittedBefore),
-            Parameters.jobId("cursor", cursor),
-            Parameters.limit(limit),
-            shares == null ? new JobQuery.Scope.Jobs() : new JobQuery.Scope.SharesOf(shares));
+            submittedAfter,
+            submittedBefore,
+            cursor,
+            limit,
+            batch == null ? new JobQuery.Scope.Jobs() : new JobQuery.Scope.SharesOf(batch));
     Predicate<Job> isFound = search == null ? _ -> true : new JobSearch(service, names, search);
     return pages.read(query, isFound, views::summary);
   }
 
   /** Other clients get the outcome, which is public. */
   @GetMapping("/{id}")
-  JobView find(@PathVariable String id, @RequestAttribute(JobGate.CALLER) Caller caller) {
-    JobId job = Parameters.jobId(id);
+  JobView find(@PathVariable JobId id, Caller caller) {
     return journal
-        .find(job)
+        .find(id)
         .filter(found -> caller.mayUse(found.spec()))
         .map(views::full)
-        .or(() -> views.broadcastOutcome(job).map(entry -> JobView.of(entry, names)))
-        .orElseThrow(() -> Parameters.jobNotFound(id));
+        .or(() -> views.broadcastOutcome(id).map(entry -> JobView.of(entry, names)))
+        .orElseThrow(() -> Parameters.jobNotFound(id.toString()));
   }
 
   @PostMapping("/{id}/cancel")
   @ResponseStatus(HttpStatus.ACCEPTED)
-  JobView cancel(@PathVariable String id, @RequestParam(required = false) @Nullable String signal) {
+  JobView cancel(@PathVariable JobId id, @RequestParam(required = false) @Nullable String signal) {
     return views.full(
         submissions
-            .cancel(Parameters.jobId(id), Parameters.stopSignal(signal))
-            .orElseThrow(() -> Parameters.jobNotFound(id)));
+            .cancel(id, Parameters.stopSignal(signal))
+            .orElseThrow(() -> Parameters.jobNotFound(id.toString())));
   }
 }

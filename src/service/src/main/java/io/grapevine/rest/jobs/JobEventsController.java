@@ -1,5 +1,6 @@
 package io.grapevine.rest.jobs;
 
+import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PeerNames;
@@ -18,9 +19,11 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.util.MimeTypeUtils;
+import org.springframework.util.MultiValueMap;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestHeader;
+import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
 /** The history of one job, and the changes of all jobs. */
@@ -42,14 +45,13 @@ final class JobEventsController {
       path = JobController.PATH + "/{id}/events",
       produces = {MediaType.APPLICATION_JSON_VALUE, MediaType.TEXT_EVENT_STREAM_VALUE})
   @Nullable ResponseEntity<PageView<JobEventView>> events(
-      @PathVariable String id,
+      @PathVariable JobId id,
       @RequestHeader("Last-Event-ID") @Nullable String lastEventId,
       HttpServletRequest request,
       HttpServletResponse response) {
-    JobId job = Parameters.jobId(id);
-    List<JobEvent> history = journal.history(job);
+    List<JobEvent> history = journal.history(id);
     if (history.isEmpty()) {
-      throw Parameters.jobNotFound(id);
+      throw Parameters.jobNotFound(id.toString());
     }
     List<JobEventView> events = JobTimeline.of(history, names);
     if (!wantsStream(request)) {
@@ -61,7 +63,7 @@ final class JobEventsController {
     if (sent >= events.size() && history.getLast() instanceof JobEvent.Concluded) {
       return ResponseEntity.noContent().build();
     }
-    streams.sendHistory(job, sent, request, response);
+    streams.sendHistory(id, sent, request, response);
     return null;
   }
 
@@ -83,11 +85,13 @@ final class JobEventsController {
   @GetMapping(path = JobController.PATH + "/events", produces = MediaType.TEXT_EVENT_STREAM_VALUE)
   void follow(
       JobFilter filter,
+      @RequestParam MultiValueMap<String, String> parameters,
+      Caller caller,
       @RequestHeader("Last-Event-ID") @Nullable String lastEventId,
       HttpServletRequest request,
       HttpServletResponse response) {
     JobQuery wanted =
-        filter.toQuery(request, names, null, null, null, 1, new JobQuery.Scope.Jobs());
+        filter.toQuery(parameters, caller, names, null, null, null, 1, new JobQuery.Scope.Jobs());
     streams.sendChanges(wanted, lastEventId, request, response);
   }
 }

@@ -50,19 +50,17 @@ final class JobResultController {
 
   @GetMapping(JobController.PATH + "/{id}/result")
   ResponseEntity<Resource> result(
-      @PathVariable String id, HttpServletRequest request, HttpServletResponse response) {
-    JobId jobId = Parameters.jobId(id);
-    Job job = journal.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id));
-    Content content = journal.result(jobId).orElseThrow(() -> noResult(job));
-    return send(jobId, content, request, response);
+      @PathVariable JobId id, HttpServletRequest request, HttpServletResponse response) {
+    Job job = journal.find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
+    Content content = journal.result(id).orElseThrow(() -> noResult(job));
+    return send(id, content, request, response);
   }
 
   @GetMapping(JobController.PATH + "/{id}/payload")
   ResponseEntity<Resource> payload(
-      @PathVariable String id, HttpServletRequest request, HttpServletResponse response) {
-    JobId jobId = Parameters.jobId(id);
-    Content content = service.payload(jobId).orElseThrow(() -> Parameters.jobNotFound(id));
-    return send(jobId, content, request, response);
+      @PathVariable JobId id, HttpServletRequest request, HttpServletResponse response) {
+    Content content = service.payload(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
+    return send(id, content, request, response);
   }
 
   private static ResponseEntity<Resource> send(

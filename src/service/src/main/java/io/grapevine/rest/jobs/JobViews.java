@@ -1,6 +1,5 @@
 package io.grapevine.rest.jobs;
 
-import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
@@ -12,6 +11,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WaitReason;
+import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.rest.model.BatchView;

@@ -3,8 +3,8 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.LiveJob.Step;
 import io.grapevine.coordination.LiveJob;
+import io.grapevine.coordination.LiveJob.Step;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;

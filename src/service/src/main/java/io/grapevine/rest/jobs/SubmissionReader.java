@@ -253,7 +253,7 @@ final class SubmissionReader {
         }
       }
     }
-    Map<String, String> labels = Parameters.labels(query);
+    Map<String, String> labels = Parameters.labels(query.getParameterValues("label"));
     options.set("labels", JsonBody.VALUES.valueToTree(labels));
     List<String> workers = Parameters.list(query.getParameterValues("worker"));
     options.set("workers", JsonBody.VALUES.valueToTree(workers));

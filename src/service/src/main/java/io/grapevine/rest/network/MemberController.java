@@ -10,7 +10,6 @@ import io.grapevine.job.Version;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.NetworkMembers;
-import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.InvitationView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -121,7 +120,7 @@ final class MemberController {
 
   @DeleteMapping("/members/{peerId}")
   @ResponseStatus(HttpStatus.NO_CONTENT)
-  void remove(@PathVariable String peerId) throws MembershipException {
+  void remove(@PathVariable PeerId peerId) throws MembershipException {
     PeerId peer = member(peerId);
     if (peer.equals(names.self())) {
       throw ProblemException.of(
@@ -153,16 +152,15 @@ final class MemberController {
 
   @PutMapping("/administrators/{peerId}")
   @ResponseStatus(HttpStatus.NO_CONTENT)
-  void appoint(@PathVariable String peerId) throws MembershipException {
+  void appoint(@PathVariable PeerId peerId) throws MembershipException {
     members.appoint(member(peerId));
   }
 
-  private PeerId member(String peerId) {
-    PeerId peer = Parameters.peerId(peerId);
+  private PeerId member(PeerId peer) {
     if (!members.members().contains(peer)) {
       throw ProblemException.of(
           ProblemType.NOT_FOUND,
-          "This peer knows no member " + peerId + ". Take one from the list of members.");
+          "This peer knows no member " + peer + ". Take one from the list of members.");
     }
     return peer;
   }

@@ -14,6 +14,8 @@ import io.grapevine.rest.model.NetworkView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.WorkTypeView;
 import io.grapevine.rest.model.WorkerView;
+import jakarta.validation.constraints.Max;
+import jakarta.validation.constraints.Min;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -53,28 +55,21 @@ final class NetworkController {
 
   @GetMapping("/workers")
   PageView<WorkerView> workers(
-      @RequestParam @Nullable String type,
-      @RequestParam @Nullable String limit,
-      @RequestParam @Nullable String cursor) {
-    WorkType wanted = Parameters.workType(type);
-    PeerId after = cursor == null ? null : peer(cursor);
-    int most = Parameters.limit(limit);
+      @RequestParam @Nullable WorkType type,
+      @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(Parameters.LIMIT_MAX)
+          int limit,
+      @RequestParam @Nullable PeerId cursor) {
     List<KnownPeer> found =
         service.workers().stream()
-            .filter(peer -> after == null || after.compareTo(peer.announcement().peer()) < 0)
-            .filter(peer -> wanted == null || peer.announcement().workTypes().contains(wanted))
-            .limit(most + 1L)
+            .filter(peer -> cursor == null || cursor.compareTo(peer.announcement().peer()) < 0)
+            .filter(peer -> type == null || peer.announcement().workTypes().contains(type))
+            .limit(limit + 1L)
             .toList();
-    List<KnownPeer> shown = found.subList(0, Math.min(most, found.size()));
+    List<KnownPeer> shown = found.subList(0, Math.min(limit, found.size()));
     NetworkSnapshot network = service.network();
     return new PageView<>(
         shown.stream().map(peer -> WorkerView.of(peer, network, names)).toList(),
-        found.size() > most ? shown.getLast().announcement().peer().toString() : null);
-  }
-
-  private static PeerId peer(String cursor) {
-    return PeerId.ofText(cursor)
-        .orElseThrow(() -> Parameters.wrong("cursor", "must be the nextCursor of an earlier page"));
+        found.size() > limit ? shown.getLast().announcement().peer().toString() : null);
   }
 
   @GetMapping("/work-types")

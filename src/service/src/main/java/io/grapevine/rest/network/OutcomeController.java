@@ -2,6 +2,7 @@ package io.grapevine.rest.network;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.OutcomePage;
@@ -14,7 +15,11 @@ import io.grapevine.rest.model.Views;
 import io.grapevine.rest.model.WorkTotalView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import jakarta.validation.constraints.Max;
+import jakarta.validation.constraints.Min;
+import java.time.Instant;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -38,20 +43,21 @@ final class OutcomeController {
       @RequestParam @Nullable String status,
       @RequestParam @Nullable String requester,
       @RequestParam @Nullable String worker,
-      @RequestParam @Nullable String type,
-      @RequestParam @Nullable String since,
-      @RequestParam @Nullable String limit,
-      @RequestParam @Nullable String cursor) {
+      @RequestParam @Nullable WorkType type,
+      @RequestParam @Nullable Instant since,
+      @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(Parameters.LIMIT_MAX)
+          int limit,
+      @RequestParam @Min(1) @Nullable Long cursor) {
     OutcomePage page =
         ledger.page(
             new OutcomeQuery(
-                Parameters.number("cursor", cursor, Long.MAX_VALUE, Long.MAX_VALUE),
-                Parameters.limit(limit),
-                Parameters.status(status, JobStatus::isFinal),
+                cursor == null ? Long.MAX_VALUE : cursor,
+                limit,
+                status == null ? null : finalStatus(status),
                 Parameters.peer("requester", requester, names),
                 Parameters.peer("worker", worker, names),
-                Parameters.workType(type),
-                Parameters.instant("since", since)));
+                type,
+                since));
     return new PageView<>(
         page.outcomes().stream().map(entry -> OutcomeView.of(entry, names)).toList(),
         Views.text(page.next()));
@@ -60,9 +66,8 @@ final class OutcomeController {
   @GetMapping(
       path = "/api/v1/outcomes/envelopes/{number}",
       produces = MediaType.APPLICATION_OCTET_STREAM_VALUE)
-  byte[] envelope(@PathVariable String number) {
-    long wanted = Parameters.number("number", number, 1, Long.MAX_VALUE);
-    Bytes envelope = ledger.envelopes(wanted, 1, Integer.MAX_VALUE).get(wanted);
+  byte[] envelope(@PathVariable @Min(1) long number) {
+    Bytes envelope = ledger.envelopes(number, 1, Integer.MAX_VALUE).get(number);
     if (envelope == null) {
       throw ProblemException.of(
           ProblemType.NOT_FOUND,
@@ -73,13 +78,23 @@ final class OutcomeController {
 
   @GetMapping(path = "/api/v1/outcomes/totals", produces = MediaType.APPLICATION_JSON_VALUE)
   PageView<WorkTotalView> totals(
-      @RequestParam @Nullable String by, @RequestParam @Nullable String limit) {
+      @RequestParam @Nullable String by,
+      @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(Parameters.LIMIT_MAX)
+          int limit) {
     List<WorkTotalView> items =
         ledger.totals(role(by)).stream()
-            .limit(Parameters.limit(limit))
+            .limit(limit)
             .map(total -> WorkTotalView.of(total, names))
             .toList();
     return new PageView<>(items, null);
+  }
+
+  private static JobStatus finalStatus(String text) {
+    List<JobStatus> all = Stream.of(JobStatus.values()).filter(JobStatus::isFinal).toList();
+    return all.stream()
+        .filter(status -> status.name().equals(text))
+        .findFirst()
+        .orElseThrow(() -> Parameters.wrong("status", "must be one of " + all));
   }
 
   private static WorkRole role(@Nullable String text) {

@@ -2,11 +2,11 @@ package io.grapevine.rest.network;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.Pause;
-import io.grapevine.rest.Parameters;
+import jakarta.validation.constraints.Max;
+import jakarta.validation.constraints.Min;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.DeleteMapping;
@@ -27,9 +27,8 @@ final class PauseController {
   }
 
   @PutMapping
-  PauseView pause(@RequestParam @Nullable String seconds) throws IOException {
-    long most = Pause.LENGTH_MAX.toSeconds();
-    Duration length = Duration.ofSeconds(Parameters.number("seconds", seconds, 0, most));
+  PauseView pause(@RequestParam @Min(1) @Max(Pause.SECONDS_MAX) long seconds) throws IOException {
+    Duration length = Duration.ofSeconds(seconds);
     return new PauseView(Instant.now().plus(length), service.pause(length));
   }
 

@@ -6,19 +6,28 @@ import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.files.DiskException;
 import io.grapevine.files.DiskFullException;
+import io.grapevine.job.JobId;
+import io.grapevine.job.WorkType;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.membership.MembershipException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import jakarta.validation.constraints.Max;
+import jakarta.validation.constraints.Min;
 import java.io.IOException;
+import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.apache.tomcat.util.http.InvalidParameterException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.core.MethodParameter;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
@@ -28,10 +37,13 @@ import org.springframework.security.web.firewall.RequestRejectedException;
 import org.springframework.web.HttpMediaTypeNotAcceptableException;
 import org.springframework.web.HttpMediaTypeNotSupportedException;
 import org.springframework.web.HttpRequestMethodNotSupportedException;
+import org.springframework.web.bind.MethodArgumentNotValidException;
+import org.springframework.web.bind.MissingServletRequestParameterException;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.context.request.ServletWebRequest;
 import org.springframework.web.context.request.WebRequest;
+import org.springframework.web.method.annotation.HandlerMethodValidationException;
 import org.springframework.web.method.annotation.MethodArgumentTypeMismatchException;
 import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExceptionHandler;
 import org.springframework.web.util.DisconnectedClientHelper;
@@ -43,6 +55,16 @@ import org.springframework.web.util.DisconnectedClientHelper;
 @RestControllerAdvice
 final class ProblemAdvice extends ResponseEntityExceptionHandler {
   private static final Logger log = LoggerFactory.getLogger(ProblemAdvice.class);
+
+  private static final String CURSOR = "cursor";
+
+  /** What a client is told about a parameter of each type if its value does not parse. */
+  private static final Map<Class<?>, String> EXPECTED =
+      Map.of(
+          boolean.class, "must be true or false",
+          JobId.class, "must be a UUID from an earlier answer",
+          WorkType.class, "must be the name of a work type, such as echo",
+          Instant.class, "must be an RFC 3339 time, such as 2026-01-31T12:00:00Z");
 
   @ExceptionHandler({
     ProblemException.class,
@@ -138,16 +160,53 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
       case HttpMessageNotReadableException _ ->
           Problem.of(ProblemType.MALFORMED_JSON, "The body is missing or could not be read.");
       case MethodArgumentTypeMismatchException mismatch -> mismatch(mismatch);
+      case HandlerMethodValidationException invalid ->
+          wrong(invalid.getParameterValidationResults().getFirst().getMethodParameter());
+      case MissingServletRequestParameterException missing
+          when missing.getMethodParameter() != null ->
+          wrong(missing.getMethodParameter());
+      case MethodArgumentNotValidException invalid when invalid.getFieldError() != null -> {
+        String name = invalid.getFieldError().getField();
+        yield wrong(name, expected(invalid.getFieldType(name)));
+      }
       default -> status >= 500 ? internal(cause) : Problem.ofStatus(status);
     };
   }
 
+  /** A converter may throw a problem of its own, such as 404 for a text that names no tree. */
   private static Problem mismatch(MethodArgumentTypeMismatchException mismatch) {
-    String expected =
-        mismatch.getRequiredType() == boolean.class ? "must be true or false" : "is malformed";
-    return ProblemException.invalidRequest(
-            ValidationError.inParameter(mismatch.getName(), expected))
+    return mismatch.getMostSpecificCause() instanceof ProblemException own
+            && !mismatch.getName().equals(CURSOR)
+        ? own.problem()
+        : wrong(mismatch.getParameter());
+  }
+
+  /** Says what the parameter accepts, whether its value was missing, malformed or out of range. */
+  private static Problem wrong(MethodParameter parameter) {
+    String name = requireNonNull(parameter.getParameterName());
+    if (name.equals(CURSOR)) {
+      return wrong(name, "must be the nextCursor of an earlier page");
+    }
+    Min min = parameter.getParameterAnnotation(Min.class);
+    Max max = parameter.getParameterAnnotation(Max.class);
+    return wrong(
+        name,
+        min == null
+            ? expected(parameter.getParameterType())
+            : "must be a whole number from "
+                + min.value()
+                + (max == null ? "" : " to " + max.value()));
+  }
+
+  private static Problem wrong(String parameter, String expected) {
+    return ProblemException.invalidRequest(ValidationError.inParameter(parameter, expected))
         .problem();
+  }
+
+  private static String expected(@Nullable Class<?> type) {
+    return type != null && type.isEnum()
+        ? "must be one of " + Arrays.toString(type.getEnumConstants())
+        : Optional.ofNullable(type).map(EXPECTED::get).orElse("is malformed");
   }
 
   private static Problem internal(Exception cause) {

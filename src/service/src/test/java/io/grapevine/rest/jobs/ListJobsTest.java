@@ -94,6 +94,8 @@ class ListJobsTest extends RestTest {
     "limit=1001, limit",
     "limit=-1, limit",
     "limit=ten, limit",
+    "limit=1&limit=2, limit",
+    "status=QUEUED&status=FAILED, status",
     "limit=99999999999, limit",
     "cursor=, cursor",
     "cursor=abc, cursor",
