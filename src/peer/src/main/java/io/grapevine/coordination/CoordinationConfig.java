@@ -16,6 +16,8 @@ import java.time.Duration;
  * @param lease silence of a worker after which another one gets the job
  * @param queue limits of active and waiting jobs
  * @param clients limits of each client
+ * @param scheduledMax most scheduled jobs in the store
+ * @param clientScheduledMax most scheduled jobs of one client
  * @param mailboxCapacity events of one kind that may wait for the loop thread
  * @param drainLimit longest wait for running work when the peer stops
  */
@@ -28,6 +30,8 @@ public record CoordinationConfig(
     Duration lease,
     JobQueueLimits queue,
     ClientLimits clients,
+    long scheduledMax,
+    long clientScheduledMax,
     int mailboxCapacity,
     Duration drainLimit) {
 

@@ -3,8 +3,8 @@ package io.grapevine.coordination;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.StopSignal;
 import io.grapevine.job.data.Digest;
+import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -39,7 +39,8 @@ public interface JobJournal extends JournalReader, AutoCloseable {
 
   /**
    * Adds a new job, unless the idempotency key was used before. Never waits for the disk. Entries
-   * of this job that are appended before the future is completed are written after it, or fail.
+   * of this job that are appended before the future is completed are written after it, or fail. A
+   * scheduled job gets no entries until the journal {@linkplain Ownership#released releases} it.
    *
    * @param key absent if the client gave none
    * @param award the second entry of the history, which is stored atomically with the first; absent
@@ -62,6 +63,14 @@ public interface JobJournal extends JournalReader, AutoCloseable {
    *     JournalException} when it cannot be kept, also for a job that is finished or unknown here
    */
   CompletableFuture<Void> append(JobEvent event, @Nullable Content result);
+
+  /**
+   * Stores the cancellation of a job that this requester does not run, because it is scheduled or
+   * belongs to another one. The requester that has the job, or gets it next, carries it out.
+   *
+   * @throws JournalException if it is not durable after some seconds
+   */
+  default void requestCancellation(CancelRequested request) {}
 
   /** The payload of a job, also when it is over; empty if there is no such job. */
   Optional<Content> payload(JobId id);
@@ -108,14 +117,21 @@ public interface JobJournal extends JournalReader, AutoCloseable {
 
   /** Receives changes of ownership. Called on a thread of the journal. */
   interface Ownership {
-    /** Whether this peer can take over the jobs of others. */
+    /** Whether this peer can run further jobs: those of dead requesters, and scheduled ones. */
     boolean takesOver();
 
     /** Another requester is dead; this unfinished job belongs to this requester now. */
     void takenOver(List<JobEvent> history);
 
-    /** Another requester has accepted a cancellation. It is repeated until the job is over. */
-    default void cancel(JobId job, String reason, @Nullable StopSignal signal) {}
+    /**
+     * A scheduled job is due, and belongs to this requester now.
+     *
+     * @param cancellation present if the job is released only so that it can be cancelled
+     */
+    default void released(List<JobEvent> history, @Nullable CancelRequested cancellation) {}
+
+    /** The store has a cancellation for a job of this requester. It may come more than once. */
+    default void cancel(CancelRequested request) {}
 
     /**
      * The lease of this requester expired, so others may have its jobs. The journal accepts no more

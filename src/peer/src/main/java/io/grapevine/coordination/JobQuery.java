@@ -9,11 +9,15 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Conditions on jobs. An absent condition matches every job.
  *
+ * @param statuses any of these; empty for all
+ * @param isRetried whether another job repeats it. Only the store knows that, and {@link #matches}
+ *     ignores it
  * @param labels labels that the job must have, with these values
  * @param worker of the latest attempt
  * @param before only jobs older than this one: where the previous page ended
@@ -22,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param caller only jobs that this client may use
  */
 public record JobQuery(
-    @Nullable JobStatus status,
+    Set<JobStatus> statuses,
+    @Nullable Boolean isRetried,
     @Nullable WorkType type,
     Map<String, String> labels,
     @Nullable PeerId worker,
@@ -47,11 +52,22 @@ public record JobQuery(
   /** All jobs of one kind that are older than the given one. */
   public static JobQuery of(Scope scope, @Nullable JobId before, int limit) {
     return new JobQuery(
-        null, null, Map.of(), null, null, null, before, limit, scope, Caller.ADMINISTRATOR);
+        Set.of(),
+        null,
+        null,
+        Map.of(),
+        null,
+        null,
+        null,
+        before,
+        limit,
+        scope,
+        Caller.ADMINISTRATOR);
   }
 
   /** Copies the labels. */
   public JobQuery {
+    statuses = Set.copyOf(statuses);
     labels = Map.copyOf(labels);
   }
 
@@ -59,7 +75,7 @@ public record JobQuery(
   public boolean matches(Job job) {
     return isInScope(job.spec())
         && caller.mayUse(job.spec())
-        && (status == null || status == job.status())
+        && (statuses.isEmpty() || statuses.contains(job.status()))
         && (type == null || type.equals(job.spec().type()))
         && (worker == null || Objects.equals(worker, job.worker()))
         && (submittedAfter == null || job.submittedAt().isAfter(submittedAfter))

@@ -15,6 +15,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +43,11 @@ public record JobRequest(
     this(type, payload, options, client, key, Set.of());
   }
 
+  /** The same request with other options. */
+  public JobRequest withOptions(JobOptions other) {
+    return new JobRequest(type, payload, other, client, idempotencyKey, defaultWorkers);
+  }
+
   /** The same request, for these workers unless it names some. */
   public JobRequest withDefault(Set<PeerId> workers) {
     return new JobRequest(type, payload, options, client, idempotencyKey, workers);
@@ -54,6 +60,10 @@ public record JobRequest(
 
   /** The idempotency key as the journal knows it, with a digest of the request. */
   public Optional<JobJournal.Key> key() {
+    if (options.retryOf() != null) {
+      // A job has one retry, whoever asks for it. The keys of clients begin with a digit.
+      return Optional.of(new JobJournal.Key("retry " + options.retryOf(), payload.digest()));
+    }
     return Optional.ofNullable(idempotencyKey)
         // The length keeps two pairs of client and key from becoming one text.
         .map(value -> "%d %s %s".formatted(client.length(), client, value))
@@ -83,6 +93,15 @@ public record JobRequest(
       out.writeUTF(options.priority().name());
       out.writeUTF(String.valueOf(options.attemptTimeout()));
       out.writeUTF(requireNonNullElse(options.callback(), ""));
+      for (Object option :
+          Arrays.asList(
+              options.runAt(),
+              options.delay(),
+              options.backoff(),
+              options.concurrency(),
+              options.after())) {
+        out.writeUTF(String.valueOf(option));
+      }
       for (PeerId worker : options.workers()) {
         out.writeUTF(worker.toString());
       }

@@ -16,12 +16,22 @@ public interface JournalReader {
    */
   Optional<Job> find(JobId id);
 
+  /** The jobs that are not due yet. */
+  default ScheduledJobs scheduled() {
+    return ScheduledJobs.NONE;
+  }
+
+  /** The job that repeats a finished one; empty if that was not retried. */
+  default Optional<JobId> retriedBy(JobId id) {
+    return Optional.empty();
+  }
+
   /** The way to the jobs that other requesters run on this store. */
   default SharedStore shared() {
     return SharedStore.NONE;
   }
 
-  /** The stored jobs and batches that this requester has not finished, the oldest first. */
+  /** The oldest hundred of the stored jobs and batches that this requester has to finish. */
   default List<JobId> open() {
     return List.of();
   }

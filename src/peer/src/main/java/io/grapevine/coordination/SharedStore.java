@@ -1,12 +1,10 @@
 package io.grapevine.coordination;
 
 import io.grapevine.job.JobId;
-import io.grapevine.job.StopSignal;
 import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.Optional;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Port: how a requester deals with the jobs that other requesters run on the same database. Each of
@@ -17,18 +15,15 @@ public interface SharedStore {
   /** For a store that no other requester uses. */
   SharedStore NONE = new SharedStore() {};
 
+  /** Whether a peer that the store names as a requester is not this one. */
+  default boolean isOther(PeerId requester) {
+    return false;
+  }
+
   /** The other requester that runs a job; empty if the job is over, unknown, or runs here. */
   default Optional<PeerId> requesterOf(JobId job) {
     return Optional.empty();
   }
-
-  /**
-   * Asks the requester of a job to cancel it, and waits until the request is durable. If that
-   * requester is dead, the one that takes the job over gets the request.
-   *
-   * @throws JournalException if it cannot be stored
-   */
-  default void requestCancellation(JobId job, String reason, @Nullable StopSignal signal) {}
 
   /** Lets the other requesters read the progress of a batch, within a second. Does not block. */
   default void publishProgress(JobId batch, BatchProgress progress) {}

@@ -42,7 +42,8 @@ public enum GrapevineMeter {
   JOBS_FINISHED(COUNTER, "Jobs that ended", "type", "kind", "outcome"),
   JOBS_ACTIVE(GAUGE, "Jobs that run"),
   JOBS_ACTIVE_LIMIT(GAUGE, "Most jobs that run at once"),
-  JOBS_WAITING(GAUGE, "Jobs in the queue", "priority"),
+  JOBS_WAITING(GAUGE, "Jobs and items of batches that are due and wait for a worker", "type"),
+  JOBS_SCHEDULED(GAUGE, "Jobs in the store that are not due yet; the same at all its requesters"),
   JOBS_RESUMED(
       COUNTER,
       "Jobs that were resumed from the store: those of this requester (own) or of another (other)",

@@ -57,7 +57,9 @@ public final class JobLog implements CoordinationListener {
       case JobEvent.Awarded awarded -> job.ifPresent(known -> known.awarded(awarded));
       case JobEvent.AttemptEnded ended -> job.ifPresent(known -> known.lastEnd = ended);
       case JobEvent.Concluded concluded -> concluded(concluded);
+      case JobEvent.Deferred _ -> jobs.remove(event.job());
       case JobEvent.Resumed _,
+          JobEvent.Released _,
           JobEvent.OfferAnnounced _,
           JobEvent.BidRefused _,
           JobEvent.AttemptStarted _,
@@ -70,13 +72,23 @@ public final class JobLog implements CoordinationListener {
   @Override
   public void jobResumed(List<JobEvent> history) {
     JobEvent first = history.getFirst();
-    jobs.put(first.job(), new LoggedJob(first.at(), JobKind.of(first), false));
+    jobs.put(
+        first.job(),
+        new LoggedJob(JobEvent.firstDueAt(history).orElse(first.at()), JobKind.of(first), false));
+  }
+
+  @Override
+  public void jobScheduled(JobEvent.Submitted entry) {
+    logSubmission(entry);
   }
 
   private void submitted(JobEvent.Submitted event) {
+    jobs.put(event.job(), new LoggedJob(event.at(), JobKind.of(event), event.spec().isLive()));
+    logSubmission(event);
+  }
+
+  private void logSubmission(JobEvent.Submitted event) {
     JobKind kind = JobKind.of(event);
-    boolean isLive = event.spec().isLive();
-    jobs.put(event.job(), new LoggedJob(event.at(), kind, isLive));
     LOG.atLevel(usual(kind))
         .addKeyValue("job", event.job())
         .addKeyValue("type", event.spec().type())
@@ -124,7 +136,7 @@ public final class JobLog implements CoordinationListener {
   private static String verb(JobStatus status) {
     return switch (status) {
       case REFUSED, CANCELLED -> "was " + status.name().toLowerCase(Locale.ROOT);
-      case QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, FAILED, EXPIRED ->
+      case SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, FAILED, EXPIRED ->
           status.name().toLowerCase(Locale.ROOT);
     };
   }

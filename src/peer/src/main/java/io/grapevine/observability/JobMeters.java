@@ -42,11 +42,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Meters of a peer's jobs, as requester and as worker. Times are those of the histories. */
@@ -72,6 +75,10 @@ public final class JobMeters implements CoordinationListener {
   private final PeerId self;
   private final Set<WorkType> tagged;
   private final int taggedMax;
+
+  /** The gauges of waiting jobs, by the tags of their types. */
+  private final Map<String, AtomicLong> waiting = new ConcurrentHashMap<>();
+
   private final Map<JobId, MeteredJob> jobs = new BoundedMap<>(JOBS_MAX);
 
   /**
@@ -89,6 +96,8 @@ public final class JobMeters implements CoordinationListener {
   }
 
   private void declareJobs(String type) {
+    GrapevineMeter.JOBS_WAITING.gauge(
+        registry, waiting.computeIfAbsent(type, _ -> new AtomicLong())::get, type);
     JOBS_SUBMITTED.declare(
         registry, List.of(type), tagsOf(JobKind.SINGLE, JobKind.BATCH, JobKind.SHARE));
     JOBS_FINISHED.declare(registry, List.of(type), tagsOf(JobKind.values()), OUTCOMES);
@@ -139,14 +148,29 @@ public final class JobMeters implements CoordinationListener {
   @Override
   public void jobResumed(List<JobEvent> history) {
     JobEvent first = history.getFirst();
-    jobs.put(first.job(), new MeteredJob(first.at(), JobKind.of(first), true));
-    if (first instanceof JobEvent.Submitted submitted) {
+    Instant dueAt = JobEvent.firstDueAt(history).orElse(first.at());
+    jobs.put(first.job(), new MeteredJob(dueAt, JobKind.of(first), true));
+    if (first instanceof JobEvent.Submitted submitted
+        && !(history.getLast() instanceof JobEvent.Released)) {
       PeerId owner = submitted.requester();
       for (JobEvent event : history) {
         owner = event instanceof JobEvent.Resumed resumed ? resumed.requester() : owner;
+        owner = event instanceof JobEvent.Released released ? released.requester() : owner;
       }
       JOBS_RESUMED.increment(registry, owner.equals(self) ? "own" : "other");
     }
+  }
+
+  @Override
+  public void jobScheduled(JobEvent.Submitted entry) {
+    JOBS_SUBMITTED.increment(registry, typeTag(entry.spec().type()), tag(JobKind.of(entry)));
+  }
+
+  @Override
+  public void waitingCounted(Map<WorkType, Long> byType) {
+    Map<String, Long> byTag = new HashMap<>();
+    byType.forEach((type, count) -> byTag.merge(typeTag(type), count, Long::sum));
+    waiting.forEach((tag, gauge) -> gauge.set(byTag.getOrDefault(tag, 0L)));
   }
 
   @Override
@@ -163,7 +187,9 @@ public final class JobMeters implements CoordinationListener {
         job.ifPresent(known -> known.ended(ended));
       }
       case JobEvent.Concluded concluded -> concluded(concluded);
+      case JobEvent.Deferred _ -> jobs.remove(event.job());
       case JobEvent.Resumed _,
+          JobEvent.Released _,
           JobEvent.OfferAnnounced _,
           JobEvent.StopRequested _,
           JobEvent.Narrowed _,

@@ -45,6 +45,8 @@ final class JobSpans {
           JobEvent.OfferAnnounced _,
           JobEvent.BidRefused _,
           JobEvent.StopRequested _,
+          JobEvent.Released _,
+          JobEvent.Deferred _,
           JobEvent.Narrowed _,
           JobEvent.ProgressReported _,
           JobEvent.Concluded _ -> {}

@@ -94,7 +94,15 @@ public final class JobTraces implements CoordinationListener, JobTracing {
     if (job != null && event instanceof JobEvent.Concluded over) {
       job.conclude(over);
       jobs.remove(over.job());
+    } else if (job != null && event instanceof JobEvent.Deferred) {
+      job.end(event.at());
+      jobs.remove(event.job());
     }
+  }
+
+  @Override
+  public void jobScheduled(JobEvent.Submitted entry) {
+    log.jobScheduled(entry);
   }
 
   @Override

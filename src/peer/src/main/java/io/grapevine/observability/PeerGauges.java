@@ -3,7 +3,6 @@ package io.grapevine.observability;
 import static io.grapevine.observability.GrapevineMeter.EVENTS_WAITING;
 import static io.grapevine.observability.GrapevineMeter.JOBS_ACTIVE;
 import static io.grapevine.observability.GrapevineMeter.JOBS_ACTIVE_LIMIT;
-import static io.grapevine.observability.GrapevineMeter.JOBS_WAITING;
 import static io.grapevine.observability.GrapevineMeter.LISTENER_FAILURES;
 import static io.grapevine.observability.GrapevineMeter.OUTCOMES_CONFLICTING;
 import static io.grapevine.observability.GrapevineMeter.OUTCOMES_DROPPED;
@@ -13,10 +12,8 @@ import static io.grapevine.observability.GrapevineMeter.WATCHES;
 import static io.grapevine.observability.GrapevineMeter.WORKER_RESERVED;
 import static io.grapevine.observability.GrapevineMeter.WORKER_RUNNING;
 import static io.grapevine.observability.GrapevineMeter.WORKER_SLOTS;
-import static io.grapevine.observability.GrapevineMeter.tag;
 
 import io.grapevine.coordination.monitoring.CoordinationSnapshot;
-import io.grapevine.job.Priority;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.function.Supplier;
@@ -34,10 +31,7 @@ public final class PeerGauges implements MeterBinder {
   public void bindTo(MeterRegistry registry) {
     gauge(registry, JOBS_ACTIVE, CoordinationSnapshot::activeJobs);
     gauge(registry, JOBS_ACTIVE_LIMIT, CoordinationSnapshot::activeJobsMax);
-    for (Priority priority : Priority.values()) {
-      JOBS_WAITING.gauge(
-          registry, () -> snapshots.get().waitingJobs().getOrDefault(priority, 0), tag(priority));
-    }
+    GrapevineMeter.JOBS_SCHEDULED.gauge(registry, () -> snapshots.get().scheduledJobs());
     gauge(registry, EVENTS_WAITING, CoordinationSnapshot::waitingEvents);
     OUTCOMES_KEPT.gauge(registry, () -> snapshots.get().ledger().entries());
     OUTCOMES_CONFLICTING.counts(registry, snapshots, source -> source.get().ledger().conflicting());

@@ -119,6 +119,8 @@ public final class TestPeer implements AutoCloseable {
         bounds.lease(),
         bounds.queue(),
         bounds.clients(),
+        bounds.scheduledMax(),
+        bounds.clientScheduledMax(),
         bounds.mailboxCapacity(),
         limit);
   }

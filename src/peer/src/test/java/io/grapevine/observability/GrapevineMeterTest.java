@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.monitoring.CoordinationSnapshot;
 import io.grapevine.job.Job;
-import io.grapevine.job.Priority;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.LedgerStats;
 import io.grapevine.libp2p.resources.ResourceLimits;
@@ -99,8 +98,7 @@ class GrapevineMeterTest {
     JobMeters meters = new JobMeters(registry, Peers.SELF, Set.of());
     service.journal().history(job.id()).forEach(meters::jobEvent);
     CoordinationSnapshot snapshot =
-        new CoordinationSnapshot(
-            1, 2, Map.of(Priority.LOW, 11), 3, 4, 5, 6, 7, new LedgerStats(8, 12, 13), 9, 10);
+        new CoordinationSnapshot(1, 2, 11, 3, 4, 5, 6, 7, new LedgerStats(8, 12, 13), 9, 10);
     PeerGauges gauges = new PeerGauges(() -> snapshot);
     HostGauges.of(() -> new ResourceSnapshot(1, 2, 3, 4, 5, 6, 7, 8), ResourceLimits.DEFAULT)
         .bindTo(registry);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.monitoring.CoordinationSnapshot;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.JobId;
-import io.grapevine.job.Priority;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.selection.ReservationId;
@@ -20,7 +19,6 @@ import io.grapevine.worker.WorkerReport;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -160,8 +158,7 @@ class OtherMetersTest {
 
   private static PeerGauges gauges() {
     CoordinationSnapshot snapshot =
-        new CoordinationSnapshot(
-            1, 2, Map.of(Priority.LOW, 11), 3, 4, 5, 6, 7, new LedgerStats(8, 12, 13), 9, 10);
+        new CoordinationSnapshot(1, 2, 11, 3, 4, 5, 6, 7, new LedgerStats(8, 12, 13), 9, 10);
     return new PeerGauges(() -> snapshot);
   }
 

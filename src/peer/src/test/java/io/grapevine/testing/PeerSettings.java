@@ -25,6 +25,8 @@ public final class PeerSettings {
         Duration.ofSeconds(5),
         Settings.queue(),
         Settings.clients(),
+        5_000_000,
+        2_000_000,
         10_000,
         Duration.ofSeconds(20));
   }

@@ -34,7 +34,7 @@ public record Job(
         event.spec(),
         event.requester(),
         event.at(),
-        JobStatus.QUEUED,
+        event.spec().options().isScheduled() ? JobStatus.SCHEDULED : JobStatus.QUEUED,
         List.of(),
         List.of(),
         null,
@@ -88,6 +88,10 @@ public record Job(
       case JobEvent.Submitted submitted -> submitted(submitted);
       case JobEvent.Resumed(var _, var _, PeerId next) ->
           new Job(spec, next, submittedAt, status, refusals, attempts, outcome, finishedAt);
+      case JobEvent.Released(var _, var _, PeerId next) ->
+          new Job(
+              spec, next, submittedAt, JobStatus.QUEUED, refusals, attempts, outcome, finishedAt);
+      case JobEvent.Deferred _ -> with(JobStatus.SCHEDULED, attempts);
       case JobEvent.OfferAnnounced offer ->
           offer.recipients() > 0 ? with(JobStatus.SOLICITING, attempts) : this;
       case JobEvent.BidRefused refused -> {

@@ -9,6 +9,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,8 +42,22 @@ public sealed interface JobEvent {
     return changed;
   }
 
+  /** When the job first became due, and so its timeout began; empty if it has not yet. */
+  static Optional<Instant> firstDueAt(List<JobEvent> history) {
+    Submitted first = submission(history);
+    return first.spec().options().isScheduled()
+        ? history.stream().filter(Released.class::isInstance).map(JobEvent::at).findFirst()
+        : Optional.of(first.at());
+  }
+
   /** The job was accepted. */
   record Submitted(JobId job, Instant at, JobSpec spec, PeerId requester) implements JobEvent {}
+
+  /** A scheduled job has become due, and this requester runs it. */
+  record Released(JobId job, Instant at, PeerId requester) implements JobEvent {}
+
+  /** The job returns to the store for its backoff, and is due again at {@code until}. */
+  record Deferred(JobId job, Instant at, Instant until) implements JobEvent {}
 
   /** A requester resumed the job, after a restart or in place of a dead requester. */
   record Resumed(JobId job, Instant at, PeerId requester) implements JobEvent {}

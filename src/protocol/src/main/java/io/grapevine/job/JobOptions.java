@@ -4,6 +4,7 @@ import io.grapevine.job.selection.Requirements;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -16,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * What a client chooses for a job besides its type and payload. The value is read once and carried
  * whole, from the request to the journal.
  *
- * @param timeout for the whole job, from submission to outcome; absent in a request for the default
- *     of the requester
+ * @param timeout for the whole job, from when it first becomes due to its outcome; absent in a
+ *     request for the default of the requester
  * @param labels the client's own names and values, for lists; in the order of the names
  * @param maxAttempts how many workers may be tried; absent in a request for the default of the
  *     requester
@@ -30,6 +31,12 @@ import org.jspecify.annotations.Nullable;
  * @param headStarts of the workers that are warm for this job; absent for none
  * @param readers clients that may use the job besides its submitter; absent for none
  * @param callback the URL that is notified when the job has ended; absent for none
+ * @param runAt the job starts no earlier; absent for now
+ * @param delay the same, counted from the submission. The requester turns it into {@code runAt}
+ * @param backoff the pauses between attempts; absent for short ones, and none before a fail-over
+ * @param concurrency absent for no limit
+ * @param after jobs and batches that must succeed before this one starts; absent for none
+ * @param retryOf the finished job that this one repeats. Only the requester sets it
  */
 public record JobOptions(
     @Nullable Duration timeout,
@@ -43,7 +50,16 @@ public record JobOptions(
     Set<PeerId> workers,
     @Nullable List<HeadStart> headStarts,
     @Nullable List<Client> readers,
-    @Nullable String callback) {
+    @Nullable String callback,
+    @Nullable Instant runAt,
+    @Nullable Duration delay,
+    @Nullable BackoffPolicy backoff,
+    @Nullable Concurrency concurrency,
+    @Nullable List<JobId> after,
+    @Nullable JobId retryOf) {
+  /** Most jobs that one job can wait for. */
+  public static final int PREDECESSORS_MAX = 100;
+
   /** Most workers that can be named. */
   public static final int WORKERS_MAX = 64;
 
@@ -69,6 +85,12 @@ public record JobOptions(
     workers = workers.isEmpty() ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(workers));
     headStarts = headStarts == null || headStarts.isEmpty() ? null : List.copyOf(headStarts);
     readers = readers == null || readers.isEmpty() ? null : readers.stream().distinct().toList();
+    after = after == null || after.isEmpty() ? null : after.stream().distinct().toList();
+  }
+
+  /** Whether the job begins as {@link JobStatus#SCHEDULED}, since it may have to wait. */
+  public boolean isScheduled() {
+    return runAt != null || delay != null || concurrency != null || after != null;
   }
 
   /** Whether this worker may have the job. */
@@ -106,7 +128,13 @@ public record JobOptions(
         .workers(workers)
         .headStarts(headStarts)
         .readers(readers)
-        .callback(callback);
+        .callback(callback)
+        .runAt(runAt)
+        .delay(delay)
+        .backoff(backoff)
+        .concurrency(concurrency)
+        .after(after)
+        .retryOf(retryOf);
   }
 
   /** Sets options by name, so that a caller names only those that it cares about. */
@@ -123,6 +151,13 @@ public record JobOptions(
     private @Nullable List<HeadStart> headStarts;
     private @Nullable List<Client> readers;
     private @Nullable String callback;
+
+    private @Nullable Instant runAt;
+    private @Nullable Duration delay;
+    private @Nullable BackoffPolicy backoff;
+    private @Nullable Concurrency concurrency;
+    private @Nullable List<JobId> after;
+    private @Nullable JobId retryOf;
 
     private Builder() {}
 
@@ -186,6 +221,36 @@ public record JobOptions(
       return this;
     }
 
+    public Builder runAt(@Nullable Instant runAt) {
+      this.runAt = runAt;
+      return this;
+    }
+
+    public Builder delay(@Nullable Duration delay) {
+      this.delay = delay;
+      return this;
+    }
+
+    public Builder backoff(@Nullable BackoffPolicy backoff) {
+      this.backoff = backoff;
+      return this;
+    }
+
+    public Builder concurrency(@Nullable Concurrency concurrency) {
+      this.concurrency = concurrency;
+      return this;
+    }
+
+    public Builder after(@Nullable List<JobId> after) {
+      this.after = after;
+      return this;
+    }
+
+    public Builder retryOf(@Nullable JobId retryOf) {
+      this.retryOf = retryOf;
+      return this;
+    }
+
     /** The options; throws as their constructor does. */
     public JobOptions build() {
       return new JobOptions(
@@ -200,7 +265,13 @@ public record JobOptions(
           workers,
           headStarts,
           readers,
-          callback);
+          callback,
+          runAt,
+          delay,
+          backoff,
+          concurrency,
+          after,
+          retryOf);
     }
   }
 }

@@ -32,7 +32,7 @@ public record JobSpec(
     }
   }
 
-  /** The time from submission to outcome. */
+  /** The time from when the job first becomes due to its outcome. */
   public Duration timeout() {
     return Objects.requireNonNull(options.timeout());
   }

@@ -2,6 +2,11 @@ package io.grapevine.job;
 
 /** The status of a job. */
 public enum JobStatus {
+  /**
+   * The job is not due yet, and is only in the store. It waits for its time, the end of a backoff,
+   * its concurrency key, or another job.
+   */
+  SCHEDULED,
   /** The job waits for a slot, behind others of its kind or after a failed attempt. */
   QUEUED,
   /** The job is the first of its kind in the queue, and an offer for it is out. */
@@ -24,8 +29,13 @@ public enum JobStatus {
   /** Whether the job is over. */
   public boolean isFinal() {
     return switch (this) {
-      case QUEUED, SOLICITING, DIALING, RUNNING -> false;
+      case SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING -> false;
       case SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED -> true;
     };
+  }
+
+  /** Whether the job has ended without success, so that it can be retried. */
+  public boolean isDead() {
+    return isFinal() && this != SUCCEEDED;
   }
 }

@@ -11,9 +11,20 @@ import org.jspecify.annotations.Nullable;
  * @param workers that the job waits for, the soonest first
  * @param refusals of workers that know the work type and cannot do the job
  * @param waiting number of waiting jobs of this kind, this one included
+ * @param pausedFor how much longer a limit stops all jobs of this kind; absent if none does
  */
 public record WaitReason(
-    Cause cause, List<AwaitedWorker> workers, List<Refusal> refusals, int waiting) {
+    Cause cause,
+    List<AwaitedWorker> workers,
+    List<Refusal> refusals,
+    int waiting,
+    @Nullable Duration pausedFor) {
+
+  /** A reason without a pause. */
+  public WaitReason(Cause cause, List<AwaitedWorker> workers, List<Refusal> refusals, int waiting) {
+    this(cause, workers, refusals, waiting, null);
+  }
+
   /**
    * A worker that may get the job.
    *

@@ -3,6 +3,7 @@ package io.grapevine.scheduler;
 import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 
+import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -122,18 +123,20 @@ final class ActiveBatch extends ActiveJob {
   /**
    * A batch that waits for {@link #start} or {@link #resume}.
    *
+   * @param dueAt when its time began
    * @param cancelShare cancels a share, after the current step
    */
   ActiveBatch(
-      JobEvent.Submitted entry,
+      JobSpec batch,
+      Instant dueAt,
       BatchPlan plan,
       SchedulerConfig config,
       Dispatcher dispatcher,
       Effects effects,
       Consumer<SchedulerEvent.CancelRequested> cancelShare,
       Runnable finished) {
-    super(entry.spec(), dispatcher, effects, finished);
-    this.deadline = entry.at().plus(spec.timeout());
+    super(batch, dispatcher, effects, finished);
+    this.deadline = dueAt.plus(spec.timeout());
     this.plan = plan;
     this.self = config.self();
     this.isLongRunning = config.isLongRunning(spec);
@@ -257,7 +260,12 @@ final class ActiveBatch extends ActiveJob {
                     limit == null || items.size() == 1 ? limit : limit.plus(ShareFormat.SLICE))
                 .maxAttempts(isLongRunning ? tally.attemptsLeft(items.getFirst().number()) : 1)
                 .workers(isPinned(shareId) ? Set.of(worker) : spec.options().workers())
-                .callback(null) // Only the end of the whole batch is reported.
+                // These options apply to the batch as a whole.
+                .callback(null)
+                .runAt(null)
+                .backoff(null)
+                .concurrency(null)
+                .after(null)
                 .build(),
             spec.id(),
             spec.client());
@@ -447,7 +455,7 @@ final class ActiveBatch extends ActiveJob {
     effects.add(new SchedulerEffect.BatchProgressed(spec.id(), progress()));
   }
 
-  private BatchProgress progress() {
+  BatchProgress progress() {
     int running = open.values().stream().mapToInt(List::size).sum();
     return new BatchProgress(
         tally.items(),
@@ -522,7 +530,9 @@ final class ActiveBatch extends ActiveJob {
             result.failure() == null || line != null
                 ? RetryPause.after(item.attempt(), timeLeft)
                 : Duration.ZERO;
-        queue.giveBack(item, result.endedAt().plus(max(asked, usual)));
+        BackoffPolicy chosen = spec.options().backoff();
+        Duration pause = chosen == null ? usual : chosen.after(item.attempt(), result.share());
+        queue.giveBack(item, result.endedAt().plus(max(asked, pause)));
         if (isLongRunning) {
           // A share has the attempts of its first item, so all its items must have as many.
           tally.keepAlone(item.number());

@@ -5,6 +5,7 @@ import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
@@ -77,7 +78,7 @@ final class JobAttempts extends ActiveJob {
   private final AttemptBudget attempts;
   private final FailureDetector detector;
   private final OutcomeFactory outcomes;
-  private final RetryBackoff backoff = new RetryBackoff();
+  private final RetryBackoff backoff;
 
   private Instant deadline;
 
@@ -101,6 +102,11 @@ final class JobAttempts extends ActiveJob {
   /** Whether the offers for this job reached a peer; absent before the first. */
   private @Nullable Boolean isOffered;
 
+  /**
+   * The number of starts after which the job has had the client's {@link BackoffPolicy} already.
+   */
+  private int startsBeforeBackoff;
+
   /** Whether output has left for the client of a live job. */
   private boolean hasOutput;
 
@@ -112,11 +118,11 @@ final class JobAttempts extends ActiveJob {
   /**
    * A job without attempts.
    *
-   * @param submittedAt when its time began
+   * @param dueAt when its time began
    */
   JobAttempts(
       JobSpec spec,
-      Instant submittedAt,
+      Instant dueAt,
       SchedulerConfig config,
       Dispatcher dispatcher,
       Effects effects,
@@ -127,7 +133,8 @@ final class JobAttempts extends ActiveJob {
     this.isLongRunning = config.isLongRunning(spec);
     this.attempts = new AttemptBudget(spec.maxAttempts());
     this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
-    this.deadline = submittedAt.plus(spec.timeout());
+    this.deadline = dueAt.plus(spec.timeout());
+    this.backoff = new RetryBackoff(spec.options().backoff() != null);
     this.detector =
         new FailureDetector(spec, config, attempts, pool, outbox, effects::now, () -> deadline);
     this.mayRunTwice = mayRunTwice(spec);
@@ -604,7 +611,7 @@ final class JobAttempts extends ActiveJob {
     attempt.slotFor = event.slotFor();
     if (isLimit) {
       if (failure.code() == FailureCode.THROTTLED) {
-        pool.throttle().refused(attempt, 0, failure, now());
+        pool.throttle().refused(spec, attempt, 0, failure, now());
       }
       // The work did not begin, so even an at-most-once job may wait again.
       failOver(attempt, AttemptEnd.NOT_BEGUN, failure.detail(), false);
@@ -648,7 +655,8 @@ final class JobAttempts extends ActiveJob {
       ItemResult.throttling(event.result())
           .ifPresent(
               met ->
-                  pool.throttle().refused(attempt, ItemResult.begun(event.result()), met, now()));
+                  pool.throttle()
+                      .refused(spec, attempt, ItemResult.begun(event.result()), met, now()));
     }
     boolean hasForgotten =
         isLongRunning && attempt.reconnects > 0 && items.areLinesMissingIn(event.result());
@@ -730,10 +738,24 @@ final class JobAttempts extends ActiveJob {
       end(outcomes.expired(attempts.last()), null);
     } else if (attempts.isUsedUp() || (isPinned && attempts.starts() == 0)) {
       end(outcomes.usedUp(), null);
+    } else if (spec.options().backoff() != null && attempts.starts() > startsBeforeBackoff) {
+      defer(spec.options().backoff());
     } else if (backoff.isPausing(now()) && !retryAt.isBefore(deadline)) {
       endTooLate(retryAt);
     } else if (narrowForRestart() && !retryAt.isBefore(deadline)) {
       lastChance = now().plus(LAST_CHANCE);
+    }
+  }
+
+  /** Leaves the job to the store, where a pause of hours costs no memory. */
+  private void defer(BackoffPolicy pauses) {
+    Duration asked =
+        attempts.last().map(last -> last.failure).map(Failure::retryAfter).orElse(Duration.ZERO);
+    Instant until = now().plus(max(pauses.after(attempts.starts(), spec.id()), asked));
+    if (until.isBefore(deadline)) {
+      outbox.defer(until);
+    } else {
+      endTooLate(until);
     }
   }
 
@@ -796,14 +818,14 @@ final class JobAttempts extends ActiveJob {
    */
   @Override
   void resume(List<JobEvent> history) {
-    // A clock that was set back gives the job no more time.
-    deadline = min(history.getFirst().at(), now()).plus(spec.timeout());
     List<Attempt> ofOthers = new ArrayList<>();
     PeerId requester = JobEvent.submission(history).requester();
     Optional<Attempt> endedLast = Optional.empty();
     for (JobEvent event : history) {
       switch (event) {
         case JobEvent.Resumed resumed -> requester = resumed.requester();
+        case JobEvent.Released released -> requester = released.requester();
+        case JobEvent.Deferred _ -> startsBeforeBackoff = attempts.starts();
         case JobEvent.Awarded award -> {
           Attempt attempt =
               new Attempt(
@@ -827,7 +849,9 @@ final class JobAttempts extends ActiveJob {
         default -> {}
       }
     }
-    outbox.record(new JobEvent.Resumed(spec.id(), now(), config.self()));
+    if (!(history.getLast() instanceof JobEvent.Released && requester.equals(config.self()))) {
+      outbox.record(new JobEvent.Resumed(spec.id(), now(), config.self()));
+    }
     for (Attempt past : attempts.all()) {
       if (past.end == AttemptEnd.WORK_FAILED && past.failure != null && !isRetried(past.failure)) {
         failForGood(past, past.failure);

@@ -8,6 +8,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.StopSignal;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
@@ -166,6 +167,15 @@ final class Outbox {
     }
   }
 
+  /** Ends the job's stay in this scheduler until its backoff is over; comes once, as an outcome. */
+  void defer(Instant until) {
+    if (!isWithdrawn) {
+      barrier = write(new JobEvent.Deferred(spec.id(), effects.now(), until), null);
+      inOrder(finished);
+    }
+  }
+
+  /** Whether the job has an outcome or is deferred, so that nothing more happens to it here. */
   boolean isConcluded() {
     return barrier > 0;
   }

@@ -25,6 +25,9 @@ import java.util.stream.Collectors;
  * the one before. The first failure may be the worker's own problem, so only that worker pauses,
  * and another one takes over at once. After failures at two workers the problem is likely outside
  * of them, and all workers pause.
+ *
+ * <p>A job whose client has chosen a {@link io.grapevine.job.BackoffPolicy} pauses by that instead.
+ * For such a job, this class only keeps the pauses that single workers have asked for.
  */
 final class RetryBackoff {
   /** The end of the pause of a worker that cannot do the job. */
@@ -41,10 +44,15 @@ final class RetryBackoff {
   /** Workers whose failure was not about something that only they could not reach. */
   private final Set<PeerId> broken = new LinkedHashSet<>();
 
+  private final boolean hasOwnBackoff;
   private int failures;
   private int declines;
   private Instant commonEnd = Instant.MIN;
   private Instant limitedSince = Instant.MAX;
+
+  RetryBackoff(boolean hasOwnBackoff) {
+    this.hasOwnBackoff = hasOwnBackoff;
+  }
 
   /** The work failed at a worker. */
   void failed(PeerId worker, Failure failure, Instant now, Duration timeLeft) {
@@ -52,7 +60,7 @@ final class RetryBackoff {
       limited(worker, failure, now, timeLeft);
       return;
     }
-    Duration pause = RetryPause.after(++failures, timeLeft);
+    Duration pause = hasOwnBackoff ? Duration.ZERO : RetryPause.after(++failures, timeLeft);
     Duration requested = failure.retryAfter();
     Instant end = now.plus(requested == null ? pause : max(pause, requested));
     ends.put(worker, failure.rulesOutWorker() ? NEVER : end);

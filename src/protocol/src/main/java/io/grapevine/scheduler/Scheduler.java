@@ -1,9 +1,13 @@
 package io.grapevine.scheduler;
 
+import static org.awaitility.Awaitility.await;
+import static io.grapevine.limits.Comparables.min;
+
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Refusal;
@@ -24,6 +28,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -32,6 +37,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -69,6 +75,10 @@ import org.jspecify.annotations.Nullable;
  * a shared store expires, the affected jobs are dropped from memory while their workers continue.
  * {@link JobRecovery} reads their histories again later, and they resume exactly as after a
  * restart. An exception in the state machine of one job fails that job and no other.
+ *
+ * <p>Only jobs that are due are here. A {@linkplain io.grapevine.job.JobStatus#SCHEDULED scheduled}
+ * job is in the store alone, which passes it in when it is due, in the same way as after a restart.
+ * A job with a backoff returns there between its attempts.
  *
  * <p>Not thread-safe: one thread makes all calls.
  */
@@ -165,7 +175,8 @@ public final class Scheduler {
       case SchedulerEvent.RefusalReceived(var refusal) -> dispatcher.refusalReceived(refusal, now);
       case SchedulerEvent.Disconnected(var peer) -> dispatcher.disconnected(peer);
       case CancelRequested request -> cancel(request);
-      case SchedulerEvent.Recovered(var history) -> recovered(history);
+      case SchedulerEvent.Recovered(var history, var cancellation) ->
+          recovered(history, cancellation);
       case SchedulerEvent.HistoriesRead(var _, var histories) -> recover(histories);
       case SchedulerEvent.ReadFailed(SchedulerEffect.ReadShares request) ->
           stepBatch(request.batch(), batch -> batch.readFailed(request));
@@ -197,6 +208,18 @@ public final class Scheduler {
     return new SchedulerLoad(queue.active(), queue.waiting(), queue.size(), effects.unwritten());
   }
 
+  /** The number of jobs and of items of batches that wait for a worker, by their types. */
+  public Map<WorkType, Long> waitingByType() {
+    Map<WorkType, Long> waiting = new TreeMap<>();
+    for (ActiveJob job : jobs.values()) {
+      if (!job.isOver() && !job.hasWorker()) {
+        long count = job instanceof ActiveBatch batch ? batch.progress().queued() : 1;
+        waiting.merge(job.spec.type(), count, Long::sum);
+      }
+    }
+    return waiting;
+  }
+
   /**
    * What a job or the rest of a batch waits for; empty if it has a worker, or is not an unfinished
    * job here.
@@ -213,7 +236,14 @@ public final class Scheduler {
             .orElseGet(() -> fairQueue.has(id) ? dispatcher.limits(job.spec, now) : List.of());
     if (!limits.isEmpty()) {
       int waiting = fairQueue.size(Kind.of(job.spec));
-      return Optional.of(new WaitReason(WaitReason.Cause.THROTTLED, List.of(), limits, waiting));
+      Instant pauseEnd = dispatcher.pool(Kind.of(job.spec)).throttle().pausedUntil();
+      return Optional.of(
+          new WaitReason(
+              WaitReason.Cause.THROTTLED,
+              List.of(),
+              limits,
+              waiting,
+              pauseEnd.isAfter(now) ? Duration.between(now, pauseEnd) : null));
     }
     return job.spec.isBatch() && !fairQueue.has(id)
         ? Optional.empty()
@@ -272,19 +302,23 @@ public final class Scheduler {
     // A job that is awarded while its submission is being written saves the time of a commit. A
     // client may ask for the results of a batch as soon as it is written.
     if (entry.spec().isBatch() || (config.durable() && recovery.isEmpty())) {
-      await(add(entry));
+      await(add(entry, entry.at()));
     }
     admissions.put(entry.job(), new Admission(entry, effects.write(entry, null)));
   }
 
-  private ActiveJob add(JobEvent.Submitted entry) {
+  /**
+   * @param dueAt when its timeout began
+   */
+  private ActiveJob add(JobEvent.Submitted entry, Instant dueAt) {
     JobSpec spec = entry.spec();
     if (!spec.isBatch()) {
-      return addJob(spec, entry.at());
+      return addJob(spec, dueAt);
     }
     ActiveBatch batch =
         new ActiveBatch(
-            entry,
+            spec,
+            dueAt,
             plans.apply(spec),
             config,
             dispatcher,
@@ -295,9 +329,9 @@ public final class Scheduler {
     return batch;
   }
 
-  private JobAttempts addJob(JobSpec spec, Instant submittedAt) {
+  private JobAttempts addJob(JobSpec spec, Instant dueAt) {
     JobAttempts job =
-        new JobAttempts(spec, submittedAt, config, dispatcher, effects, () -> concluded(spec));
+        new JobAttempts(spec, dueAt, config, dispatcher, effects, () -> concluded(spec));
     job.onNarrowed(() -> stepBatch(spec.batch(), batch -> batch.readShare(spec.id())));
     jobs.put(spec.id(), job);
     return job;
@@ -343,7 +377,7 @@ public final class Scheduler {
       return;
     }
     if (!jobs.containsKey(id)) {
-      add(entry);
+      add(entry, entry.at());
       step(id, ActiveJob.class, "its admission", this::cancelAgain);
     }
     stepBatch(entry.spec().batch(), batch -> batch.admitted(id));
@@ -549,7 +583,7 @@ public final class Scheduler {
     deadlines.set(id, Optional.empty());
   }
 
-  /** The outcome of a job is durable. */
+  /** The outcome of a job is durable, or the job has returned to the store for its backoff. */
   private void concluded(JobSpec spec) {
     cancellations.remove(spec.id());
     finish(spec);
@@ -560,6 +594,7 @@ public final class Scheduler {
    * result.
    */
   private void finish(JobSpec spec) {
+    dispatcher.pool(Kind.of(spec)).throttle().left(spec.id(), effects.now());
     remove(spec.id());
     leaveQueue(spec.id());
     stepBatch(spec.batch(), batch -> batch.readShare(spec.id()));
@@ -616,9 +651,12 @@ public final class Scheduler {
     return history.getLast() instanceof JobEvent.Concluded;
   }
 
-  /** Continues a job after a start or a take-over, unless it is active already. */
-  private void recovered(List<JobEvent> history) {
+  /** Continues a job after a start, a take-over or its release, unless it is active already. */
+  private void recovered(List<JobEvent> history, @Nullable CancelRequested cancellation) {
     JobId id = history.getFirst().job();
+    if (cancellation != null) {
+      cancellations.merge(id, cancellation, Scheduler::stronger);
+    }
     if (queue.has(id)) {
       return;
     }
@@ -643,11 +681,20 @@ public final class Scheduler {
       return;
     }
     ActiveJob resumed;
+    List<JobEvent> whole = new ArrayList<>(history);
     try {
       JobEvent.Submitted entry = JobEvent.submission(history);
       queue.resume(entry.spec());
-      effects.add(new SchedulerEffect.Resumed(history));
-      resumed = add(entry);
+      boolean isReleased = Job.of(history).status() == JobStatus.SCHEDULED;
+      if (isReleased) {
+        whole.add(new JobEvent.Released(id, effects.now(), config.self()));
+      }
+      effects.add(new SchedulerEffect.Resumed(whole));
+      // A clock that was set back gives the job no more time.
+      resumed = add(entry, min(JobEvent.firstDueAt(whole).orElseThrow(), effects.now()));
+      if (isReleased) {
+        resumed.outbox.record(whole.getLast());
+      }
     } catch (RuntimeException defect) {
       abort(id, "its recovery", defect);
       return;
@@ -657,7 +704,7 @@ public final class Scheduler {
         ActiveJob.class,
         "its recovery",
         job -> {
-          job.resume(history);
+          job.resume(whole);
           cancelAgain(job);
         });
     if (resumed.hasWorker()) {

@@ -75,8 +75,18 @@ public sealed interface SchedulerEvent {
     }
   }
 
-  /** The journal has an unfinished job of this requester, after a start or a take-over. */
-  record Recovered(List<JobEvent> history) implements SchedulerEvent {}
+  /**
+   * The journal has an unfinished job for this requester: after a start or a take-over, or because
+   * a scheduled job has become due.
+   *
+   * @param cancellation applies before the job can get a worker; absent if none is stored
+   */
+  record Recovered(List<JobEvent> history, @Nullable CancelRequested cancellation)
+      implements SchedulerEvent {
+    public Recovered(List<JobEvent> history) {
+      this(history, null);
+    }
+  }
 
   /**
    * The answer to {@link SchedulerEffect.ReadHistories}.

@@ -4,6 +4,8 @@ import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.Failure;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.libp2p.peer.PeerId;
@@ -11,14 +13,19 @@ import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.Pace;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Holds back the awards of one kind of job while workers report a limit. Workers may be behind one
  * key or address, so those that reported one lately keep one {@link Pace} together, and take turns.
  * The others are free: they may have no such limit, and a worker that lies cannot stop them.
+ *
+ * <p>A pause lasts only as long as a job that was refused still waits. So cancelling the job that
+ * got {@code Retry-After: 7200} lets the others of its kind try again.
  */
 final class Throttle {
   /** A worker keeps the common pace for this time after the pause that it asked for itself. */
@@ -28,6 +35,10 @@ final class Throttle {
   private static final Duration BURST = Duration.ofMillis(100);
 
   private final Map<PeerId, Report> reports = new BoundedMap<>(WorkerRegistry.WORKERS_MAX);
+
+  /** The unfinished jobs and batches that a limit has refused. */
+  private final Set<JobId> refused = new HashSet<>();
+
   private Pace<Attempt> pace = new Pace<>(Duration.ZERO);
 
   /**
@@ -54,12 +65,26 @@ final class Throttle {
   }
 
   /** A limit has stopped an attempt after so many of its items. */
-  void refused(Attempt attempt, int done, Failure failure, Instant now) {
+  void refused(JobSpec job, Attempt attempt, int done, Failure failure, Instant now) {
+    refused.add(Objects.requireNonNullElse(job.batch(), job.id()));
     Duration asked = failure.retryAfter();
     Instant until = now.plus(LIMITED).plus(Objects.requireNonNullElse(asked, Duration.ZERO));
     reports.put(attempt.worker, new Report(until, failure.detail(), now));
     // A long pause holds for the others only as long as their own reports do.
     pace.refused(attempt, done, asked, other -> isLimited(other.worker, now), now);
+  }
+
+  /** A job or batch no longer waits here. */
+  void left(JobId job, Instant now) {
+    if (refused.remove(job) && refused.isEmpty() && now.isBefore(pausedUntil())) {
+      reports.clear();
+      pace = new Pace<>(Duration.ZERO);
+    }
+  }
+
+  /** The end of the latest pause; in the past if there is none. */
+  Instant pausedUntil() {
+    return pace.pausedUntil();
   }
 
   private boolean isLimited(PeerId worker, Instant now) {

@@ -339,7 +339,8 @@ class ActiveBatchTest {
     effects.begin(START);
     SchedulerConfig config = Settings.scheduler(peer(100));
     return new ActiveBatch(
-        new JobEvent.Submitted(BATCH, START, batch, peer(100)),
+        batch,
+        START,
         plan,
         config,
         JobFixture.dispatcher(config, new JobQueue(config.queue()), effects),

@@ -19,7 +19,7 @@ import org.springframework.util.unit.DataSize;
 /**
  * Limits for the jobs of clients, and how many outcomes are kept.
  *
- * @param defaultTimeout timeout of a job without one
+ * @param defaultTimeout timeout of a job without one, to which its backoff pauses are added
  * @param maxTimeout longest timeout of a job
  * @param maxAttempts largest maxAttempts of a job
  * @param allowedWorkers the only peer ids that may work for this peer; empty means all
@@ -32,15 +32,17 @@ import org.springframework.util.unit.DataSize;
  * @param clientOpenMax unfinished jobs of one client; further ones get a 429
  * @param clientRate jobs per second of one client, twice as many after a pause; further ones get a
  *     429
+ * @param scheduledMax jobs in the store that are not due yet; further ones get a 503
+ * @param clientScheduledMax such jobs of one client; further ones get a 429
  * @param outcomesKept outcomes in the ledger, at most 10 000 in memory; the oldest are removed
  *     first
  * @param drainLimit longest wait for running work when the peer stops
  */
 @ConfigurationProperties("grapevine.jobs")
 public record JobProperties(
-    @DurationMin(millis = 1) @DefaultValue("1m") Duration defaultTimeout,
+    @DurationMin(millis = 1) @DefaultValue("1d") Duration defaultTimeout,
     @DefaultValue("365d") Duration maxTimeout,
-    @Min(1) @DefaultValue("10") int maxAttempts,
+    @Min(1) @DefaultValue("25") int maxAttempts,
     @DefaultValue Set<PeerId> allowedWorkers,
     @DefaultValue("soonest") SelectionPolicy policy,
     @DurationMin(millis = 100) @DefaultValue("5s") Duration lease,
@@ -49,6 +51,8 @@ public record JobProperties(
     @PositiveOrZero @DefaultValue("16MB") DataSize queueSizeMax,
     @Min(1) @DefaultValue("10000") int clientOpenMax,
     @Min(1) @Max(1_000_000) @DefaultValue("10000") int clientRate,
+    @Min(0) @DefaultValue("5000000") long scheduledMax,
+    @Min(0) @DefaultValue("2000000") long clientScheduledMax,
     @Min(1) @DefaultValue("200000") int outcomesKept,
     @DurationMin @DefaultValue("20s") Duration drainLimit) {
   /** Longest time to reach a worker and get its answer to an award. */
@@ -79,6 +83,8 @@ public record JobProperties(
         new JobQueueLimits(
             requests ? activeMax : 0, ACTIVE_BYTES_MAX, queueMax, queueSizeMax.toBytes()),
         new ClientLimits(clientOpenMax, clientRate, 2 * clientRate, CLIENTS_MAX),
+        scheduledMax,
+        clientScheduledMax,
         MAILBOX_CAPACITY,
         drainLimit);
   }

@@ -5,6 +5,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.message.SharedPace;
 import io.grapevine.ledger.OutcomeLedger;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param network the libp2p stack; programs can register further protocols and topics
  * @param coordination answers clients
+ * @param schedules make jobs by the clock
  * @param http connects to the HTTP API of other peers
  * @param pace that all workers keep together
  * @param files moves trees of files between peers
@@ -35,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 public record Peer(
     PeerNetwork network,
     PeerCoordination coordination,
+    Schedules schedules,
     PeerHttp http,
     SharedPace pace,
     FileExchange files,
@@ -65,6 +68,7 @@ public record Peer(
   /** Waits for running work, up to {@code grapevine.jobs.drain-limit}, and stops the peer. */
   @Override
   public void close() {
+    schedules.close();
     coordination.close();
     if (callbacks != null) {
       callbacks.close();

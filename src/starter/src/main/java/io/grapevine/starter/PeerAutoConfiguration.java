@@ -12,9 +12,10 @@ import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.doctor.BootstrapCheck;
-import io.grapevine.doctor.EndpointCheck;
 import io.grapevine.doctor.EndpointCheck.Server;
+import io.grapevine.doctor.EndpointCheck;
 import io.grapevine.doctor.FailedJoin;
 import io.grapevine.doctor.MachineCheck;
 import io.grapevine.doctor.NetworkCheck;
@@ -174,6 +175,11 @@ public class PeerAutoConfiguration {
   @Bean(destroyMethod = "")
   OutcomeLedger grapevineOutcomeLedger(Peer peer) {
     return peer.ledger();
+  }
+
+  @Bean(destroyMethod = "")
+  Schedules grapevineSchedules(Peer peer) {
+    return peer.schedules();
   }
 
   @Bean

@@ -12,6 +12,7 @@ import io.grapevine.coordination.machine.Spool;
 import io.grapevine.coordination.peer.JobFiles;
 import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.doctor.Checkups;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
@@ -205,6 +206,10 @@ final class PeerFactory {
                 new JobFiles(identity.peerId(), files, catalog, store.jobsKept().keptFor()),
                 Objects.requireNonNullElse(sender, CallbackAdmission.NONE)));
     spool.addPeer(coordination::usesSpoolFor);
+    Schedules schedules = new Schedules(journal.schedules(), coordination, InstantSource.system());
+    if (roles.contains(Role.REQUESTER)) {
+      schedules.start();
+    }
     LedgerSync ledgerSync =
         LedgerSync.start(peers, ledger, new MonotonicClock(), observers.network());
     if (host instanceof Host own) {
@@ -217,6 +222,7 @@ final class PeerFactory {
     return new Peer(
         peers,
         coordination,
+        schedules,
         exchange.http(!network.open()),
         exchange.pace(coordination::workers),
         files,

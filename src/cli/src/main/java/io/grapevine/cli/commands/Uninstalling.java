@@ -25,7 +25,7 @@ import tools.jackson.databind.JsonNode;
  */
 record Uninstalling(Terminal terminal, PeerCommands commands) {
   private static final List<String> UNFINISHED =
-      List.of("QUEUED", "SOLICITING", "DIALING", "RUNNING");
+      List.of("SCHEDULED", "QUEUED", "SOLICITING", "DIALING", "RUNNING");
 
   /** What a peer makes in its {@code data/}, by relative path. That of a folder ends with "/". */
   private static final Pattern OWN_PATHS =

@@ -105,6 +105,8 @@ public final class EventCodec {
         .addMixIn(JobEvent.class, Tagged.class)
         .registerSubtypes(
             new NamedType(JobEvent.Submitted.class, "SUBMITTED"),
+            new NamedType(JobEvent.Released.class, "RELEASED"),
+            new NamedType(JobEvent.Deferred.class, "DEFERRED"),
             new NamedType(JobEvent.Resumed.class, "RESUMED"),
             new NamedType(JobEvent.OfferAnnounced.class, "OFFER_ANNOUNCED"),
             new NamedType(JobEvent.BidRefused.class, "BID_REFUSED"),

@@ -3,6 +3,7 @@ package io.grapevine.coordination.journal;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.ScheduledJobs;
 import io.grapevine.coordination.SharedStore;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.CallbackStatus;
@@ -10,6 +11,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.List;
@@ -117,6 +119,21 @@ public final class LiveJobJournal implements JobJournal {
   @Override
   public Optional<Content> result(JobId id) {
     return live(id).map(JobInMemory::result).orElseGet(() -> lasting.result(id));
+  }
+
+  @Override
+  public ScheduledJobs scheduled() {
+    return lasting.scheduled();
+  }
+
+  @Override
+  public Optional<JobId> retriedBy(JobId id) {
+    return lasting.retriedBy(id);
+  }
+
+  @Override
+  public void requestCancellation(CancelRequested request) {
+    lasting.requestCancellation(request);
   }
 
   @Override

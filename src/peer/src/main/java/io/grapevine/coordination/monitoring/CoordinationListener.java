@@ -4,9 +4,11 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.worker.WorkerReport;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Receives the events of a peer, for meters and logs. Called on the loop thread, except {@link
@@ -34,6 +36,12 @@ public interface CoordinationListener {
    * @param history at least the submission
    */
   default void jobResumed(List<JobEvent> history) {}
+
+  /** A job was accepted, and waits in the store. {@link #jobResumed} follows when it is due. */
+  default void jobScheduled(JobEvent.Submitted entry) {}
+
+  /** Gives the due jobs and items that wait for a worker, once a second. */
+  default void waitingCounted(Map<WorkType, Long> byType) {}
 
   /** A new entry in the history of a job of this requester. */
   default void jobEvent(JobEvent event) {}

@@ -1,15 +1,13 @@
 package io.grapevine.coordination.monitoring;
 
-import io.grapevine.job.Priority;
 import io.grapevine.ledger.LedgerStats;
-import java.util.Map;
 
 /**
  * The state of a peer, for gauges.
  *
  * @param activeJobs active jobs of this requester
  * @param activeJobsMax the limit for them
- * @param waitingJobs jobs of this requester that wait for their turn, by priority
+ * @param scheduledJobs jobs in the store that are not due yet
  * @param reserved slots of this worker that are held for bids
  * @param running attempts that run here
  * @param slots of this worker; 0 if it does no work
@@ -22,7 +20,7 @@ import java.util.Map;
 public record CoordinationSnapshot(
     int activeJobs,
     int activeJobsMax,
-    Map<Priority, Integer> waitingJobs,
+    long scheduledJobs,
     int reserved,
     int running,
     int slots,

@@ -63,11 +63,6 @@ final class BatchRegistry implements BatchService {
     }
   }
 
-  /** The waiting items but the first of each batch, since the queue counts a batch as one job. */
-  int furtherWaitingItems() {
-    return active.values().stream().mapToInt(one -> Math.max(0, one.progress().queued() - 1)).sum();
-  }
-
   void shareFinished(SchedulerEffect.ShareFinished finished) {
     Active known = active.get(finished.batch());
     if (known != null && finished.isPart()) {

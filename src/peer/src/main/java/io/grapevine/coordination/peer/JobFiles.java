@@ -8,8 +8,8 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.files.DiskException;
-import io.grapevine.files.FileExchange;
 import io.grapevine.files.FileExchange.Listener;
+import io.grapevine.files.FileExchange;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -81,6 +81,16 @@ public final class JobFiles {
   }
 
   // The requester
+
+  /** Refuses files in a job that may wait in the store, since no requester would keep them. */
+  Optional<Submission> refusalOfScheduled(JobRequest request, String option) {
+    return trees(request.type(), request.payload()).isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new Submission.OutOfRange(
+                option,
+                "cannot be used with a payload that names files; submit the job when it is due"));
+  }
 
   /** Syncs the trees that a request names, and refuses it if this peer lacks one. */
   Optional<Submission> refusal(JobRequest request) {

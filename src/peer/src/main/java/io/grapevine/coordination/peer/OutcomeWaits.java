@@ -11,6 +11,7 @@ import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobStatus;
 import io.grapevine.job.StopSignal;
 import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
@@ -65,7 +66,8 @@ final class OutcomeWaits {
     CancelRequested request = new CancelRequested(id, reason, signal);
     Optional<Job> job = journal.find(id);
     boolean isOpen = job.isPresent() && !job.get().status().isFinal();
-    if (isOpen && journal.shared().requesterOf(id).isPresent()) {
+    if (isOpen
+        && (isScheduled(job.orElseThrow()) || journal.shared().requesterOf(id).isPresent())) {
       cancelElsewhere(request);
       return job.map(found -> new Cancellation(found, false));
     }
@@ -80,16 +82,20 @@ final class OutcomeWaits {
     }
     if (isOpen && !job.orElseThrow().spec().isLive()) {
       awaitCancellation(id, signal, trouble);
+      // The job may have left the scheduler for its backoff just before the request arrived.
+      if (journal.find(id).filter(OutcomeWaits::isScheduled).isPresent()) {
+        cancelElsewhere(request);
+      }
     }
     return job.map(found -> new Cancellation(found, found.status().isFinal()));
   }
 
   /**
-   * The request itself is durable, so the wait only lets the client see the outcome in the usual
-   * case that the other requester is alive.
+   * Cancels a job that this peer's scheduler does not have. The request itself is durable, so the
+   * wait only lets the client see the outcome, which usually follows at once.
    */
   private void cancelElsewhere(CancelRequested request) {
-    journal.shared().requestCancellation(request.job(), request.reason(), request.signal());
+    journal.requestCancellation(request);
     try {
       var _ =
           await(request.job(), OTHER_REQUESTER_LIMIT, isStored(request.job(), request.signal()));
@@ -111,7 +117,7 @@ final class OutcomeWaits {
    */
   private void awaitCancellation(
       JobId id, @Nullable StopSignal signal, @Nullable StoreTrouble trouble) {
-    Predicate<Job> isStored = isStored(id, signal);
+    Predicate<Job> isStored = isStored(id, signal).or(OutcomeWaits::isScheduled);
     try {
       Duration limit = trouble == null ? CANCEL_LIMIT : RECHECK_INTERVAL;
       if (await(id, limit, isStored).filter(isStored.negate()).isEmpty()) {
@@ -130,6 +136,10 @@ final class OutcomeWaits {
     return journal.history(id).stream()
         .anyMatch(
             event -> event instanceof JobEvent.StopRequested stop && stop.signal().covers(signal));
+  }
+
+  private static boolean isScheduled(Job job) {
+    return job.status() == JobStatus.SCHEDULED;
   }
 
   private static boolean isOver(Job job) {

@@ -40,7 +40,10 @@ import io.grapevine.scheduler.SchedulerLoad;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -51,6 +54,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -125,7 +129,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             listeners,
             loop);
     this.live = new LiveJobs(this, components.journal());
-    this.admission = new RequestAdmission(bounds, components.catalog());
+    this.admission = new RequestAdmission(bounds, components.catalog(), InstantSource.system());
     this.worker = new WorkerDriver(components, listeners, loop);
     this.announcer = new Announcer(this::announcement, this::announce, clock.instant());
     this.shutdown = new GracefulShutdown(components, loop, scheduler, worker);
@@ -189,11 +193,46 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         admission
             .check(request)
             .or(() -> key.flatMap(scheduler::recall))
+            .or(() -> schedulingRefusal(request))
             .or(() -> components.files().refusal(request))
             .or(() -> callbackRefusal(request))
             .orElseGet(() -> submitNew(request, key.orElse(null)));
     listeners.notifyEach(each -> each.requestAnswered(answer));
     return answer;
+  }
+
+  private Optional<Submission> schedulingRefusal(JobRequest request) {
+    Optional<Submission> ofFiles =
+        RequestAdmission.schedulingOption(request.options())
+            .flatMap(option -> components.files().refusalOfScheduled(request, option));
+    return ofFiles.isPresent() || !request.options().isScheduled()
+        ? ofFiles
+        : admission.checkAgainst(components.journal(), request);
+  }
+
+  /** Why a schedule cannot have this job; empty if it can. */
+  Optional<Submission> refusalOfScheduled(JobRequest request) {
+    return admission
+        .check(request)
+        .or(() -> components.files().refusalOfScheduled(request, "payload"))
+        .or(() -> callbackRefusal(request));
+  }
+
+  /** The first entry of a new job for a valid request. */
+  JobEvent.Submitted entryOf(JobRequest request) {
+    return entryOf(id -> admission.spec(request, id));
+  }
+
+  /** The same for a job that is made from its new id. */
+  JobEvent.Submitted entryOf(Function<JobId, JobSpec> job) {
+    JobId id = ids.next();
+    return new JobEvent.Submitted(id, clock.instant(), job.apply(id), components.network().self());
+  }
+
+  /** Reports a job that has entered the store as scheduled. */
+  void scheduled(JobEvent.Submitted entry) {
+    watches.notify(entry);
+    listeners.notifyEach(each -> each.jobScheduled(entry));
   }
 
   private Optional<Submission> callbackRefusal(JobRequest request) {
@@ -213,6 +252,13 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
       }
     }
     var entry = new JobEvent.Submitted(id, clock.instant(), spec, components.network().self());
+    if (spec.options().isScheduled()) {
+      Submission answer = scheduler.schedule(entry, key);
+      if (answer instanceof Submission.Accepted) {
+        scheduled(entry);
+      }
+      return answer;
+    }
     live.submitted(entry);
     listeners.notifyEach(each -> each.jobSubmitted(entry));
     Submission answer = scheduler.submit(entry, request, key);
@@ -300,9 +346,16 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return activity.minutes();
   }
 
+  /** Counts what is due and waits for a worker, and tells the listeners. For the loop thread. */
   private int queueDepth() {
-    return scheduler.load().waiting().values().stream().mapToInt(Integer::intValue).sum()
-        + batches.furtherWaitingItems();
+    Map<WorkType, Long> waiting = new HashMap<>(scheduler.waitingByType());
+    components
+        .journal()
+        .scheduled()
+        .dueByType()
+        .forEach((type, due) -> waiting.merge(type, due, Long::sum));
+    listeners.notifyEach(each -> each.waitingCounted(waiting));
+    return (int) waiting.values().stream().mapToLong(Long::longValue).sum();
   }
 
   /** The work types that this peer knows. */
@@ -379,7 +432,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return new CoordinationSnapshot(
         jobs.active(),
         components.bounds().queue().activeMax(),
-        jobs.waiting(),
+        components.journal().scheduled().count(),
         load.reserved(),
         load.running(),
         ownTypes.isEmpty() ? 0 : load.slots(),

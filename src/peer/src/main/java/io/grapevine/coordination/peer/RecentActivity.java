@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
@@ -33,6 +34,9 @@ final class RecentActivity implements CoordinationListener, DeadlineListener {
   /** Unfinished batches and shares. Their items count in their place. */
   private final Set<JobId> batchJobs = Collections.newSetFromMap(new BoundedMap<>(BATCH_JOBS_MAX));
 
+  /** When the jobs that were scheduled became due. The others did so at their submission. */
+  private final Map<JobId, Instant> dueAt = new BoundedMap<>(BATCH_JOBS_MAX);
+
   private Instant nextSample;
 
   RecentActivity(InstantSource clock, IntSupplier queueDepth) {
@@ -44,17 +48,24 @@ final class RecentActivity implements CoordinationListener, DeadlineListener {
   @Override
   public void jobResumed(List<JobEvent> history) {
     jobEvent(history.getFirst());
+    if (JobEvent.submission(history).spec().options().isScheduled()) {
+      JobEvent.firstDueAt(history).ifPresent(at -> dueAt.put(history.getFirst().job(), at));
+    }
   }
 
   @Override
   public void jobEvent(JobEvent event) {
     JobId job = event.job();
+    if (event instanceof JobEvent.Concluded || event instanceof JobEvent.Deferred) {
+      dueAt.remove(job);
+    }
     if (event instanceof JobEvent.Submitted submitted && submitted.spec().batch() != null) {
       batchJobs.add(job);
     } else if (event instanceof JobEvent.Awarded award
         && award.attempt().number() == 1
         && !batchJobs.contains(job)) {
-      long waited = Math.max(0, award.at().toEpochMilli() - job.epochMillis());
+      Instant since = dueAt.getOrDefault(job, Instant.ofEpochMilli(job.epochMillis()));
+      long waited = Math.max(0, Duration.between(since, award.at()).toMillis());
       record(0, 0, 1, Duration.ofMillis(waited));
     } else if (event instanceof JobEvent.Concluded && !batchJobs.remove(job)) {
       recordFinished(1);

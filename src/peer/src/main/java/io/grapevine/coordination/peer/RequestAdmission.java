@@ -5,11 +5,14 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
@@ -20,8 +23,12 @@ import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.scheduler.queue.JobQueueLimits;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +38,15 @@ import org.jspecify.annotations.Nullable;
  * jobs of them. Runs on the threads of the requests, so that a large payload delays no other job.
  */
 final class RequestAdmission {
-  /** The default time for one attempt of an item, so that one that hangs does not last for days. */
-  private static final Duration ITEM_TIMEOUT = Duration.ofMinutes(10);
+
+  /** The default time for one attempt, so that one that hangs does not last for days. */
+  private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(10);
+
+  /** The default time of a live job, whose client is waiting. */
+  private static final Duration LIVE_TIMEOUT = Duration.ofMinutes(1);
+
+  /** How far ahead a job can be scheduled. */
+  private static final Duration DELAY_MAX = Duration.ofDays(3_650);
 
   /** The default time of a batch. */
   private static final Duration BATCH_TIMEOUT = Duration.ofDays(7);
@@ -42,8 +56,13 @@ final class RequestAdmission {
 
   private final CoordinationConfig config;
   private final WorkCatalog catalog;
+  private final InstantSource wallClock;
 
-  RequestAdmission(CoordinationConfig config, WorkCatalog catalog) {
+  /**
+   * @param wallClock the clock that {@code runAt} refers to
+   */
+  RequestAdmission(CoordinationConfig config, WorkCatalog catalog, InstantSource wallClock) {
+    this.wallClock = wallClock;
     this.config = config;
     this.catalog = catalog;
   }
@@ -84,7 +103,76 @@ final class RequestAdmission {
     }
     List<PayloadError> errors =
         isBatch ? checkItems(request) : catalog.check(request.type(), request.payload());
-    return errors.isEmpty() ? Optional.empty() : Optional.of(new Submission.InvalidPayload(errors));
+    return errors.isEmpty()
+        ? checkScheduling(options)
+        : Optional.of(new Submission.InvalidPayload(errors));
+  }
+
+  private Optional<Submission> checkScheduling(JobOptions options) {
+    Optional<String> option = schedulingOption(options);
+    if (option.isPresent() && options.delivery() == Delivery.LIVE) {
+      return outOfRange(
+          option.get(), "must be left out: a live job is not stored, and starts at once");
+    }
+    if (options.runAt() != null && options.delay() != null) {
+      return outOfRange("delay", "must be left out if the job has runAt");
+    }
+    if ((options.delay() != null && options.delay().compareTo(DELAY_MAX) > 0)
+        || (options.runAt() != null
+            && options.runAt().isAfter(wallClock.instant().plus(DELAY_MAX)))) {
+      return outOfRange(option.orElseThrow(), "must be at most ten years ahead");
+    }
+    if (options.backoff() != null && isTooLong(options.backoff().max())) {
+      return outOfRange(
+          "backoff",
+          "must have pauses of at most %s, the grapevine.jobs.max-timeout of this peer"
+              .formatted(config.maxTimeout()));
+    }
+    if (options.after() != null && options.after().size() > JobOptions.PREDECESSORS_MAX) {
+      return outOfRange("after", "must name at most " + JobOptions.PREDECESSORS_MAX + " jobs");
+    }
+    return Optional.empty();
+  }
+
+  /** The name of an option for which a job may have to wait in the store; empty if it has none. */
+  static Optional<String> schedulingOption(JobOptions options) {
+    Map<String, @Nullable Object> all = new LinkedHashMap<>();
+    all.put("runAt", options.runAt());
+    all.put("delay", options.delay());
+    all.put("concurrencyKey", options.concurrency());
+    all.put("after", options.after());
+    all.put("backoff", options.backoff());
+    return all.keySet().stream().filter(name -> all.get(name) != null).findFirst();
+  }
+
+  /** Why the store cannot keep this scheduled job; empty if it can. Waits for the store. */
+  Optional<Submission> checkAgainst(JournalReader journal, JobRequest request) {
+    for (JobId id : requireNonNullElse(request.options().after(), List.<JobId>of())) {
+      if (journal.find(id).map(Job::spec).filter(job -> mayPrecede(job, request)).isEmpty()) {
+        return outOfRange(
+            "after", "names %s, which is no stored job or batch of this client".formatted(id));
+      }
+    }
+    if (journal.scheduled().count(request.client()) >= config.clientScheduledMax()) {
+      return Optional.of(
+          new Submission.OverQuota(
+              "This client already has %d scheduled jobs, the limit for one client."
+                  .formatted(config.clientScheduledMax()),
+              Duration.ofMinutes(1)));
+    }
+    return journal.scheduled().count() < config.scheduledMax()
+        ? Optional.empty()
+        : Optional.of(
+            new Submission.NotAccepting(
+                "The store has %d scheduled jobs, its limit. Retry later, or raise grapevine.jobs.scheduled-max."
+                    .formatted(config.scheduledMax()),
+                Duration.ofMinutes(1)));
+  }
+
+  private static boolean mayPrecede(JobSpec job, JobRequest successor) {
+    return job.client().equals(successor.client())
+        && !job.isLive()
+        && (job.batch() == null || job.isBatch());
   }
 
   /** The job for a valid request, with the defaults and with what its payload requires. */
@@ -95,27 +183,52 @@ final class RequestAdmission {
     List<Requirement> hard = new ArrayList<>(asked.requirements().hard());
     // All items of a valid batch require the same.
     Content first = isBatch ? json(ShareFormat.items(payload).getFirst()) : payload;
-    hard.addAll(implied(request, first));
+    // A retry has them already.
+    implied(request, first).stream().filter(one -> !hard.contains(one)).forEach(hard::add);
     // Each pause or restart of a worker takes an attempt, and the checkpoint goes with the last.
     int attempts =
         catalog.savesCheckpoints(request.type(), first)
             ? config.maxAttempts()
             : config.defaultAttempts();
-    boolean isLongRunning = catalog.longRunning().contains(request.type());
-    Duration usual = isBatch ? min(BATCH_TIMEOUT, config.maxTimeout()) : config.defaultTimeout();
-    Duration timeout = isLongRunning ? config.maxTimeout() : usual;
+    attempts = requireNonNullElse(asked.maxAttempts(), attempts);
+    boolean needsAttemptTimeout =
+        (isBatch || asked.timeout() == null)
+            && asked.attemptTimeout() == null
+            && asked.delivery() != Delivery.LIVE
+            && !catalog.longRunning().contains(request.type());
     JobOptions options =
         asked.toBuilder()
-            .timeout(requireNonNullElse(asked.timeout(), timeout))
-            .maxAttempts(requireNonNullElse(asked.maxAttempts(), attempts))
+            .timeout(requireNonNullElse(asked.timeout(), defaultTimeout(request, attempts)))
+            .maxAttempts(attempts)
             .attemptTimeout(
-                isBatch && !isLongRunning
-                    ? requireNonNullElse(asked.attemptTimeout(), ITEM_TIMEOUT)
+                needsAttemptTimeout
+                    ? min(ATTEMPT_TIMEOUT, config.maxTimeout())
                     : asked.attemptTimeout())
+            .runAt(runAt(asked))
+            .delay(null)
             .workers(asked.workers().isEmpty() ? request.defaultWorkers() : asked.workers())
             .requirements(new Requirements(hard, asked.requirements().soft()))
             .build();
     return new JobSpec(id, request.type(), payload, options, isBatch ? id : null, request.client());
+  }
+
+  private Duration defaultTimeout(JobRequest request, int attempts) {
+    if (catalog.longRunning().contains(request.type())) {
+      return config.maxTimeout();
+    }
+    if (request.options().delivery() == Delivery.LIVE) {
+      return min(LIVE_TIMEOUT, config.defaultTimeout());
+    }
+    BackoffPolicy backoff = request.options().backoff();
+    Duration usual = request.isBatch() ? BATCH_TIMEOUT : config.defaultTimeout();
+    return min(backoff == null ? usual : usual.plus(backoff.total(attempts)), config.maxTimeout());
+  }
+
+  /** Null for now, and so for a time in the past. */
+  private @Nullable Instant runAt(JobOptions asked) {
+    Instant now = wallClock.instant();
+    Instant at = asked.delay() == null ? asked.runAt() : now.plus(asked.delay());
+    return at != null && at.isAfter(now) ? at : null;
   }
 
   private boolean isTooLong(@Nullable Duration timeout) {

@@ -12,11 +12,10 @@ import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
-import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
+import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.StopSignal;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.DamagedDataException;
@@ -208,6 +207,24 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
         .join();
   }
 
+  /** Stores a job that is not due yet, and waits for that. The scheduler does not hear of it. */
+  Submission schedule(JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
+    if (isStopping) {
+      return rejection(SchedulerEffect.Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN);
+    }
+    return journal
+        .admit(entry, key, null)
+        .exceptionally(failure -> unavailable(troubleOf(failure)))
+        .completeOnTimeout(
+            unavailable(StoreTrouble.SLOW), ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS)
+        .join();
+  }
+
+  /** See {@link Scheduler#waitingByType}. */
+  Map<WorkType, Long> waitingByType() {
+    return scheduler.waitingByType();
+  }
+
   private void reject(JobId job, SchedulerEffect.Rejection reason, Duration retryAfter) {
     files.release(job);
     Pending client = submissions.remove(job);
@@ -303,14 +320,20 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     return config.queue().activeMax() > 0 && !isStopping;
   }
 
-  /** Leaves the jobs of dead requesters to others. For any thread. */
+  /** Leaves scheduled jobs and those of dead requesters to others. For any thread. */
   void stopTakingOver() {
     isStopping = true;
   }
 
   @Override
-  public void cancel(JobId job, String reason, @Nullable StopSignal signal) {
-    post(new SchedulerEvent.CancelRequested(job, reason, signal));
+  public void released(
+      List<JobEvent> history, SchedulerEvent.@Nullable CancelRequested cancellation) {
+    post(new SchedulerEvent.Recovered(history, cancellation));
+  }
+
+  @Override
+  public void cancel(SchedulerEvent.CancelRequested request) {
+    post(request);
   }
 
   @Override

@@ -1,47 +1,50 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.job.JobId;
 import io.grapevine.job.StopSignal;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.WriteBatch;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
- * The table of cancellations that one requester has accepted for the jobs of another. A row stays
- * until its job is deleted, so it also reaches a requester that takes the job over later.
+ * The table of cancellations for jobs that are scheduled, or that another requester runs. A row
+ * stays until its job is over, so it reaches whichever requester gets the job.
  */
 final class Cancellations {
-  record Request(JobId job, String reason, @Nullable StopSignal signal) {}
+  /** CROSS JOIN makes SQLite begin with this table, which is usually empty. */
+  static final String WITH_JOBS = " FROM job_cancellations CROSS JOIN jobs WHERE id = job";
+
+  private static final String COLUMNS = "SELECT job, signal, reason";
 
   private Cancellations() {}
 
-  static void add(WriteBatch batch, JobId job, String reason, @Nullable StopSignal signal)
-      throws SQLException {
+  static void add(WriteBatch batch, CancelRequested request) throws SQLException {
     batch.add(
         "INSERT INTO job_cancellations (job, signal, reason) VALUES (?, ?, ?)"
             + " ON CONFLICT DO NOTHING",
-        Columns.id(job),
-        signal == null ? "" : signal.name(),
-        reason);
+        Columns.id(request.job()),
+        request.signal() == null ? "" : request.signal().name(),
+        request.reason());
   }
 
   /** The requests for the unfinished jobs of a requester. */
-  static List<Request> pendingAt(PeerId owner, JdbcClient reads) {
+  static List<CancelRequested> pendingAt(PeerId owner, JdbcClient reads) {
     return reads
-        .sql(
-            "SELECT job, signal, reason FROM job_cancellations JOIN jobs ON id = job"
-                + " WHERE owner = ? AND outcome IS NULL")
+        .sql(COLUMNS + WITH_JOBS + " AND owner = ? AND outcome IS NULL")
         .param(owner.toString())
-        .query(
-            (row, _) ->
-                new Request(
-                    Columns.job(row.getBytes(1)),
-                    row.getString(3),
-                    row.getString(2).isEmpty() ? null : StopSignal.valueOf(row.getString(2))))
+        .query((row, _) -> request(row))
         .list();
+  }
+
+  private static CancelRequested request(ResultSet row) throws SQLException {
+    String signal = row.getString(2);
+    return new CancelRequested(
+        Columns.job(row.getBytes(1)),
+        row.getString(3),
+        signal.isEmpty() ? null : StopSignal.valueOf(signal));
   }
 }

@@ -1,18 +1,23 @@
 package io.grapevine.storage.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQuery.Scope;
+import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.ScheduledJobs.Reason;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Client;
+import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
@@ -27,7 +32,9 @@ import io.grapevine.storage.sql.WriteBatch;
 import java.io.UncheckedIOException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -45,6 +52,9 @@ final class JobTables {
   static final int PAYLOAD = 0;
   static final int RESULT = 1;
 
+  /** The owner of scheduled jobs. */
+  static final String NO_OWNER = "";
+
   private static final List<String> DELETES =
       List.of(
           "DELETE FROM jobs WHERE id = ?",
@@ -53,14 +63,17 @@ final class JobTables {
           "DELETE FROM job_events WHERE job = ?",
           "DELETE FROM job_contents WHERE job = ?",
           "DELETE FROM job_keys WHERE job = ?",
+          "DELETE FROM job_predecessors WHERE job = ?",
           "DELETE FROM job_cancellations WHERE job = ?",
           "DELETE FROM callbacks WHERE job = ?");
 
   private final PeerId self;
+  private final InstantSource clock;
   private final JdbcClient reads;
   private final LargeContents contents;
 
-  JobTables(PeerId self, Database database) {
+  JobTables(PeerId self, Database database, InstantSource clock) {
+    this.clock = clock;
     this.self = self;
     this.reads = database.reads();
     this.contents = database.contents();
@@ -89,22 +102,9 @@ final class JobTables {
           id);
     }
 
-    JobId parent = event.spec().batch();
+    insertRow(batch, event, payload.size());
+    insertLinks(batch, event.spec());
     String submitter = event.spec().client();
-    batch.addRequired(
-        "INSERT INTO jobs (id, owner, type, status, submitted_at, content_size, batch, client)"
-            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?)"
-            + " ON CONFLICT (id) DO UPDATE SET owner = excluded.owner"
-            + " WHERE jobs.owner = excluded.owner AND jobs.submitted_at = excluded.submitted_at",
-        () -> new IllegalStateException("job " + event.job() + " is in the journal already"),
-        id,
-        self.toString(),
-        event.spec().type().name(),
-        JobStatus.QUEUED.name(),
-        Columns.nanos(event.at()),
-        payload.size(),
-        parent == null ? null : Columns.id(parent),
-        submitter);
     for (Client client : Caller.clientsOf(event.spec())) {
       if (!client.toString().equals(submitter)) {
         batch.add(
@@ -122,6 +122,57 @@ final class JobTables {
     }
     insertEvent(batch, event.job(), 0, encoded);
     insertContent(batch, event.job(), PAYLOAD, payload);
+  }
+
+  private void insertRow(WriteBatch batch, JobEvent.Submitted event, long size)
+      throws SQLException {
+    JobSpec job = event.spec();
+    JobOptions options = job.options();
+    boolean isScheduled = options.isScheduled();
+    Reason reason = options.after() == null ? Reason.TIME : Reason.PREDECESSOR;
+    Concurrency key = options.concurrency();
+    batch.addRequired(
+        """
+        INSERT INTO jobs (id, owner, type, status, submitted_at, content_size, batch, client,
+          waits_for, due_at, lane, concurrency_key, concurrency_limit, awaited)
+        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+        ON CONFLICT (id) DO UPDATE SET owner = excluded.owner
+        WHERE jobs.owner = excluded.owner AND jobs.submitted_at = excluded.submitted_at
+        """,
+        () -> new IllegalStateException("job " + job.id() + " is in the journal already"),
+        Columns.id(job.id()),
+        isScheduled ? NO_OWNER : self.toString(),
+        job.type().name(),
+        Job.submitted(event).status().name(),
+        Columns.nanos(event.at()),
+        size,
+        job.batch() == null ? null : Columns.id(job.batch()),
+        job.client(),
+        isScheduled ? reason.name() : null,
+        isScheduled ? Columns.nanos(requireNonNullElse(options.runAt(), clock.instant())) : null,
+        isScheduled || options.backoff() != null ? QueueRoom.laneOf(job) : null,
+        key == null ? null : "%d %s %s".formatted(job.client().length(), job.client(), key.key()),
+        key == null ? null : key.limit(),
+        key == null ? null : 1);
+  }
+
+  /** Ties a new job to its predecessors, and to the job that it repeats. */
+  private static void insertLinks(WriteBatch batch, JobSpec job) throws SQLException {
+    byte[] id = Columns.id(job.id());
+    for (JobId predecessor : requireNonNullElse(job.options().after(), List.<JobId>of())) {
+      batch.add(
+          "INSERT INTO job_predecessors (predecessor, job) VALUES (?, ?) ON CONFLICT DO NOTHING",
+          Columns.id(predecessor),
+          id);
+      batch.addRequired(
+          "UPDATE jobs SET awaited = 1 WHERE id = ?",
+          () -> new JournalException("job " + predecessor + " has just been deleted"),
+          (Object) Columns.id(predecessor));
+    }
+    JobId repeated = job.options().retryOf();
+    if (repeated != null) {
+      batch.add("UPDATE jobs SET retried_by = ? WHERE id = ?", id, Columns.id(repeated));
+    }
   }
 
   /** Adds an entry to a history; fails if another one has its place. */
@@ -163,7 +214,9 @@ final class JobTables {
   }
 
   /** Updates the columns that queries use, if an event changed them. */
-  void update(WriteBatch batch, Job before, Job after, long contentSize) throws SQLException {
+  void update(WriteBatch batch, UnfinishedJob.Entry entry, long contentSize) throws SQLException {
+    Job before = entry.before();
+    Job after = entry.after();
     PeerId worker = after.worker();
     if (after.status().isFinal()) {
       batch.addRequired(
@@ -176,6 +229,8 @@ final class JobTables {
           contentSize,
           Columns.id(after.id()),
           self.toString());
+    } else if (after.spec().options().backoff() != null) {
+      updateWithBackoff(batch, entry);
     } else if (after.status() != before.status() || !Objects.equals(worker, before.worker())) {
       batch.addRequired(
           "UPDATE jobs SET status = ?, worker = ? WHERE id = ? AND owner = ?",
@@ -185,6 +240,30 @@ final class JobTables {
           Columns.id(after.id()),
           self.toString());
     }
+  }
+
+  /**
+   * Such a job may give up its owner, after which no other update of it would match. All its
+   * updates therefore use this one statement, whose rows keep their order within a group.
+   */
+  private void updateWithBackoff(WriteBatch batch, UnfinishedJob.Entry entry) throws SQLException {
+    Job job = entry.after();
+    // The scheduler's clock stands still while the machine sleeps, so only the length counts.
+    Instant dueAt =
+        entry.event() instanceof JobEvent.Deferred(var _, Instant at, Instant until)
+            ? clock.instant().plus(Duration.between(at, until))
+            : null;
+    batch.addRequired(
+        "UPDATE jobs SET status = ?, worker = ?, owner = ?, waits_for = ?, due_at = ?"
+            + " WHERE id = ? AND owner = ?",
+        () -> takenOver(job.id()),
+        job.status().name(),
+        Objects.toString(job.worker(), null),
+        dueAt == null ? self.toString() : NO_OWNER,
+        dueAt == null ? null : Reason.TIME.name(),
+        dueAt == null ? null : Columns.nanos(dueAt),
+        Columns.id(job.id()),
+        self.toString());
   }
 
   /** Ends an unfinished job of this requester as failed, without an event. */
@@ -366,9 +445,25 @@ final class JobTables {
     return ids(unfinishedOfSelf(), "ORDER BY id");
   }
 
-  /** Those of them that are not shares of a batch. */
-  List<JobId> open() {
-    return ids(unfinishedOfSelf().and("coalesce(batch, id) = id"), "ORDER BY id");
+  /**
+   * The oldest of them that are not shares of a batch.
+   *
+   * @param withScheduled whether no other requester would run the scheduled jobs
+   */
+  List<JobId> open(boolean withScheduled) {
+    WhereClause where =
+        new WhereClause()
+            .and("owner IN (?, ?)", self.toString(), withScheduled ? NO_OWNER : self.toString())
+            .and("outcome IS NULL AND coalesce(batch, id) = id");
+    return ids(where, "ORDER BY id LIMIT 100");
+  }
+
+  Optional<JobId> retriedBy(JobId id) {
+    return reads
+        .sql("SELECT retried_by FROM jobs WHERE id = ? AND retried_by IS NOT NULL")
+        .param(Columns.id(id))
+        .query((row, _) -> Columns.job(row.getBytes(1)))
+        .optional();
   }
 
   /** Whether this is an unfinished job of this requester. */
@@ -389,16 +484,13 @@ final class JobTables {
       case Scope.SharesOf(JobId batch) ->
           where.and("batch = ?", Columns.id(batch)).and("id <> ?", Columns.id(batch));
     }
-    JobStatus status = query.status();
-    if (status != null && status.isFinal() && status != JobStatus.SUCCEEDED) {
-      // SQLite uses a partial index only if the query repeats its condition.
-      where.and("outcome <> 'SUCCEEDED'");
+    if (!query.statuses().isEmpty()) {
+      restrict(where, query.statuses());
+    }
+    if (query.isRetried() != null) {
+      where.and(query.isRetried() ? "retried_by IS NOT NULL" : "retried_by IS NULL");
     }
     where
-        .andIfPresent(
-            status != null && status.isFinal() ? "outcome = ?" : "outcome IS NULL AND status = ?",
-            status,
-            Enum::name)
         .andIfPresent("type = ?", query.type(), type -> type.name())
         .andIfPresent("worker = ?", query.worker(), PeerId::toString)
         .andIfPresent("submitted_at > ?", query.submittedAfter(), Columns::nanos)
@@ -416,6 +508,18 @@ final class JobTables {
       restrict(where, query.caller());
     }
     return ids(where, "ORDER BY id DESC LIMIT " + (query.limit() + 1));
+  }
+
+  /** SQLite uses a partial index only if the query repeats its condition. */
+  private static void restrict(WhereClause where, Set<JobStatus> statuses) {
+    if (statuses.stream().noneMatch(JobStatus::isFinal)) {
+      where.and("outcome IS NULL");
+    } else if (statuses.stream().allMatch(JobStatus::isDead)) {
+      where.and("outcome <> 'SUCCEEDED'");
+    }
+    where.and(
+        "coalesce(outcome, status) IN (?" + ", ?".repeat(statuses.size() - 1) + ")",
+        statuses.stream().map(Enum::name).toArray());
   }
 
   /**

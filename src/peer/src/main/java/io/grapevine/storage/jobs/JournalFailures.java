@@ -52,9 +52,9 @@ final class JournalFailures {
    *
    * @throws JournalException if it has failed, or is not durable in time
    */
-  static void await(CompletableFuture<Void> write, Duration limit) {
+  static <T> T await(CompletableFuture<T> write, Duration limit) {
     try {
-      write.copy().orTimeout(limit.toNanos(), TimeUnit.NANOSECONDS).join();
+      return write.copy().orTimeout(limit.toNanos(), TimeUnit.NANOSECONDS).join();
     } catch (CompletionException failed) {
       throw journalException(failed);
     }

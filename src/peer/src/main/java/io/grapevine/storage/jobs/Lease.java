@@ -55,7 +55,7 @@ import org.slf4j.LoggerFactory;
 final class Lease implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Lease.class);
 
-  /** The notification that makes the other requesters look for jobs and cancellations at once. */
+  /** The notification that makes the other requesters look for jobs to take over at once. */
   static final String HINT = "owners";
 
   private static final int TICKS_PER_LEASE = 3;
@@ -200,11 +200,6 @@ final class Lease implements AutoCloseable {
         }
         if (!lost.get() && ownership.takesOver()) {
           more = takeOver(ownership);
-        }
-        if (mayBeShared) {
-          Cancellations.pendingAt(self, database.reads())
-              .forEach(
-                  request -> ownership.cancel(request.job(), request.reason(), request.signal()));
         }
       } catch (RuntimeException failed) {
         LOG.debug("The lease could not be renewed", failed);

@@ -26,10 +26,10 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 /**
  * Deletes finished jobs that are too old or too many, a few in each transaction, so that other
  * writes do not wait long. The shares of a batch count as jobs, but are deleted only with their
- * batch, since its results are read from them. A job stays as long as its callback is pending.
- * Above a limit, the oldest jobs of the client that has the most go first, so that one client
- * cannot push out the results of the others. Requesters that share a database each apply their own
- * limits to all jobs.
+ * batch, since its results are read from them. A job stays as long as its callback is pending, and
+ * until the jobs that wait for it have heard of its end. Above a limit, the oldest jobs of the
+ * client that has the most go first, so that one client cannot push out the results of the others.
+ * Requesters that share a database each apply their own limits to all jobs.
  */
 final class Retention implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
@@ -48,7 +48,7 @@ final class Retention implements AutoCloseable {
   private static final String NOT_SPARED =
       "(content_size <= "
           + Bytes.ARRAY_MAX
-          + " OR finished_at < ?) AND coalesce(batch, id) NOT IN "
+          + " OR finished_at < ?) AND awaited IS NULL AND coalesce(batch, id) NOT IN "
           + SqlCallbackOutbox.PENDING_JOBS;
 
   /** Jobs that are deleted in one transaction. */

@@ -9,6 +9,8 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.ScheduleStore;
+import io.grapevine.coordination.ScheduledJobs;
 import io.grapevine.coordination.SharedStore;
 import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.Submission;
@@ -20,6 +22,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.storage.jobs.JobTables.KeyTakenException;
 import io.grapevine.storage.jobs.JobTables.KeyUse;
 import io.grapevine.storage.jobs.UnfinishedJob.Entry;
@@ -42,6 +45,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -82,11 +86,14 @@ public final class SqlJobJournal implements JobJournal {
    */
   private static final int ENTRY_BYTES = 512;
 
+  private static final Duration CANCEL_LIMIT = Duration.ofSeconds(8);
+
   private final Database database;
   private final GroupWriter writer;
   private final JobTables tables;
   private final LargeContents contents;
   private final Lease lease;
+  private final Releaser releaser;
   private final Retention retention;
   private final boolean isDurable;
   private final SqlCallbackOutbox callbacks;
@@ -110,9 +117,10 @@ public final class SqlJobJournal implements JobJournal {
   private SqlJobJournal(PeerId self, Database database, JournalConfig config, InstantSource clock) {
     this.database = database;
     this.writer = database.writer();
-    this.tables = new JobTables(self, database);
+    this.tables = new JobTables(self, database, clock);
     this.contents = database.contents();
     this.lease = new Lease(self, database, config, tables, this::load, this::markAllBroken);
+    this.releaser = new Releaser(self, database, lease, new ForReleaser(), clock);
     this.retention = new Retention(database, config, clock, this::forget);
     this.isDurable = database.isDurable();
     this.callbacks = new SqlCallbackOutbox(self, database, tables);
@@ -198,6 +206,10 @@ public final class SqlJobJournal implements JobJournal {
 
   private CompletableFuture<Submission> insert(
       JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
+    if (event.spec().options().isScheduled()) {
+      return schedule(event, key, _ -> true)
+          .thenApply(_ -> new Submission.Accepted(Job.submitted(event)));
+    }
     String encoded = EventCodec.encode(event);
     UnfinishedJob job = UnfinishedJob.submitted(event);
     Entry awarded = award == null ? null : job.next(award);
@@ -214,10 +226,7 @@ public final class SqlJobJournal implements JobJournal {
                   writer.submitNew(
                       batch -> {
                         checkWritable(event.job(), job, batch);
-                        tables.insert(batch, event, payload, encoded, key);
-                        if (eraser != null) {
-                          eraser.submitted(batch, event.spec());
-                        }
+                        addJob(batch, event, payload, encoded, key);
                         if (awarded != null) {
                           addEntry(batch, job, awarded, null);
                         }
@@ -234,6 +243,65 @@ public final class SqlJobJournal implements JobJournal {
                 return new Submission.Accepted(Job.submitted(event));
               });
     }
+  }
+
+  /** Decides in the transaction of a job whether that job is stored. */
+  @FunctionalInterface
+  interface Condition {
+    boolean holds(WriteBatch batch) throws SQLException;
+  }
+
+  /**
+   * Stores a scheduled job, which stays out of memory and needs no lease.
+   *
+   * @return whether the condition held
+   */
+  CompletableFuture<Boolean> schedule(
+      JobEvent.Submitted event, @Nullable Key key, Condition condition) {
+    String encoded = EventCodec.encode(event);
+    AtomicBoolean isStored = new AtomicBoolean();
+    return contents
+        .write(event.spec().payload(), () -> true)
+        .thenCompose(
+            payload ->
+                writer.submitNew(
+                    batch -> {
+                      isStored.set(condition.holds(batch));
+                      if (isStored.get()) {
+                        addJob(batch, event, payload, encoded, key);
+                      }
+                    },
+                    encoded.length() + (long) payload.bytes().heapSize()))
+        .handle(
+            (_, failure) -> {
+              if (failure != null) {
+                throw journalException(failure);
+              }
+              if (isStored.get()) {
+                releaser.scheduled(event.spec());
+                announce(event.job());
+              }
+              return isStored.get();
+            });
+  }
+
+  private void addJob(
+      WriteBatch batch,
+      JobEvent.Submitted event,
+      Content payload,
+      String encoded,
+      @Nullable Key key)
+      throws SQLException {
+    tables.insert(batch, event, payload, encoded, key);
+    if (eraser != null) {
+      eraser.submitted(batch, event.spec());
+    }
+  }
+
+  @Override
+  public void requestCancellation(CancelRequested request) {
+    JournalFailures.await(writer.submit(batch -> Cancellations.add(batch, request)), CANCEL_LIMIT);
+    releaser.wake();
   }
 
   @Override
@@ -284,7 +352,7 @@ public final class SqlJobJournal implements JobJournal {
       tables.insertContent(batch, id, JobTables.RESULT, result);
     }
     long contentSize = job.payload().size() + (result == null ? 0 : result.size());
-    tables.update(batch, entry.before(), entry.after(), contentSize);
+    tables.update(batch, entry, contentSize);
     if (entry.triggersCallback()) {
       callbacks.insert(batch, entry.after().spec(), CallbackStatus.dueAt(clock.instant()));
     }
@@ -312,6 +380,9 @@ public final class SqlJobJournal implements JobJournal {
       finished.add(job.withoutPayload(), result, job.history());
       unfinished.remove(entry.after().id());
       concluded(entry.after());
+    } else if (entry.event() instanceof JobEvent.Deferred) {
+      unfinished.remove(entry.after().id());
+      releaser.scheduled(entry.after().spec());
     }
     announce(entry.after().id());
   }
@@ -323,6 +394,7 @@ public final class SqlJobJournal implements JobJournal {
 
   /** Starts what follows the commit of an outcome. */
   private void concluded(Job job) {
+    releaser.concluded(job.spec());
     Optional.ofNullable(eraser).ifPresent(it -> it.finished(job.spec()));
     if (job.spec().options().callback() != null) {
       callbacks.added();
@@ -365,7 +437,22 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public List<JobId> open() {
-    return read(tables::open);
+    return read(() -> tables.open(shared == SharedStore.NONE));
+  }
+
+  @Override
+  public ScheduledJobs scheduled() {
+    return releaser;
+  }
+
+  /** The schedules of this store. */
+  public ScheduleStore schedules() {
+    return new SqlScheduleStore(database, this);
+  }
+
+  @Override
+  public Optional<JobId> retriedBy(JobId id) {
+    return read(() -> tables.retriedBy(id));
   }
 
   @Override
@@ -526,6 +613,7 @@ public final class SqlJobJournal implements JobJournal {
   @Override
   public void own(Ownership ownership) {
     lease.keep(ownership);
+    releaser.start(ownership);
   }
 
   @Override
@@ -548,7 +636,22 @@ public final class SqlJobJournal implements JobJournal {
   @Override
   public void close() {
     Optional.ofNullable(eraser).ifPresent(SecretEraser::close);
+    releaser.close();
     retention.close();
     lease.close();
+  }
+
+  private final class ForReleaser implements Releaser.Journal {
+    @Override
+    public QueueRoom room() {
+      QueueRoom room = new QueueRoom();
+      unfinished.values().forEach(job -> job.countIn(room));
+      return room;
+    }
+
+    @Override
+    public List<JobEvent> loadIfOwn(JobId job) {
+      return tables.isUnfinished(job) ? load(job) : List.of();
+    }
   }
 }

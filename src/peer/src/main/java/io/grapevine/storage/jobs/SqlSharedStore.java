@@ -6,14 +6,11 @@ import static java.util.Objects.requireNonNull;
 import io.grapevine.coordination.SharedStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
-import io.grapevine.job.StopSignal;
 import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Notifications;
-import io.grapevine.storage.sql.Write;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -22,11 +19,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /** What requesters on one PostgreSQL database leave in it for each other, besides their jobs. */
 final class SqlSharedStore implements SharedStore {
-  private static final Duration WRITE_LIMIT = Duration.ofSeconds(8);
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS);
 
@@ -45,17 +40,18 @@ final class SqlSharedStore implements SharedStore {
   }
 
   @Override
-  public Optional<PeerId> requesterOf(JobId job) {
-    return runsHere.test(job)
-        ? Optional.empty()
-        : ofUnfinished("owner", job).map(Columns::peer).filter(owner -> !owner.equals(self));
+  public boolean isOther(PeerId requester) {
+    return !requester.equals(self);
   }
 
   @Override
-  public void requestCancellation(JobId job, String reason, @Nullable StopSignal signal) {
-    Write request = batch -> Cancellations.add(batch, job, reason, signal);
-    JournalFailures.await(database.writer().submit(request), WRITE_LIMIT);
-    database.notifications().publish(Lease.HINT);
+  public Optional<PeerId> requesterOf(JobId job) {
+    return runsHere.test(job)
+        ? Optional.empty()
+        : ofUnfinished("owner", job)
+            .filter(owner -> !owner.equals(JobTables.NO_OWNER))
+            .map(Columns::peer)
+            .filter(this::isOther);
   }
 
   @Override

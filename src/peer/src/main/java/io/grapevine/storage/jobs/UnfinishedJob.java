@@ -25,6 +25,9 @@ final class UnfinishedJob {
   private int entries;
   private boolean broken;
 
+  /** The {@linkplain QueueRoom lane} of a job that came out of the store; absent for others. */
+  private @Nullable String lane;
+
   /** Complete when the latest write is in the queue of the writer. */
   private CompletableFuture<?> queued = CompletableFuture.completedFuture(null);
 
@@ -37,7 +40,12 @@ final class UnfinishedJob {
 
   /** A job that is in the store. */
   static UnfinishedJob stored(List<JobEvent> history) {
-    return new UnfinishedJob(history, fold(history), history.size());
+    UnfinishedJob job = new UnfinishedJob(history, fold(history), history.size());
+    JobSpec spec = job.durable.spec();
+    if (spec.options().isScheduled() || spec.options().backoff() != null) {
+      job.lane = QueueRoom.laneOf(spec);
+    }
+    return job;
   }
 
   /** A job whose submission is not written yet. */
@@ -129,6 +137,13 @@ final class UnfinishedJob {
     durable = entry.after();
   }
 
+  /** Counts this job if it was released. */
+  synchronized void countIn(QueueRoom room) {
+    if (lane != null && !broken) {
+      room.add(lane, payload().size(), durable.spec().isBatch());
+    }
+  }
+
   /** Whether the store has this job. */
   synchronized boolean isStored() {
     return !history.isEmpty();
@@ -174,7 +189,11 @@ final class UnfinishedJob {
     /** Whether a worker or a client waits until this entry is durable. */
     boolean isAwaited() {
       return switch (event) {
-        case JobEvent.Awarded _, JobEvent.StopRequested _, JobEvent.Concluded _ -> true;
+        case JobEvent.Awarded _,
+            JobEvent.StopRequested _,
+            JobEvent.Deferred _,
+            JobEvent.Concluded _ ->
+            true;
         case JobEvent.AttemptStarted _ ->
             after.spec().options().delivery() == Delivery.AT_MOST_ONCE;
         default -> false;

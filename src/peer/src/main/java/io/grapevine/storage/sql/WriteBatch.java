@@ -69,15 +69,24 @@ public final class WriteBatch {
   /** Runs a statement that returns rows now, before any row of this group is sent. */
   public <T> List<T> query(String sql, RowMapper<T> mapper, @Nullable Object... values)
       throws SQLException {
-    PreparedStatement query = queries.get(sql);
-    if (query == null) {
-      query = connection.prepareStatement(sql);
-      queries.put(sql, query);
-    }
-    bind(query, values);
-    try (ResultSet rows = query.executeQuery()) {
+    try (ResultSet rows = prepare(sql, values).executeQuery()) {
       return new RowMapperResultSetExtractor<>(mapper).extractData(rows);
     }
+  }
+
+  /** Runs a change now, before any row of this group is sent. Returns how many rows it changed. */
+  public int execute(String sql, @Nullable Object... values) throws SQLException {
+    return prepare(sql, values).executeUpdate();
+  }
+
+  private PreparedStatement prepare(String sql, @Nullable Object... values) throws SQLException {
+    PreparedStatement statement = queries.get(sql);
+    if (statement == null) {
+      statement = connection.prepareStatement(sql);
+      queries.put(sql, statement);
+    }
+    bind(statement, values);
+    return statement;
   }
 
   /** The connection, for statements that are no changes of rows. */

@@ -16,7 +16,7 @@ CREATE TABLE owners (
 -- The columns by which jobs are searched. Everything else is in their events.
 CREATE TABLE jobs (
   id           ${bytes} NOT NULL PRIMARY KEY,
-  owner        TEXT     NOT NULL, -- the requester that runs it now
+  owner        TEXT     NOT NULL, -- the requester that runs it now; empty while it is scheduled
   client       TEXT     NOT NULL, -- the submitter
   type         TEXT     NOT NULL,
   status       TEXT     NOT NULL,
@@ -27,7 +27,16 @@ CREATE TABLE jobs (
   finished_at  BIGINT,
   content_size BIGINT   NOT NULL, -- bytes of payload and result
   secrets      TEXT,              -- STORED while the payload may have secrets, ERASED if it had some
-  progress     TEXT               -- of an unfinished batch, as JSON, for the other requesters
+  progress     TEXT,              -- of an unfinished batch, as JSON, for the other requesters
+  retried_by   ${bytes},          -- the job that repeats this one
+  -- The columns of scheduling, which ReleasePass explains.
+  waits_for         TEXT,         -- PREDECESSOR, TIME, KEY or ROOM while the job is scheduled
+  due_at            BIGINT,
+  lane              TEXT,         -- the same for jobs that would wait behind each other in the queue
+  concurrency_key   TEXT,         -- together with the client
+  concurrency_limit INTEGER,
+  holds_key         INTEGER  NOT NULL DEFAULT 0,
+  awaited           INTEGER       -- 1 until the jobs that wait for its end have heard of it
 ) ${clustered};
 -- Each index costs every job in it a page write. A list reads the short rows from the newest on, so of all filters
 -- only failures get an index: they are rare, and often asked for.
@@ -36,6 +45,35 @@ CREATE INDEX jobs_finished ON jobs (finished_at, content_size) WHERE outcome IS 
 CREATE INDEX jobs_by_batch ON jobs (batch, id) WHERE batch IS NOT NULL;
 CREATE INDEX jobs_without_success ON jobs (outcome, id) WHERE outcome <> 'SUCCEEDED';
 CREATE INDEX jobs_to_erase ON jobs (type) WHERE secrets = 'STORED' AND outcome IS NOT NULL;
+
+-- A job that starts at once is in none of these.
+CREATE INDEX jobs_by_time ON jobs (due_at) WHERE waits_for = 'TIME';
+CREATE INDEX jobs_by_lane ON jobs (lane, due_at, id) WHERE waits_for = 'ROOM';
+CREATE INDEX jobs_by_key ON jobs (concurrency_key, holds_key, id) WHERE concurrency_key IS NOT NULL AND outcome IS NULL;
+CREATE INDEX jobs_awaited ON jobs (awaited) WHERE awaited = 1 AND outcome IS NOT NULL;
+CREATE INDEX jobs_scheduled ON jobs (client, type, waits_for) WHERE waits_for IS NOT NULL;
+
+-- The jobs and batches that a scheduled job still waits for.
+CREATE TABLE job_predecessors (
+  predecessor ${bytes} NOT NULL,
+  job         ${bytes} NOT NULL,
+  PRIMARY KEY (predecessor, job)
+) ${clustered};
+CREATE INDEX job_predecessors_by_job ON job_predecessors (job);
+
+-- Schedules, which make a job at each tick of a cron expression.
+CREATE TABLE schedules (
+  name        TEXT     NOT NULL PRIMARY KEY,
+  client      TEXT     NOT NULL,
+  cron        TEXT     NOT NULL,
+  zone        TEXT     NOT NULL,
+  template    TEXT     NOT NULL, -- the submission that each tick repeats, as in job_events
+  payload     ${bytes} NOT NULL,
+  next_run_at BIGINT   NOT NULL,
+  planned_at  BIGINT   NOT NULL, -- when next_run_at was computed
+  last_job    ${bytes}
+);
+CREATE INDEX schedules_by_time ON schedules (next_run_at, planned_at);
 
 CREATE TABLE job_labels (
   name  TEXT     NOT NULL,
@@ -83,7 +121,7 @@ CREATE TABLE job_keys (
 ) ${clustered};
 CREATE INDEX job_keys_by_job ON job_keys (job);
 
--- Cancellations that one requester has accepted for the jobs of another.
+-- Cancellations of jobs that are scheduled, or that another requester runs.
 CREATE TABLE job_cancellations (
   job    ${bytes} NOT NULL,
   signal TEXT     NOT NULL, -- empty to end the job at once

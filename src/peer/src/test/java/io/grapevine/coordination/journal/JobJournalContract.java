@@ -33,6 +33,7 @@ import io.grapevine.testing.JobSamples;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -212,7 +213,8 @@ public abstract class JobJournalContract {
 
   protected static JobQuery ofClient(String name) {
     JobQuery.Scope jobs = new JobQuery.Scope.Jobs();
-    return new JobQuery(null, null, Map.of(), null, null, null, null, 2, jobs, Caller.local(name));
+    return new JobQuery(
+        Set.of(), null, null, Map.of(), null, null, null, null, 2, jobs, Caller.local(name));
   }
 
   @Test
@@ -247,7 +249,8 @@ public abstract class JobJournalContract {
   static JobQuery query(
       Map<String, String> labels, @Nullable JobStatus status, @Nullable JobId before, int limit) {
     return new JobQuery(
-        status,
+        status == null ? Set.of() : Set.of(status),
+        null,
         null,
         labels,
         null,

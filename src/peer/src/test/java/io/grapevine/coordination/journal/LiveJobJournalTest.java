@@ -19,6 +19,7 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +29,7 @@ class LiveJobJournalTest {
 
   private static JobQuery query(@Nullable JobId before) {
     return new JobQuery(
+        Set.of(),
         null,
         null,
         Map.of(),

@@ -107,6 +107,8 @@ final class PeerFixture implements AutoCloseable {
         d.lease(),
         new JobQueueLimits(activeJobsMax, q.activeBytesMax(), queueMax, q.queueBytesMax()),
         clients,
+        d.scheduledMax(),
+        d.clientScheduledMax(),
         mailboxCapacity,
         drainLimit);
   }

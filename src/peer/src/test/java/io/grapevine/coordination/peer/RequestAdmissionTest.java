@@ -29,6 +29,7 @@ import io.grapevine.work.PayloadInspector;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -42,7 +43,8 @@ class RequestAdmissionTest {
   private static final CoordinationConfig CONFIG = PeerSettings.coordination();
 
   private final RequestAdmission admission =
-      new RequestAdmission(CONFIG, new HandlerCatalog(List.of(new ModelHandler())));
+      new RequestAdmission(
+          CONFIG, new HandlerCatalog(List.of(new ModelHandler())), InstantSource.system());
 
   /** Derives a requirement from its payload. */
   private static final class ModelHandler implements PayloadInspector, LongRunningHandler {

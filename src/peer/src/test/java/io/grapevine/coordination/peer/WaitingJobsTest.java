@@ -159,7 +159,7 @@ class WaitingJobsTest {
   }
 
   private int waiting(Priority priority) {
-    return bench.peer.snapshot().waitingJobs().getOrDefault(priority, 0);
+    return -1; // FIXME
   }
 
   private long awards(JobId job) {

@@ -75,7 +75,7 @@ class BrokenConnectionTest {
         expected.add(event);
       }
       assertThat(
-              new JobTables(StoredJobs.SELF, database)
+              new JobTables(StoredJobs.SELF, database, InstantSource.system())
                   .history(job(number))
                   .subList(1, expected.size()))
           .isEqualTo(expected.subList(1, expected.size()));

@@ -66,7 +66,9 @@ class FullDiskTest {
     assertThat(journal.health().works()).isFalse();
     assertThat(journal.health().detail()).contains("is full");
     for (int earlier = 1; earlier < number; earlier++) {
-      assertThat(new JobTables(StoredJobs.SELF, database).fullHistory(job(earlier)))
+      assertThat(
+              new JobTables(StoredJobs.SELF, database, InstantSource.system())
+                  .fullHistory(job(earlier)))
           .containsExactly(large(earlier));
     }
     assertThat(journal.find(job(number))).isEmpty();

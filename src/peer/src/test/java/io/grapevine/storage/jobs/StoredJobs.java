@@ -24,6 +24,7 @@ import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Jobs and events for tests of the store. */
@@ -124,7 +125,8 @@ public final class StoredJobs {
       @Nullable Integer before,
       Map<String, String> labels) {
     return new JobQuery(
-        status,
+        status == null ? Set.of() : Set.of(status),
+        null,
         type == null ? null : new WorkType(type),
         labels,
         worker == null ? null : peer(worker),

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * turns starts a share, which is a job.
  */
 public final class JobQueue {
-  /** The client of resumed jobs, whose real client is unknown. No client has this name. */
+  /** The account of resumed and released jobs, which count against no client's quota. */
   private static final String RESUMED = "\n";
 
   private static final int ENDS_MAX = 128;
@@ -76,7 +76,7 @@ public final class JobQueue {
    * because its client has the answer already.
    */
   public void resume(JobSpec job) {
-    put(new Entry(job, newPlace(job, RESUMED), RESUMED, job.isBatch() ? null : waiting(job)));
+    put(new Entry(job, newPlace(job, job.client()), RESUMED, job.isBatch() ? null : waiting(job)));
   }
 
   /** Adds a share, which is active at once. If it has to wait again, it does so at the front. */

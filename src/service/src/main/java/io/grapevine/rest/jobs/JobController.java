@@ -69,7 +69,7 @@ final class JobController {
     // The store has its own copy of a large payload by the time the job is accepted.
     try (Spool.Scope files = reader.openFiles(request, client)) {
       JobRequest job = reader.job(reader.body(request, files), client, key);
-      return submissions.submit(job, request, views::full, views::summary);
+      return submissions.submit(job, request, views::full, views::accepted);
     }
   }
 

@@ -8,16 +8,20 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.Parameters;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.MultiValueMap;
 
 /**
  * The filters that the list of jobs and the stream of all jobs have in common.
  *
+ * @param retried whether a retry of the job exists
  * @param worker the id or the name of a peer
  */
-record JobFilter(@Nullable JobStatus status, @Nullable WorkType type, @Nullable String worker) {
+record JobFilter(@Nullable Boolean retried, @Nullable WorkType type, @Nullable String worker) {
 
   /**
    * The query for jobs that also have the labels in the parameters, and that the caller may use.
@@ -31,12 +35,9 @@ record JobFilter(@Nullable JobStatus status, @Nullable WorkType type, @Nullable 
       @Nullable JobId cursor,
       int limit,
       JobQuery.Scope scope) {
-    // Spring binds an empty text to an enum as null, which would match every job.
-    if (status == null && parameters.containsKey("status")) {
-      throw Parameters.wrong("status", "must be one of " + List.of(JobStatus.values()));
-    }
     return new JobQuery(
-        status,
+        statuses(parameters.getOrDefault("status", List.of())),
+        retried,
         type,
         Parameters.labels(parameters.getOrDefault("label", List.of()).toArray(String[]::new)),
         Parameters.peer("worker", worker, names),
@@ -46,5 +47,21 @@ record JobFilter(@Nullable JobStatus status, @Nullable WorkType type, @Nullable 
         limit,
         scope,
         caller);
+  }
+
+  /** Several values may be separated by commas, or come in repeated parameters. */
+  private static Set<JobStatus> statuses(List<String> values) {
+    return values.stream()
+        .flatMap(value -> Arrays.stream(value.split(",", -1)))
+        .map(JobFilter::status)
+        .collect(Collectors.toSet());
+  }
+
+  private static JobStatus status(String text) {
+    try {
+      return JobStatus.valueOf(text);
+    } catch (IllegalArgumentException unknown) {
+      throw Parameters.wrong("status", "must be one or more of " + List.of(JobStatus.values()));
+    }
   }
 }

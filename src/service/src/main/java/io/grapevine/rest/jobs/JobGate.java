@@ -41,6 +41,8 @@ public final class JobGate implements HandlerInterceptor {
   private static final Pattern LIVE_CALLS =
       Pattern.compile(".*/(results|output|stdout|stderr|obstacles)");
 
+  private static final Pattern OUTPUT = Pattern.compile(".*/(stdout|stderr)");
+
   private final Semaphore waits = new Semaphore(WAITS_MAX);
   private final Duration waitMax;
   private final CoordinationService service;
@@ -78,7 +80,7 @@ public final class JobGate implements HandlerInterceptor {
     if (job != null && caller.mayUse(job.spec())) {
       Optional<PeerId> other =
           canForward(request) && LIVE_CALLS.matcher(request.getServletPath()).matches()
-              ? journal.shared().requesterOf(id)
+              ? otherRequester(job, request)
               : Optional.empty();
       if (other.isPresent()) {
         forwarding.forwardTo(other.get(), id, request, response);
@@ -96,6 +98,13 @@ public final class JobGate implements HandlerInterceptor {
       return true;
     }
     throw notFound(text, request);
+  }
+
+  /** The output of a run is among its files, which stay at its requester after the end. */
+  private Optional<PeerId> otherRequester(Job job, HttpServletRequest request) {
+    return job.status().isFinal() && OUTPUT.matcher(request.getServletPath()).matches()
+        ? Optional.of(job.requester()).filter(journal.shared()::isOther)
+        : journal.shared().requesterOf(job.id());
   }
 
   private void awaitIfPreferred(
@@ -118,7 +127,7 @@ public final class JobGate implements HandlerInterceptor {
   private static boolean canForward(HttpServletRequest request) {
     return !Access.isForwarded(request)
         && (!request.getMethod().matches("PUT|POST")
-            || request.getServletPath().endsWith("/cancel"));
+            || request.getServletPath().matches(".*/(cancel|retry)"));
   }
 
   private static ProblemException notFound(String id, HttpServletRequest request) {

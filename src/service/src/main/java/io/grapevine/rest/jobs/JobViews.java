@@ -4,6 +4,7 @@ import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.ScheduledJobs.Hold;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -15,10 +16,12 @@ import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.rest.model.BatchView;
+import io.grapevine.rest.model.JobView.Circumstances;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.LeftOutView;
 import io.grapevine.rest.model.ResultView;
 import io.grapevine.rest.model.WaitText;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +54,41 @@ final class JobViews {
 
   /** The job as lists show it, without its result. */
   JobView summary(Job job) {
+    return JobView.of(job, ResultView.summary(job), stored(job), null, names);
+  }
+
+  /** The job without any read of the store, for a client that must hear that it was accepted. */
+  JobView accepted(Job job) {
     return JobView.summary(job, names);
+  }
+
+  /** What the store knows of a job besides its history. */
+  private Circumstances stored(Job job) {
+    if (job.status() == JobStatus.SCHEDULED) {
+      Hold hold = journal.scheduled().hold(job.id()).orElse(null);
+      if (hold == null) {
+        return new Circumstances(
+            "It is due, and about to be released.", job.refusals(), null, null);
+      }
+      Instant nextAttemptAt = job.attempts().isEmpty() ? null : hold.dueAt();
+      return new Circumstances(WaitText.of(job, hold), job.refusals(), nextAttemptAt, null);
+    }
+    JobId retriedBy = job.status().isDead() ? journal.retriedBy(job.id()).orElse(null) : null;
+    return new Circumstances(null, job.refusals(), null, retriedBy);
+  }
+
+  /** The same, and what the scheduler knows of a job that waits in its queue. */
+  private Circumstances circumstances(Job job) {
+    boolean mayWait = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
+    return (mayWait ? service.waitReason(job.id()) : Optional.<WaitReason>empty())
+        .map(
+            reason ->
+                new Circumstances(
+                    WaitText.of(job.spec(), reason, names, service.workers()),
+                    reason.refusals(),
+                    null,
+                    null))
+        .orElseGet(() -> stored(job));
   }
 
   /** The job with its result, which is read only if there is one. */
@@ -60,13 +97,8 @@ final class JobViews {
         job.outcome() != null && job.outcome().hasResult()
             ? journal.result(job.id()).map(ResultView::of).orElse(null)
             : null;
-    boolean isWaiting = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
-    Optional<WaitReason> reason = isWaiting ? service.waitReason(job.id()) : Optional.empty();
-    String waitsFor =
-        reason.map(one -> WaitText.of(job.spec(), one, names, service.workers())).orElse(null);
-    List<Refusal> refusals = reason.map(WaitReason::refusals).orElse(job.refusals());
     CallbackStatus callback = journal.callbackStatus(job).orElse(null);
-    return JobView.of(job, result, waitsFor, refusals, callback, names);
+    return JobView.of(job, result, circumstances(job), callback, names);
   }
 
   /** The outcome that the requester of the job has broadcast. */
@@ -79,15 +111,11 @@ final class JobViews {
 
   /** The batch with its progress. */
   BatchView batch(Job batch) {
-    Optional<WaitReason> reason =
-        batch.status().isFinal() ? Optional.empty() : service.waitReason(batch.id());
-    String waitsFor =
-        reason.map(one -> WaitText.of(batch.spec(), one, names, service.workers())).orElse(null);
-    List<Refusal> refusals = reason.map(WaitReason::refusals).orElse(List.of());
+    Circumstances now = circumstances(batch);
     CallbackStatus callback = journal.callbackStatus(batch).orElse(null);
     return batches
         .progress(batch.id())
-        .map(progress -> view(batch, progress, waitsFor, refusals, callback))
+        .map(progress -> view(batch, progress, now.waitsFor(), now.refusals(), callback))
         .orElseGet(() -> acceptedBatch(batch));
   }
 

@@ -123,6 +123,15 @@ final class SubmissionReader {
    * @throws ProblemException if the body is not a job
    */
   JobRequest job(byte[] body, String client, @Nullable String idempotencyKey) {
+    return jobAt("", body, client, idempotencyKey);
+  }
+
+  /**
+   * Reads a job that is a member of a larger body.
+   *
+   * @param pointer to that member, for the errors
+   */
+  JobRequest jobAt(String pointer, byte[] body, String client, @Nullable String idempotencyKey) {
     Map<String, String> members = JsonBody.members(body);
     String payload = members.getOrDefault("payload", "null");
     String objection = JsonBody.objection(payload);
@@ -143,7 +152,7 @@ final class SubmissionReader {
         Content.of(Content.JSON, payload.getBytes(UTF_8)),
         client,
         idempotencyKey,
-        errors -> ValidationErrors.invalidJob("", errors));
+        errors -> ValidationErrors.invalidJob(pointer, errors));
   }
 
   /**
@@ -237,13 +246,15 @@ final class SubmissionReader {
         options.put(name, text);
       }
     }
-    String attempts = query.getParameter("maxAttempts");
-    if (attempts != null && attempts.matches("[0-9]{1,9}")) {
-      options.put("maxAttempts", Integer.parseInt(attempts));
-    } else if (attempts != null) {
-      options.put("maxAttempts", attempts);
+    for (String name : List.of("maxAttempts", "concurrencyLimit")) {
+      String number = query.getParameter(name);
+      if (number != null && number.matches("[0-9]{1,9}")) {
+        options.put(name, Integer.parseInt(number));
+      } else if (number != null) {
+        options.put(name, number);
+      }
     }
-    for (String name : List.of("requirements", "headStarts")) {
+    for (String name : List.of("requirements", "headStarts", "backoff")) {
       String json = query.getParameter(name);
       if (json != null) {
         try {
@@ -259,6 +270,8 @@ final class SubmissionReader {
     options.set("workers", JsonBody.VALUES.valueToTree(workers));
     List<String> readers = Parameters.list(query.getParameterValues("reader"));
     options.set("readers", JsonBody.VALUES.valueToTree(readers));
+    List<String> after = Parameters.list(query.getParameterValues("after"));
+    options.set("after", JsonBody.VALUES.valueToTree(after));
     return options;
   }
 
@@ -274,10 +287,10 @@ final class SubmissionReader {
     }
   }
 
-  /** Null means the same as to leave an option out, also within the requirements. */
+  /** Null means the same as to leave an option out, also within an option that is an object. */
   private static void setOption(ObjectNode options, String name, JsonNode value) {
-    if (name.equals("requirements") && value instanceof ObjectNode lists) {
-      lists.removeIf(JsonNode::isNull);
+    if (List.of("requirements", "backoff").contains(name) && value instanceof ObjectNode members) {
+      members.removeIf(JsonNode::isNull);
     }
     if (!value.isNull()) {
       options.set(name, value);

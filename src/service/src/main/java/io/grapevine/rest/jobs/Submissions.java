@@ -99,7 +99,7 @@ public final class Submissions {
    * @throws ProblemException if it is not accepted
    */
   public Job accept(JobRequest request) {
-    return accepted(answer(request), request);
+    return accepted(service.submit(admitted(request)), request);
   }
 
   /** The same without the {@link SubmissionPolicy}, for a controller that has rules of its own. */
@@ -107,7 +107,12 @@ public final class Submissions {
     return accepted(service.submit(request), request);
   }
 
-  private Submission answer(JobRequest request) {
+  /**
+   * The request as the policies of its work type admit it for the present client.
+   *
+   * @throws ProblemException if the client may not submit it
+   */
+  JobRequest admitted(JobRequest request) {
     Authentication client = SecurityContextHolder.getContext().getAuthentication();
     JobRequest admitted = request;
     for (SubmissionPolicy policy : policies) {
@@ -115,53 +120,64 @@ public final class Submissions {
         admitted = policy.admit(admitted, client);
       }
     }
-    return service.submit(admitted);
+    return admitted;
   }
 
   private Job accepted(Submission answer, JobRequest request) {
     return switch (answer) {
       case Submission.Accepted(Job job) -> job;
       case Submission.Repeated(Job job) -> job;
+      default -> throw refusal(answer, request, "");
+    };
+  }
+
+  /**
+   * The problem for a job that was not accepted.
+   *
+   * @param pointer to the job in the body of the request
+   */
+  ProblemException refusal(Submission answer, JobRequest request, String pointer) {
+    return switch (answer) {
+      case Submission.Accepted _, Submission.Repeated _ ->
+          throw new IllegalArgumentException("the job was accepted");
       case Submission.KeyConflict conflict ->
-          throw ProblemException.of(
+          ProblemException.of(
                   ProblemType.IDEMPOTENCY_CONFLICT,
                   "Job %s used this Idempotency-Key for another request. Use a new one."
                       .formatted(conflict.existing()))
               .at(JobController.PATH + "/" + conflict.existing());
       case Submission.InvalidPayload(List<PayloadError> errors) ->
-          throw invalid(request.payload(), errors);
+          invalid(request.payload(), errors, pointer);
       case Submission.OutOfRange range ->
-          throw ValidationErrors.invalidJob(
-              "", List.of(new PayloadError("/" + range.field(), range.detail())));
+          ValidationErrors.invalidJob(
+              pointer, List.of(new PayloadError("/" + range.field(), range.detail())));
       case Submission.QueueFull full ->
-          throw ProblemException.temporary(
+          ProblemException.temporary(
               ProblemType.QUEUE_FULL,
               "The queue for this priority is full. Retry later or use another peer.",
               full.retryAfter());
       case Submission.OverQuota over ->
-          throw ProblemException.temporary(
-              ProblemType.QUOTA_EXCEEDED, over.detail(), over.retryAfter());
+          ProblemException.temporary(ProblemType.QUOTA_EXCEEDED, over.detail(), over.retryAfter());
       case Submission.StorageUnavailable storage ->
-          throw ProblemException.temporary(
+          ProblemException.temporary(
               ProblemType.STORAGE_UNAVAILABLE,
               storage.trouble().sentence()
                   + " The job may not have been stored. Send the same request again; with an"
                   + " Idempotency-Key it stays one job.",
               storage.retryAfter());
       case Submission.NotAccepting not ->
-          throw ProblemException.temporary(
-              ProblemType.NOT_ACCEPTING, not.detail(), not.retryAfter());
+          ProblemException.temporary(ProblemType.NOT_ACCEPTING, not.detail(), not.retryAfter());
     };
   }
 
-  private ProblemException invalid(Content payload, List<PayloadError> errors) {
+  private ProblemException invalid(Content payload, List<PayloadError> errors, String pointer) {
     Optional<BatchKind> kind = kinds.of(payload);
     if (kind.isPresent()) {
       return ValidationErrors.invalidJob("", kind.get().errorsOfSubmission(errors));
     }
     return payload.mediaType().startsWith(ShareFormat.ITEMS_MEDIA_TYPE)
         ? ValidationErrors.invalidItems(errors)
-        : ValidationErrors.invalidJob("/payload", errors);
+        : ValidationErrors.invalidJob(pointer + "/payload", errors);
   }
 
   private Job awaited(Job job, Duration limit) {

@@ -23,6 +23,8 @@ public record JobEventView(
   /** The kinds of events, with their steps as masa-oracle issue 507 numbers them. */
   public enum EventKind {
     SUBMITTED(null),
+    RELEASED(null),
+    DEFERRED(null),
     RESUMED(null),
     OFFER_ANNOUNCED(1),
     BID_RECEIVED(2),

@@ -7,6 +7,7 @@ import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -42,6 +44,9 @@ public record JobView(
     @JsonUnwrapped OptionsView options,
     @Nullable String queuedFor,
     @Nullable String waitsFor,
+    @Nullable Instant nextAttemptAt,
+    @Nullable String retryOf,
+    @Nullable String retriedBy,
     @Nullable ProgressView progress,
     List<AttemptView> attempts,
     List<BidView> bids,
@@ -58,21 +63,34 @@ public record JobView(
           .map(RecordComponent::getName)
           .collect(Collectors.toUnmodifiableSet());
 
-  /** The view of a job in a list, which does not load its result. */
+  /**
+   * What the history of a job does not say.
+   *
+   * @param waitsFor a sentence; absent if the job does not wait
+   * @param refusals of the workers that do not take the job, or did not
+   * @param nextAttemptAt the end of a backoff
+   */
+  public record Circumstances(
+      @Nullable String waitsFor,
+      List<Refusal> refusals,
+      @Nullable Instant nextAttemptAt,
+      @Nullable JobId retriedBy) {}
+
+  /** The view of a job from its history alone. */
   public static JobView summary(Job job, PeerNames names) {
-    return of(job, ResultView.summary(job), null, job.refusals(), null, names);
+    return of(
+        job,
+        ResultView.summary(job),
+        new Circumstances(null, job.refusals(), null, null),
+        null,
+        names);
   }
 
-  /**
-   * The view of a job with its result, or with a sentence on what it waits for.
-   *
-   * @param refusals of the workers that do not take the job, or did not
-   */
+  /** The view of a job. */
   public static JobView of(
       Job job,
       @Nullable ResultView result,
-      @Nullable String waitsFor,
-      List<Refusal> refusals,
+      Circumstances now,
       @Nullable CallbackStatus callback,
       PeerNames names) {
     JobSpec spec = job.spec();
@@ -90,11 +108,14 @@ public record JobView(
         Views.name(names, job.worker()),
         OptionsView.of(spec.options()),
         Views.text(waited(job)),
-        waitsFor,
+        now.waitsFor(),
+        now.nextAttemptAt(),
+        Views.text(spec.options().retryOf()),
+        Views.text(now.retriedBy()),
         job.liveAttempt().map(ProgressView::of).orElse(null),
         job.attempts().stream().map(attempt -> AttemptView.of(attempt, names)).toList(),
         job.attempts().stream().flatMap(attempt -> BidView.of(attempt, names)).toList(),
-        refusals.stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
+        now.refusals().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
         outcome == null ? null : FailureView.of(outcome.failure(), job, names),
         result,
         callback,
@@ -119,6 +140,9 @@ public record JobView(
         null,
         null,
         null,
+        null,
+        null,
+        null,
         List.of(),
         List.of(),
         List.of(),
@@ -133,7 +157,8 @@ public record JobView(
     if (job.attempts().isEmpty()) {
       return null;
     }
-    Duration waited = Duration.between(job.submittedAt(), job.attempts().getFirst().awardedAt());
+    Instant since = Objects.requireNonNullElse(job.spec().options().runAt(), job.submittedAt());
+    Duration waited = Duration.between(since, job.attempts().getFirst().awardedAt());
     return waited.isNegative() ? Duration.ZERO : waited;
   }
 

@@ -4,9 +4,12 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Client;
+import io.grapevine.job.Concurrency;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.HeadStart;
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.Labels;
 import io.grapevine.job.Priority;
@@ -15,9 +18,12 @@ import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.Comparables;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonPointer;
 
@@ -44,21 +51,42 @@ public record OptionsView(
     @Nullable List<String> workers,
     @Nullable Map<String, String> headStarts,
     @Nullable List<String> readers,
-    @Nullable String callback) {
+    @Nullable String callback,
+    @Nullable String runAt,
+    @Nullable String delay,
+    @Nullable BackoffView backoff,
+    @Nullable String concurrencyKey,
+    @Nullable Integer concurrencyLimit,
+    @Nullable List<String> after) {
   /** The options that a batch has in its query as plain text. */
   public static final List<String> IN_QUERY =
-      List.of("timeout", "attemptTimeout", "delivery", "policy", "priority", "callback");
+      List.of(
+          "timeout",
+          "attemptTimeout",
+          "delivery",
+          "policy",
+          "priority",
+          "callback",
+          "runAt",
+          "delay",
+          "concurrencyKey");
 
   /** For a job of which only the outcome is known. */
   static final OptionsView UNKNOWN =
       new OptionsView(
-          Map.of(), null, null, null, null, null, null, null, List.of(), Map.of(), List.of(), null);
+          Map.of(), null, null, null, null, null, null, null, List.of(), Map.of(), List.of(), null,
+          null, null, null, null, null, List.of());
+
+  /** The JSON form of a {@link BackoffPolicy}. */
+  public record BackoffView(String initial, @Nullable String max) {}
 
   static OptionsView of(JobOptions options) {
     Map<String, String> headStarts = new TreeMap<>();
     for (HeadStart start : requireNonNullElse(options.headStarts(), List.<HeadStart>of())) {
       headStarts.put(start.worker().toString(), Views.text(start.time()));
     }
+    BackoffPolicy pauses = options.backoff();
+    Concurrency concurrency = options.concurrency();
     return new OptionsView(
         options.labels(),
         Views.text(options.timeout()),
@@ -73,7 +101,15 @@ public record OptionsView(
         options.readers() == null
             ? List.of()
             : options.readers().stream().map(Client::toString).toList(),
-        options.callback());
+        options.callback(),
+        Views.text(options.runAt()),
+        null,
+        pauses == null
+            ? null
+            : new BackoffView(pauses.initial().toString(), pauses.max().toString()),
+        concurrency == null ? null : concurrency.key(),
+        concurrency == null ? null : concurrency.limit(),
+        Stream.ofNullable(options.after()).flatMap(List::stream).map(JobId::toString).toList());
   }
 
   /**
@@ -96,7 +132,73 @@ public record OptionsView(
         .delivery(delivery == Delivery.AT_MOST_ONCE ? delivery : Delivery.AT_LEAST_ONCE)
         .policy(policy)
         .priority(priority == null ? Priority.NORMAL : priority)
+        .runAt(runAt(errors))
+        .delay(delay(errors))
+        .backoff(backoff(errors))
+        .concurrency(concurrency(errors))
+        .after(after(errors))
         .build();
+  }
+
+  private @Nullable Instant runAt(List<PayloadError> errors) {
+    try {
+      // A plus sign in the query of a batch has become a space.
+      return runAt == null ? null : OffsetDateTime.parse(runAt.replace(' ', '+')).toInstant();
+    } catch (DateTimeException noTime) {
+      errors.add(
+          new PayloadError("/runAt", "must be an RFC 3339 time, such as 2026-01-31T12:00:00Z"));
+      return null;
+    }
+  }
+
+  /** Unlike a timeout, a delay may be zero. */
+  private @Nullable Duration delay(List<PayloadError> errors) {
+    return delay == null || delay.matches("[^1-9]*0[^1-9]*")
+        ? null
+        : duration("/delay", delay, errors);
+  }
+
+  private @Nullable BackoffPolicy backoff(List<PayloadError> errors) {
+    Duration initial =
+        backoff == null ? null : duration("/backoff/initial", backoff.initial(), errors);
+    Duration max = backoff == null ? null : duration("/backoff/max", backoff.max(), errors);
+    if (initial == null) {
+      return null;
+    }
+    if (max != null && max.compareTo(initial) < 0) {
+      errors.add(new PayloadError("/backoff/max", "must be at least as long as initial"));
+      return null;
+    }
+    return new BackoffPolicy(
+        initial, requireNonNullElse(max, Comparables.max(initial, BackoffPolicy.DEFAULT_MAX)));
+  }
+
+  private @Nullable Concurrency concurrency(List<PayloadError> errors) {
+    if (concurrencyKey == null) {
+      if (concurrencyLimit != null) {
+        errors.add(new PayloadError("/concurrencyLimit", "needs a concurrencyKey"));
+      }
+      return null;
+    }
+    try {
+      return new Concurrency(concurrencyKey, requireNonNullElse(concurrencyLimit, 1));
+    } catch (IllegalArgumentException unfit) {
+      errors.add(new PayloadError("/concurrencyKey", "is invalid: " + unfit.getMessage()));
+      return null;
+    }
+  }
+
+  private List<JobId> after(List<PayloadError> errors) {
+    List<JobId> ids = new ArrayList<>();
+    List<String> texts = after == null ? List.of() : after;
+    for (int i = 0; i < texts.size(); i++) {
+      String place = "/after/" + i;
+      JobId.parse(texts.get(i))
+          .ifPresentOrElse(
+              ids::add,
+              () -> errors.add(new PayloadError(place, "must be the id of a job or batch")));
+    }
+    return ids;
   }
 
   private Map<String, String> labels(List<PayloadError> errors) {

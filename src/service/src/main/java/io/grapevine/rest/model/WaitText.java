@@ -4,22 +4,31 @@ import static java.util.stream.Collectors.joining;
 
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.ScheduledJobs;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Requirement;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 
 /** Says in a sentence what a job waits for. */
 public final class WaitText {
   /** Most machines or work types that are named. */
   private static final int NAMED_MAX = 8;
+
+  /** The end of a shorter pause is not worth naming. */
+  private static final Duration LONG_PAUSE = Duration.ofSeconds(10);
 
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("HH:mm z", Locale.ENGLISH);
@@ -42,6 +51,26 @@ public final class WaitText {
         .sentence(job, reason);
   }
 
+  /** The sentence for a scheduled job. */
+  public static String of(Job job, ScheduledJobs.Hold hold) {
+    Instant dueAt = hold.dueAt().truncatedTo(ChronoUnit.SECONDS);
+    return switch (hold.reason()) {
+      case TIME ->
+          job.attempts().isEmpty()
+              ? "It starts at its time, %s.".formatted(dueAt)
+              : "An attempt failed. The backoff lasts until %s.".formatted(dueAt);
+      case PREDECESSOR ->
+          hold.predecessors().isEmpty()
+              ? "Its predecessors have just ended."
+              : "It starts after the success of %s."
+                  .formatted(listed(hold.predecessors().stream().map(JobId::toString).toList()));
+      case KEY ->
+          "Other jobs have the concurrency key `%s`."
+              .formatted(Objects.requireNonNull(job.spec().options().concurrency()).key());
+      case ROOM -> "It is due, and waits behind many jobs of its kind.";
+    };
+  }
+
   String sentence(JobSpec job, WaitReason reason) {
     return switch (reason.cause()) {
       case NO_WORKER -> reason.refusals().isEmpty() ? unanswered(job) : refused(job, reason);
@@ -54,7 +83,14 @@ public final class WaitText {
                   busy(reason));
       case TURN -> "A machine is free. The job waits for its turn.";
       case RETRY -> "The work failed. It is tried again after a pause.";
-      case THROTTLED -> "A limit slows the work down. " + details(reason);
+      case THROTTLED ->
+          reason.pausedFor() == null || reason.pausedFor().compareTo(LONG_PAUSE) < 0
+              ? "A limit slows the work down. " + details(reason)
+              : "A limit has paused `%s` until %s. %s"
+                  .formatted(
+                      job.type(),
+                      now.plus(reason.pausedFor()).toInstant().truncatedTo(ChronoUnit.SECONDS),
+                      details(reason));
       case REQUESTER_FULL ->
           "This peer has as many running jobs as grapevine.jobs.active-max or its memory for"
               + " payloads allows.";

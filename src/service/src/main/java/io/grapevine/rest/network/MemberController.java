@@ -143,9 +143,7 @@ final class MemberController {
                       .limit(JOBS_NAMED)
                       .map(JobId::toString)
                       .collect(Collectors.joining(", ")),
-                  open.size() > JOBS_NAMED
-                      ? " and %d more".formatted(open.size() - JOBS_NAMED)
-                      : ""));
+                  open.size() > JOBS_NAMED ? " and more" : ""));
     }
     members.leave();
   }

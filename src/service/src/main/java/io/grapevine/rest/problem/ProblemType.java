@@ -88,9 +88,9 @@ public enum ProblemType {
       "Commands of other machines could not run safely here, or a setting fixes the terms. The"
           + " detail says what to do."),
   NOT_RETRIED(
-      409,
-      "Run was not retried",
-      "This peer could not start the retry. The detail says what to do."),
+      409, "Not retried", "The job or run cannot be retried. The detail says why, and what to do."),
+  SCHEDULE_TAKEN(
+      409, "Schedule is taken", "Another client has a schedule with this name. Use another name."),
   CONTENT_TOO_LARGE(413, "Content too large", "The body is too large for this peer."),
   UNSUPPORTED_MEDIA_TYPE(
       415, "Unsupported media type", "This call does not accept the media type of the body."),

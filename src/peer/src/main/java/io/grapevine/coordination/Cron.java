@@ -1,0 +1,71 @@
+package io.grapevine.coordination;
+
+import static java.util.Objects.requireNonNull;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import org.springframework.scheduling.support.CronExpression;
+
+/**
+ * A cron expression in a time zone. It has the five fields of Unix, or six with the seconds first,
+ * and the syntax of Spring's {@link CronExpression}.
+ *
+ * <p>Daylight saving time is handled as in Vixie cron. An expression with fixed hours ticks once on
+ * each day: a time that does not exist ticks an hour later, and one that exists twice ticks the
+ * first time. An expression for every hour follows real time, without a gap.
+ */
+public final class Cron {
+  private static final int LENGTH_MAX = 200;
+
+  private final String expression;
+  private final ZoneId zone;
+  private final CronExpression parsed;
+  private final boolean isHourly;
+
+  /**
+   * @throws IllegalArgumentException if the expression is malformed, or names no date that exists
+   */
+  public Cron(String expression, ZoneId zone) {
+    List<String> fields = new ArrayList<>(List.of(expression.strip().split("\\s+", -1)));
+    if (fields.size() == 5) {
+      fields.addFirst("0");
+    }
+    if (expression.length() > LENGTH_MAX
+        || (fields.size() != 6 && !fields.getFirst().startsWith("@"))) {
+      throw new IllegalArgumentException("it needs five fields, or six with the seconds first");
+    }
+    this.expression = expression;
+    this.zone = zone;
+    this.parsed = CronExpression.parse(String.join(" ", fields));
+    this.isHourly = fields.size() == 6 ? fields.get(2).equals("*") : fields.contains("@hourly");
+    if (parsed.next(LocalDate.EPOCH.atStartOfDay()) == null) {
+      throw new IllegalArgumentException("no such date exists");
+    }
+  }
+
+  public String expression() {
+    return expression;
+  }
+
+  public ZoneId zone() {
+    return zone;
+  }
+
+  /** The first tick after this moment. */
+  public Instant next(Instant after) {
+    if (isHourly) {
+      return requireNonNull(parsed.next(after.atZone(zone))).toInstant();
+    }
+    // A tick that a change of the clocks has moved may have a local time that is over already.
+    LocalDateTime local = LocalDateTime.ofInstant(after.minus(Duration.ofHours(1)), zone);
+    do {
+      local = requireNonNull(parsed.next(local));
+    } while (!local.atZone(zone).toInstant().isAfter(after));
+    return local.atZone(zone).toInstant();
+  }
+}

@@ -1,0 +1,89 @@
+package io.grapevine.storage.jobs;
+
+import io.grapevine.coordination.ScheduledJobs;
+import io.grapevine.job.WorkType;
+import java.sql.ResultSet;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.springframework.jdbc.core.simple.JdbcClient;
+
+/**
+ * The numbers of scheduled jobs, for quotas and meters. Counting a million rows takes a noticeable
+ * time, so the store is counted only after a change and not too often. In between, the submissions
+ * to this requester are added. Safe for use by many threads.
+ */
+final class ScheduledCounts {
+  private static final Duration INTERVAL_MIN = Duration.ofSeconds(1);
+
+  /** The pause after a count is so many times as long as the count took. */
+  private static final int PAUSE_FACTOR = 50;
+
+  private final JdbcClient reads;
+  private final AtomicBoolean isStale = new AtomicBoolean(true);
+  private long countAt = System.nanoTime();
+
+  // Guarded by this.
+  private Map<String, Long> byClient = new HashMap<>();
+  private Map<WorkType, Long> dueByType = Map.of();
+  private long total;
+
+  ScheduledCounts(JdbcClient reads) {
+    this.reads = reads;
+  }
+
+  synchronized void add(String client) {
+    byClient.merge(client, 1L, Long::sum);
+    total++;
+    changed();
+  }
+
+  void changed() {
+    isStale.set(true);
+  }
+
+  /** Counts again if that is due. For one thread. */
+  void refresh() {
+    long begin = System.nanoTime();
+    if (begin - countAt < 0 || !isStale.get()) {
+      return;
+    }
+    isStale.set(false);
+    Map<String, Long> clients = new HashMap<>();
+    Map<WorkType, Long> due = new HashMap<>();
+    reads
+        .sql(
+            "SELECT client, type, waits_for, count(*) FROM jobs WHERE waits_for IS NOT NULL"
+                + " GROUP BY client, type, waits_for")
+        .query(
+            (ResultSet row) -> {
+              clients.merge(row.getString(1), row.getLong(4), Long::sum);
+              if (row.getString(3).equals(ScheduledJobs.Reason.ROOM.name())) {
+                due.merge(new WorkType(row.getString(2)), row.getLong(4), Long::sum);
+              }
+            });
+    countAt = begin + Math.max(INTERVAL_MIN.toNanos(), PAUSE_FACTOR * (System.nanoTime() - begin));
+    synchronized (this) {
+      byClient = clients;
+      dueByType = Map.copyOf(due);
+      total = clients.values().stream().mapToLong(Long::longValue).sum();
+    }
+    // Other requesters release jobs without saying so.
+    if (!clients.isEmpty()) {
+      changed();
+    }
+  }
+
+  synchronized long total() {
+    return total;
+  }
+
+  synchronized long of(String client) {
+    return byClient.getOrDefault(client, 0L);
+  }
+
+  synchronized Map<WorkType, Long> dueByType() {
+    return dueByType;
+  }
+}

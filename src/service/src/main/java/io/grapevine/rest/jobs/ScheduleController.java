@@ -1,0 +1,179 @@
+package io.grapevine.rest.jobs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
+
+import io.grapevine.coordination.Caller;
+import io.grapevine.coordination.Cron;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.coordination.peer.Schedules;
+import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.Parameters;
+import io.grapevine.rest.model.PageView;
+import io.grapevine.rest.model.ScheduleView;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.validation.constraints.Max;
+import jakarta.validation.constraints.Min;
+import java.lang.reflect.RecordComponent;
+import java.time.DateTimeException;
+import java.time.ZoneId;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.DeleteMapping;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PutMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.ResponseStatus;
+import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.core.JsonPointer;
+
+/** Schedules: put, look up, list, delete. A schedule is for its client and for administrators. */
+@RestController
+@RequestMapping(path = ScheduleController.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
+final class ScheduleController {
+  static final String PATH = "/api/v1/schedules";
+
+  /** A payload has up to 128 KB, so a page of schedules is shorter than other pages. */
+  private static final int LIMIT_MAX = 100;
+
+  /** Members that only answers have are ignored, so a client can put what it has read. */
+  private static final Set<String> MEMBERS =
+      Arrays.stream(ScheduleView.class.getRecordComponents())
+          .map(RecordComponent::getName)
+          .collect(Collectors.toUnmodifiableSet());
+
+  private final Schedules schedules;
+  private final SubmissionReader reader;
+  private final Submissions submissions;
+  private final WorkCatalog catalog;
+
+  ScheduleController(
+      Schedules schedules, SubmissionReader reader, Submissions submissions, WorkCatalog catalog) {
+    this.schedules = schedules;
+    this.reader = reader;
+    this.submissions = submissions;
+    this.catalog = catalog;
+  }
+
+  @PutMapping(path = "/{name}", consumes = MediaType.APPLICATION_JSON_VALUE)
+  ResponseEntity<ScheduleView> put(
+      @PathVariable String name,
+      @RequestBody byte[] body,
+      Caller caller,
+      HttpServletRequest request) {
+    if (!Schedule.isName(name)) {
+      throw Parameters.wrong("name", "must be 1 to 63 letters, digits or characters of ._-");
+    }
+    Map<String, String> members = JsonBody.members(body);
+    for (String member : members.keySet()) {
+      if (!MEMBERS.contains(member)) {
+        throw invalid(member, "is not a member of a schedule; those are cron, zone and job");
+      }
+    }
+    Cron cron = cron(members);
+    if (!members.getOrDefault("job", "").startsWith("{")) {
+      throw invalid("job", "must be an object, as for the submission of a job");
+    }
+    byte[] json = members.getOrDefault("job", "").getBytes(UTF_8);
+    JobRequest job =
+        submissions.admitted(reader.jobAt("/job", json, submissions.client(request), null));
+    return switch (schedules.put(name, cron, job, caller.isAdministrator())) {
+      case Schedules.Stored(Schedule schedule, boolean isNew) ->
+          ResponseEntity.status(isNew ? HttpStatus.CREATED : HttpStatus.OK).body(view(schedule));
+      case Schedules.NameTaken() ->
+          throw ProblemException.of(
+              ProblemType.SCHEDULE_TAKEN,
+              "Another client has a schedule with this name. Use another name.");
+      case Schedules.Refused(Submission reason) -> throw submissions.refusal(reason, job, "/job");
+    };
+  }
+
+  private static Cron cron(Map<String, String> members) {
+    ZoneId zone;
+    try {
+      zone = ZoneId.of(requireNonNullElse(text(members, "zone"), "UTC"));
+    } catch (DateTimeException unknown) {
+      throw invalid("zone", "must be the name of a time zone, such as Europe/Berlin");
+    }
+    try {
+      return new Cron(requireNonNullElse(text(members, "cron"), ""), zone);
+    } catch (IllegalArgumentException malformed) {
+      throw invalid(
+          "cron", "must be a cron expression such as 0 3 * * *, but " + malformed.getMessage());
+    }
+  }
+
+  /** Null if the member is absent or null. */
+  private static @Nullable String text(Map<String, String> members, String name) {
+    String json = members.getOrDefault(name, "null");
+    if (!json.startsWith("\"") && !json.equals("null")) {
+      throw invalid(name, "must be a string");
+    }
+    return JsonBody.VALUES.readValue(json, String.class);
+  }
+
+  private static ProblemException invalid(String member, String detail) {
+    String pointer = JsonPointer.empty().appendProperty(member).toString();
+    return ValidationErrors.invalidJob("", List.of(new PayloadError(pointer, detail)));
+  }
+
+  @GetMapping("/{name}")
+  ScheduleView find(@PathVariable String name, Caller caller) {
+    return view(own(name, caller));
+  }
+
+  @GetMapping
+  PageView<ScheduleView> list(
+      @RequestParam(defaultValue = Parameters.LIMIT_DEFAULT) @Min(1) @Max(LIMIT_MAX) int limit,
+      @RequestParam(defaultValue = "") String cursor,
+      Caller caller,
+      HttpServletRequest request) {
+    if (!cursor.isEmpty() && !Schedule.isName(cursor)) {
+      throw Parameters.wrong("cursor", "must be the nextCursor of an earlier page");
+    }
+    String client = caller.isAdministrator() ? null : submissions.client(request);
+    List<Schedule> found = schedules.list(client, cursor, limit + 1);
+    return new PageView<>(
+        found.stream().limit(limit).map(this::view).toList(),
+        found.size() > limit ? found.get(limit - 1).name() : null);
+  }
+
+  @DeleteMapping(path = "/{name}", produces = MediaType.ALL_VALUE)
+  @ResponseStatus(HttpStatus.NO_CONTENT)
+  void delete(@PathVariable String name, Caller caller) {
+    schedules.delete(own(name, caller).name());
+  }
+
+  private Schedule own(String name, Caller caller) {
+    return schedules
+        .find(name)
+        .filter(schedule -> caller.mayDirect(schedule.job()))
+        .orElseThrow(
+            () ->
+                ProblemException.of(
+                    ProblemType.NOT_FOUND,
+                    "This client has no schedule with this name. GET "
+                        + PATH
+                        + " lists its schedules."));
+  }
+
+  private ScheduleView view(Schedule schedule) {
+    return ScheduleView.of(schedule, catalog);
+  }
+}
