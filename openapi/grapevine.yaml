@@ -17,7 +17,9 @@ servers:
   - url: /
 tags:
   - name: jobs
-    description: Submit and follow jobs.
+    description: Submit, follow and retry jobs.
+  - name: schedules
+    description: Submit a job at each tick of a cron expression.
   - name: batches
     description: Submit thousands of items at once and stream their results.
   - name: crawls
@@ -52,20 +54,15 @@ paths:
       parameters:
         - $ref: "#/components/parameters/LabelFilter"
         - $ref: "#/components/parameters/StatusFilter"
+        - $ref: "#/components/parameters/RetriedFilter"
         - $ref: "#/components/parameters/TypeFilter"
         - $ref: "#/components/parameters/WorkerFilter"
         - name: batch
           in: query
           description: "Only the shares of this batch. Default: jobs outside of batches."
           schema: {type: string, format: uuid}
-        - name: submittedAfter
-          in: query
-          description: Only later jobs.
-          schema: {type: string, format: date-time}
-        - name: submittedBefore
-          in: query
-          description: Only earlier jobs.
-          schema: {type: string, format: date-time}
+        - $ref: "#/components/parameters/SubmittedAfter"
+        - $ref: "#/components/parameters/SubmittedBefore"
         - name: search
           in: query
           description: >-
@@ -113,6 +110,12 @@ paths:
               echo-fail-over:
                 summary: The first worker fails, and another one delivers
                 value: {type: echo, payload: {greeting: hello, failFirst: 1}}
+              echo-later:
+                summary: Start in two seconds, and pause for longer after each failure
+                value: {type: echo, payload: {greeting: hello}, delay: 2s, maxAttempts: 10, backoff: {initial: 30s, max: 6h}}
+              echo-in-turn:
+                summary: Run one job of this customer at a time
+                value: {type: echo, payload: {greeting: hello, delay: PT2S}, concurrencyKey: customer-17}
               echo-choosy:
                 summary: Say which worker may have it, and how urgent it is
                 value:
@@ -218,6 +221,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/LabelFilter"
         - $ref: "#/components/parameters/StatusFilter"
+        - $ref: "#/components/parameters/RetriedFilter"
         - $ref: "#/components/parameters/TypeFilter"
         - $ref: "#/components/parameters/WorkerFilter"
         - $ref: "#/components/parameters/LastEventID"
@@ -336,6 +340,76 @@ paths:
         "404": {$ref: "#/components/responses/JobNotFound"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
         "409": {$ref: "#/components/responses/JobFinished"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/jobs/{id}/retry:
+    post:
+      operationId: retryJob
+      tags: [jobs]
+      summary: Retry a dead job
+      description: >-
+        Makes a new job with the payload and options of one that is FAILED, EXPIRED, REFUSED or CANCELLED, but without its
+        runAt and after. The new job has retryOf, and the old one keeps its outcome and gets retriedBy. A repeated call
+        answers with the same new job. Batches, live jobs and jobs whose secrets were erased cannot be retried.
+      security: [{key: [submit]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "202":
+          description: The new job.
+          headers:
+            Location:
+              description: Its address.
+              schema: {type: string}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Job"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/NotRetried"}
+        "429": {$ref: "#/components/responses/QuotaExceeded"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/jobs/retry:
+    post:
+      operationId: retryJobs
+      tags: [jobs]
+      summary: Retry the dead jobs that match a filter
+      description: >-
+        Retries the newest jobs that match and have no retry yet, each as retryJob does. If the answer has a nextCursor,
+        call again with it for older ones.
+      security: [{key: [submit]}]
+      parameters:
+        - name: status
+          in: query
+          description: "May be repeated, or have several values with commas. Default: FAILED, EXPIRED and REFUSED."
+          schema: {type: array, items: {type: string, enum: [REFUSED, FAILED, CANCELLED, EXPIRED]}}
+        - $ref: "#/components/parameters/LabelFilter"
+        - $ref: "#/components/parameters/TypeFilter"
+        - $ref: "#/components/parameters/WorkerFilter"
+        - $ref: "#/components/parameters/SubmittedAfter"
+        - $ref: "#/components/parameters/SubmittedBefore"
+        - name: limit
+          in: query
+          description: Most jobs to retry.
+          schema: {type: integer, format: int32, default: 1000, maximum: 1000, minimum: 1}
+        - $ref: "#/components/parameters/PageCursor"
+      responses:
+        "202":
+          description: The new jobs, and the matching jobs that were not retried.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Retries"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
@@ -459,6 +533,115 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/schedules:
+    get:
+      operationId: listSchedules
+      tags: [schedules]
+      summary: List the schedules
+      description: Those of the client, or all for an administrator, in the order of their names.
+      security: [{key: [read]}]
+      parameters:
+        - name: limit
+          in: query
+          description: Most items in the page.
+          schema: {type: integer, format: int32, default: 50, maximum: 100, minimum: 1}
+        - name: cursor
+          in: query
+          description: The nextCursor of the page before.
+          schema: {type: string, pattern: "^([A-Za-z0-9][A-Za-z0-9._-]{0,62})?$"}
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/SchedulePage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/schedules/{name}:
+    put:
+      operationId: putSchedule
+      tags: [schedules]
+      summary: Create or replace a schedule
+      description: >-
+        Each tick submits the job once, with the label schedule=NAME. A tick is skipped while the previous job is
+        unfinished, and the ticks that were missed while no requester was on make one job in all. A name exists once in a
+        store. The schedule belongs to the client that put it, and only that client or an administrator can replace it.
+      security: [{key: [submit]}]
+      parameters:
+        - $ref: "#/components/parameters/ScheduleName"
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ScheduleSubmission"}
+            examples:
+              nightly:
+                summary: Each night at three in Berlin
+                value: {cron: "0 3 * * *", zone: Europe/Berlin, job: {type: echo, payload: {report: sales}}}
+        required: true
+      responses:
+        "200":
+          description: The schedule is replaced.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Schedule"}
+        "201":
+          description: The schedule is new.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Schedule"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/ScheduleTaken"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/QuotaExceeded"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+    get:
+      operationId: getSchedule
+      tags: [schedules]
+      summary: Show a schedule
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/ScheduleName"
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Schedule"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+    delete:
+      operationId: deleteSchedule
+      tags: [schedules]
+      summary: Delete a schedule
+      description: The jobs that it has made stay.
+      security: [{key: [submit]}]
+      parameters:
+        - $ref: "#/components/parameters/ScheduleName"
+      responses:
+        "204":
+          description: The schedule is deleted.
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/batches:
     get:
       operationId: listBatches
@@ -520,6 +703,12 @@ paths:
         - $ref: "#/components/parameters/BatchHeadStarts"
         - $ref: "#/components/parameters/BatchReader"
         - $ref: "#/components/parameters/BatchCallback"
+        - $ref: "#/components/parameters/BatchRunAt"
+        - $ref: "#/components/parameters/BatchDelay"
+        - $ref: "#/components/parameters/BatchBackoff"
+        - $ref: "#/components/parameters/BatchConcurrencyKey"
+        - $ref: "#/components/parameters/BatchConcurrencyLimit"
+        - $ref: "#/components/parameters/BatchAfter"
       requestBody:
         content:
           application/json:
@@ -685,6 +874,12 @@ paths:
         - $ref: "#/components/parameters/BatchHeadStarts"
         - $ref: "#/components/parameters/BatchReader"
         - $ref: "#/components/parameters/BatchCallback"
+        - $ref: "#/components/parameters/BatchRunAt"
+        - $ref: "#/components/parameters/BatchDelay"
+        - $ref: "#/components/parameters/BatchBackoff"
+        - $ref: "#/components/parameters/BatchConcurrencyKey"
+        - $ref: "#/components/parameters/BatchConcurrencyLimit"
+        - $ref: "#/components/parameters/BatchAfter"
       requestBody:
         content:
           application/json:
@@ -2047,6 +2242,40 @@ components:
       in: query
       description: URL that gets one webhook when the whole batch has ended; see the callback jobEnded of submitJob.
       schema: {type: string, maxLength: 2048, pattern: "^https?://"}
+    BatchRunAt:
+      name: runAt
+      in: query
+      description: No item starts before this time.
+      schema: {type: string, format: date-time}
+    BatchDelay:
+      name: delay
+      in: query
+      description: The same as runAt, counted from now, such as 2h.
+      schema: {$ref: "#/components/schemas/Delay"}
+    BatchBackoff:
+      name: backoff
+      in: query
+      description: The pauses before further attempts of an item, as JSON of the form that a job has.
+      schema:
+        type: string
+        pattern: ^\s*\{[\s\S]*\}\s*$
+        contentMediaType: application/json
+        contentSchema: {$ref: "#/components/schemas/Backoff"}
+    BatchConcurrencyKey:
+      name: concurrencyKey
+      in: query
+      description: As for a job. The whole batch counts as one job.
+      schema: {type: string, pattern: '^[^\x00]{1,255}$'}
+    BatchConcurrencyLimit:
+      name: concurrencyLimit
+      in: query
+      description: As for a job. It needs a concurrencyKey.
+      schema: {type: integer, format: int32, minimum: 1, maximum: 1000}
+    BatchAfter:
+      name: after
+      in: query
+      description: A job or batch of this client that must succeed first; may be repeated.
+      schema: {type: array, items: {type: string, format: uuid}, maxItems: 100}
     BatchRequirements:
       name: requirements
       in: query
@@ -2061,7 +2290,7 @@ components:
     BatchTimeout:
       name: timeout
       in: query
-      description: "Time for all items, such as 10m. Default: 7 days, for runs a year, and at most the limit of the peer."
+      description: "Time for all items from when the batch becomes due, such as 10m. Default: 7 days, for runs a year, and at most the limit of the peer."
       schema: {$ref: "#/components/schemas/TimeLimit"}
     BatchHeadStarts:
       name: headStarts
@@ -2172,10 +2401,33 @@ components:
     StatusFilter:
       name: status
       in: query
-      description: Only jobs in this state.
+      description: Only jobs in one of these states. May be repeated, or have several values with commas.
       schema:
-        type: string
-        enum: [QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+        type: array
+        items:
+          type: string
+          enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+    RetriedFilter:
+      name: retried
+      in: query
+      description: Only jobs that have a retry, or only those that have none.
+      schema: {type: boolean}
+    SubmittedAfter:
+      name: submittedAfter
+      in: query
+      description: Only later jobs.
+      schema: {type: string, format: date-time}
+    SubmittedBefore:
+      name: submittedBefore
+      in: query
+      description: Only earlier jobs.
+      schema: {type: string, format: date-time}
+    ScheduleName:
+      name: name
+      in: path
+      required: true
+      schema: {type: string, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$"}
+      example: nightly-report
     TypeFilter:
       name: type
       in: query
@@ -2278,6 +2530,26 @@ components:
             title: Job is finished
             status: 409
             detail: The job already has its outcome, which is final.
+    NotRetried:
+      description: "The job cannot be retried: `not-retried`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/not-retried
+            title: Not retried
+            status: 409
+            detail: The job is RUNNING. Only a job that has ended without success can be retried.
+    ScheduleTaken:
+      description: "Schedule is taken: `schedule-taken`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/schedule-taken
+            title: Schedule is taken
+            status: 409
+            detail: Another client has a schedule with this name. Use another name.
     ChannelRefused:
       description: "The job refuses the channel, or is over: `channel-refused`, `job-finished`."
       content:
@@ -2498,7 +2770,7 @@ components:
           description: >-
             RUNNING from the first share on. SUCCEEDED if every item has succeeded, FAILED if some have not. A crawl has
             SUCCEEDED if any page has a result.
-          enum: [QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+          enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         labels: {type: object, additionalProperties: {type: string}}
         submittedAt: {type: string, format: date-time}
         finishedAt:
@@ -3025,9 +3297,10 @@ components:
         status:
           type: string
           description: >-
+            SCHEDULED: it waits in the store for its time, the end of a backoff, its concurrency key or another job.
             QUEUED: it waits for a worker. SOLICITING: it is the next of its kind, and an offer is out. DIALING: a
             worker was chosen. RUNNING: a worker has the job. The others are outcomes and final.
-          enum: [QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+          enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         labels: {type: object, additionalProperties: {type: string}, example: {team: search}}
         submittedAt: {type: string, format: date-time}
         finishedAt:
@@ -3079,14 +3352,44 @@ components:
           type: array
           description: Further clients that may read and cancel it. Those of other peers end in @ and a peer id.
           items: {type: string}
+        runAt:
+          type: [string, "null"]
+          format: date-time
+          description: The job starts no earlier; null for at once.
+        delay:
+          type: [string, "null"]
+          description: Always null, because the requester turns a delay into runAt.
+        backoff:
+          anyOf: [{$ref: "#/components/schemas/Backoff"}, {type: "null"}]
+        concurrencyKey: {type: [string, "null"]}
+        concurrencyLimit: {type: [integer, "null"], format: int32}
+        after:
+          type: array
+          description: The jobs and batches that must succeed before it starts.
+          items: {type: string, format: uuid}
+        nextAttemptAt:
+          type: [string, "null"]
+          format: date-time
+          description: The end of the backoff for which the job is SCHEDULED; otherwise null.
+        retryOf:
+          type: [string, "null"]
+          format: uuid
+          description: The dead job that this one repeats.
+        retriedBy:
+          type: [string, "null"]
+          format: uuid
+          description: The job that repeats this one.
         queuedFor:
           type: [string, "null"]
-          description: Time from submission to the first award; null before.
+          description: Time from runAt, or else from the submission, to the first award; null before.
           example: PT0.002S
           pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$
         waitsFor:
           type: [string, "null"]
-          description: What a job without a worker waits for, in a sentence; null in lists, and at a requester that does not run the job.
+          description: >-
+            What a job without a worker waits for, in a sentence: its time, a backoff, its concurrency key, other jobs, a
+            worker, or the end of a pause of its work type. Unless the job is SCHEDULED, it is null in lists and at a
+            requester that does not run the job.
           example: gpu-box is busy until about 14:05 CET. 3 such jobs wait.
         progress:
           anyOf: [{$ref: "#/components/schemas/Progress"}, {type: "null"}]
@@ -3121,10 +3424,10 @@ components:
             True if the job is that of another client, or its requester cannot be reached. Then the answer has only what
             the outcome told all peers; everything else is null or empty.
       required:
-        [attemptTimeout, attempts, bids, callback, callbackStatus,
-        delivery, failure, finishedAt, headStarts, id, labels, maxAttempts, outcomeOnly,
+        [after, attemptTimeout, attempts, backoff, bids, callback, callbackStatus, concurrencyKey, concurrencyLimit,
+        delivery, failure, finishedAt, headStarts, id, labels, maxAttempts, nextAttemptAt, outcomeOnly,
         policy, priority, progress, queuedFor, readers, refusals, requester, requesterName, requirements, result,
-        status, submittedAt, submitter, timeout, type, waitsFor, worker, workerName, workers]
+        retriedBy, retryOf, runAt, status, submittedAt, submitter, timeout, type, waitsFor, worker, workerName, workers]
 
     HeadStarts:
       type: object
@@ -3152,10 +3455,12 @@ components:
             confirmed, or may have begun. PAYLOAD_SENT (4). FAILED_OVER (5): a further attempt follows.
             RESULT_ACKNOWLEDGED, OUTCOME_BROADCAST (6): sent to the worker and to all peers when the outcome is stored;
             neither is confirmed. STOP_REQUESTED: long-running work was cancelled or has expired, and its worker is asked for
-            what it has. CONCLUDED is always the last event.
+            what it has. RELEASED: a SCHEDULED job has become due. DEFERRED: the job is SCHEDULED again, for a backoff.
+            CONCLUDED is always the last event.
           enum:
-            [SUBMITTED, RESUMED, OFFER_ANNOUNCED, BID_RECEIVED, BID_REFUSED, AWARDED, ATTEMPT_STARTED, PAYLOAD_SENT,
-            PROGRESS_REPORTED, STOP_REQUESTED, ATTEMPT_ENDED, FAILED_OVER, RESULT_ACKNOWLEDGED, OUTCOME_BROADCAST, CONCLUDED]
+            [SUBMITTED, RELEASED, DEFERRED, RESUMED, OFFER_ANNOUNCED, BID_RECEIVED, BID_REFUSED, AWARDED, ATTEMPT_STARTED,
+            PAYLOAD_SENT, PROGRESS_REPORTED, STOP_REQUESTED, ATTEMPT_ENDED, FAILED_OVER, RESULT_ACKNOWLEDGED,
+            OUTCOME_BROADCAST, CONCLUDED]
         step:
           type: integer
           format: int32
@@ -3188,6 +3493,10 @@ components:
           type: string
           enum: [INTERRUPT, QUIT, TERMINATE, KILL]
           description: Of STOP_REQUESTED, what the worker was sent.
+        until:
+          type: string
+          format: date-time
+          description: Of DEFERRED, when the job is due again.
         reusedSlot:
           type: boolean
           description: Whether an earlier attempt has run in the slot since the bid that won it.
@@ -3235,7 +3544,7 @@ components:
         status:
           type: string
           description: The outcome.
-          enum: [QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+          enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         failure:
           $ref: "#/components/schemas/Failure"
           description: Why there is no result. Of an attempt, only if no other worker tries.
@@ -3273,7 +3582,9 @@ components:
             sent.
         timeout:
           type: [string, "null"]
-          description: "Time for the whole job, from submission to outcome. Default: that of the peer; a year for a run."
+          description: >-
+            Time for the whole job, from when it first becomes due to its outcome. Default: that of the peer, usually a
+            day, plus the pauses of the backoff; a minute for a live job, and a year for a run.
           examples: [30s, PT30S]
           pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
           x-errorMessage:
@@ -3337,7 +3648,8 @@ components:
         attemptTimeout:
           type: [string, "null"]
           description: >-
-            Time for one attempt; then another worker gets the job. Default: the time that the job has left.
+            Time for one attempt; then another worker gets the job. Default: ten minutes for a job without a timeout,
+            unless it is live or long-running; otherwise the time that the job has left.
           examples: [10s, PT10S]
           pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
           x-errorMessage:
@@ -3375,6 +3687,42 @@ components:
             type: must be a string
             maxLength: must have at most 2048 characters
             pattern: must be a URL that begins with https:// or http://
+        runAt:
+          type: [string, "null"]
+          format: date-time
+          description: >-
+            The job is SCHEDULED until this time, at most ten years ahead. A time in the past means now. Live jobs, and
+            payloads that name files, can have none of runAt, delay, backoff, concurrencyKey and after.
+          x-errorMessage: must be an RFC 3339 time, such as 2026-01-31T12:00:00Z
+        delay:
+          anyOf: [{$ref: "#/components/schemas/Delay"}, {type: "null"}]
+          description: The same as runAt, counted from now. A job can have only one of the two.
+        backoff:
+          anyOf: [{$ref: "#/components/schemas/Backoff"}, {type: "null"}]
+          description: "Default: short pauses, and none before another worker takes over."
+        concurrencyKey:
+          type: [string, "null"]
+          description: >-
+            At most concurrencyLimit jobs of this client and key are released at once, in the order of submission among
+            those that are due. A job keeps its key during a backoff.
+          examples: [customer-17]
+          pattern: ^[^\x00]{1,255}$
+          x-errorMessage: must be a string of 1 to 255 characters, without NUL characters
+        concurrencyLimit:
+          type: [integer, "null"]
+          format: int32
+          description: "It needs a concurrencyKey. Default: 1."
+          maximum: 1000
+          minimum: 1
+          x-errorMessage: must be a whole number from 1 to 1000
+        after:
+          type: [array, "null"]
+          description: >-
+            Jobs and batches of this client, in this store, that must succeed before the job starts. If one of them ends
+            otherwise, the job is cancelled.
+          items: {type: string, format: uuid, x-errorMessage: must be the id of a job or batch}
+          maxItems: 100
+          x-errorMessage: {type: must be a list of ids, maxItems: must name at most 100 jobs}
       required: [payload, type]
       x-errorMessage:
         type: must be an object
@@ -3382,6 +3730,103 @@ components:
         required:
           type: "is required: the name of a work type, such as echo"
           payload: "is required: the input of the work type, any JSON value"
+
+    Backoff:
+      type: object
+      additionalProperties: false
+      description: The pause before each further attempt. It doubles each time, and jitter adds up to a tenth.
+      properties:
+        initial:
+          $ref: "#/components/schemas/TimeLimit"
+          description: The pause after the first attempt.
+        max:
+          anyOf: [{$ref: "#/components/schemas/TimeLimit"}, {type: "null"}]
+          description: "The longest pause. Default: 6 hours, or initial if that is longer."
+      required: [initial]
+      x-errorMessage:
+        type: 'must be an object, such as {"initial":"30s","max":"6h"}'
+        additionalProperties: is not a member of a backoff; those are initial and max
+        required: {initial: "is required: the first pause, such as 30s"}
+
+    Delay:
+      type: string
+      description: A time that may be zero, such as 0s, 30s, 5m, 2h, 3d or PT30S.
+      pattern: ^(?=.*[0-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
+      x-errorMessage: must be a time with its unit, such as 30s, 5m, 2h, 3d or PT30S
+
+    Retries:
+      type: object
+      description: What a retry by filter has done.
+      properties:
+        items:
+          type: array
+          description: The new jobs, the oldest first.
+          items: {$ref: "#/components/schemas/Job"}
+        skipped:
+          type: array
+          description: The matching jobs that were not retried.
+          items:
+            type: object
+            properties:
+              id: {type: string, format: uuid}
+              detail: {type: string, description: The reason.}
+            required: [detail, id]
+        nextCursor:
+          type: [string, "null"]
+          description: The cursor that continues with older jobs; null if there are none.
+      required: [items, nextCursor, skipped]
+
+    Schedule:
+      type: object
+      description: A job that is submitted at each tick of a cron expression.
+      properties:
+        name: {type: string, example: nightly-report}
+        cron: {type: string, example: "0 3 * * *"}
+        zone: {type: string, example: Europe/Berlin}
+        job:
+          $ref: "#/components/schemas/JobSubmission"
+          description: With its defaults filled in, and with *** for secrets.
+        submitter:
+          type: string
+          description: Name of the client that owns the schedule and its jobs.
+        nextRunAt:
+          type: string
+          format: date-time
+          description: The next tick.
+        lastJob:
+          type: [string, "null"]
+          format: uuid
+          description: The latest job that it has made; null before the first.
+      required: [cron, job, lastJob, name, nextRunAt, submitter, zone]
+
+    SchedulePage:
+      type: object
+      description: Schedules, in the order of their names.
+      properties:
+        items: {type: array, items: {$ref: "#/components/schemas/Schedule"}}
+        nextCursor:
+          type: [string, "null"]
+          description: The cursor for the next page; null on the last one.
+      required: [items, nextCursor]
+
+    ScheduleSubmission:
+      type: object
+      additionalProperties: false
+      description: A schedule to store. Members that only answers have are ignored, and other unknown ones are refused.
+      properties:
+        cron:
+          type: string
+          description: Five fields as in Unix, or six with the seconds first, in the syntax of Spring's CronExpression.
+          examples: ["0 3 * * *"]
+          maxLength: 200
+        zone:
+          type: [string, "null"]
+          description: "The time zone of the expression. Default: UTC."
+          examples: [Europe/Berlin]
+        job:
+          $ref: "#/components/schemas/JobSubmission"
+          description: Without runAt, delay and after, and with a payload of at most 128 KB.
+      required: [cron, job]
 
     LabelPair:
       type: string
@@ -3518,7 +3963,7 @@ components:
         status:
           type: string
           description: One of the five outcomes.
-          enum: [QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+          enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         requester: {type: string}
         requesterName:
           type: [string, "null"]
@@ -3858,6 +4303,7 @@ components:
       type: string
       description: A time above zero, such as 500ms, 30s, 5m, 2h, 3d or PT30S.
       pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
+      x-errorMessage: must be a time above zero, such as 500ms, 30s, 5m, 2h, 3d or PT30S
 
     TokenSum:
       type: object

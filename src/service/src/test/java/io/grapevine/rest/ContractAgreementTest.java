@@ -46,16 +46,19 @@ public class ContractAgreementTest extends RestTest {
   private static final Map<String, String> READ_BY_HAND =
       Map.of(
           "listJobs",
-          "label",
+          "label status",
+          "retryJobs",
+          "label status",
           "followJobs",
-          "label",
+          "label status",
           "submitBatch",
           "type delivery policy timeout label maxAttempts priority requirements worker reader"
-              + " attemptTimeout headStarts callback",
+              + " attemptTimeout headStarts callback runAt delay backoff concurrencyKey"
+              + " concurrencyLimit after",
           "submitCrawl",
           "depth maxPages scope sitemap timeout label maxAttempts priority requirements"
               + " attemptTimeout headStarts"
-              + " worker reader callback");
+              + " worker reader callback runAt delay backoff concurrencyKey concurrencyLimit after");
 
   private static final Map<Class<?>, String> JSON_TYPES =
       Map.of(
@@ -70,7 +73,7 @@ public class ContractAgreementTest extends RestTest {
 
   /** In these, a nullable member is one that a client may leave out. */
   private static final Set<Class<?>> ALSO_SUBMITTED =
-      Set.of(OptionsView.class, RequirementsView.class);
+      Set.of(OptionsView.class, OptionsView.BackoffView.class, RequirementsView.class);
 
   private final SoftAssertions softly = new SoftAssertions();
 
