@@ -221,7 +221,6 @@ paths:
       parameters:
         - $ref: "#/components/parameters/LabelFilter"
         - $ref: "#/components/parameters/StatusFilter"
-        - $ref: "#/components/parameters/RetriedFilter"
         - $ref: "#/components/parameters/TypeFilter"
         - $ref: "#/components/parameters/WorkerFilter"
         - $ref: "#/components/parameters/LastEventID"

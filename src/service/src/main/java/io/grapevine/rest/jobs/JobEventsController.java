@@ -6,6 +6,7 @@ import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.WorkType;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobEventView;
 import io.grapevine.rest.model.JobTimeline;
@@ -84,14 +85,16 @@ final class JobEventsController {
 
   @GetMapping(path = JobController.PATH + "/events", produces = MediaType.TEXT_EVENT_STREAM_VALUE)
   void follow(
-      JobFilter filter,
+      @RequestParam @Nullable WorkType type,
+      @RequestParam @Nullable String worker,
       @RequestParam MultiValueMap<String, String> parameters,
       Caller caller,
       @RequestHeader("Last-Event-ID") @Nullable String lastEventId,
       HttpServletRequest request,
       HttpServletResponse response) {
     JobQuery wanted =
-        filter.toQuery(parameters, caller, names, null, null, null, 1, new JobQuery.Scope.Jobs());
+        new JobFilter(null, type, worker)
+            .toQuery(parameters, caller, names, null, null, null, 1, new JobQuery.Scope.Jobs());
     streams.sendChanges(wanted, lastEventId, request, response);
   }
 }
