@@ -3743,7 +3743,7 @@ components:
           description: "The longest pause. Default: 6 hours, or initial if that is longer."
       required: [initial]
       x-errorMessage:
-        type: 'must be an object, such as {"initial":"30s","max":"6h"}'
+        type: must be an object with the members initial and max
         additionalProperties: is not a member of a backoff; those are initial and max
         required: {initial: "is required: the first pause, such as 30s"}
 
