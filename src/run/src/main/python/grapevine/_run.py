@@ -15,7 +15,7 @@ from ._peer import GrapevineError, Peer, PeerError
 from ._project import Project
 from ._watchdog import Watchdog
 
-_OPEN = {"QUEUED", "SOLICITING", "DIALING", "RUNNING"}
+_OPEN = {"SCHEDULED", "QUEUED", "SOLICITING", "DIALING", "RUNNING"}
 _OTHER_PYTHON = "Calls need the same version of Python there. Install it, or choose one with python= or image=."
 _SYSTEMS = "Workers need Linux, such as WSL2 on Windows, or macOS without image=."
 

@@ -33,7 +33,7 @@ import org.springframework.util.unit.DataSize;
  * @param clientRate jobs per second of one client, twice as many after a pause; further ones get a
  *     429
  * @param scheduledMax jobs in the store that are not due yet; further ones get a 503
- * @param clientScheduledMax such jobs of one client; further ones get a 429
+ * @param clientScheduledMax jobs of one client that are not due yet; further ones get a 429
  * @param outcomesKept outcomes in the ledger, at most 10 000 in memory; the oldest are removed
  *     first
  * @param drainLimit longest wait for running work when the peer stops

@@ -79,7 +79,7 @@ final class InferenceController {
       ModelDirectory models,
       UsageController usage,
       @Value("${grapevine.jobs.max-timeout:1h}") Duration timeoutMax,
-      @Value("${grapevine.jobs.max-attempts:10}") int attemptsMax) {
+      @Value("${grapevine.jobs.max-attempts:25}") int attemptsMax) {
     this.attemptsMax = attemptsMax;
     this.service = service;
     this.journal = journal;
