@@ -91,17 +91,21 @@ class SwaggerUiIT {
     String answer = operation + " .live-responses-table .response";
     assertThat(browser.textOf(answer + " .response-col_status"))
         .as(browser.textOf(answer))
-        .isIn("200", "202");
+        .isIn("200", "201", "202");
     assertThat(browser.textOf(operation + " .curl-command")).contains("Content-Type: " + mediaType);
-    String headers = browser.textOf(answer);
-    String location = headers.replaceFirst("(?s).*\\slocation: (\\S+).*", "$1");
+    if (!operation.endsWith("putSchedule")) {
+      awaitSuccess(browser.textOf(answer).replaceFirst("(?s).*\\slocation: (\\S+).*", "$1"));
+    }
+    browser.clickOn(operation + " .btn-clear");
+  }
+
+  private static void awaitSuccess(String location) {
     JsonNode ended =
         await()
             .atMost(PATIENCE)
             .until(() -> fetch(location), state -> state.hasNonNull("finishedAt"));
     assertThat(ended.path("status").asString()).as(ended.toString()).isEqualTo("SUCCEEDED");
     assertThat(ended.path("failed").asInt(0)).as(ended.toString()).isZero();
-    browser.clickOn(operation + " .btn-clear");
   }
 
   private static JsonNode fetch(String address) {

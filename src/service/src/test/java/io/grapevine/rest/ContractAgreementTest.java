@@ -57,8 +57,8 @@ public class ContractAgreementTest extends RestTest {
               + " concurrencyLimit after",
           "submitCrawl",
           "depth maxPages scope sitemap timeout label maxAttempts priority requirements"
-              + " attemptTimeout headStarts"
-              + " worker reader callback runAt delay backoff concurrencyKey concurrencyLimit after");
+              + " attemptTimeout headStarts worker reader callback runAt delay backoff"
+              + " concurrencyKey concurrencyLimit after");
 
   private static final Map<Class<?>, String> JSON_TYPES =
       Map.of(

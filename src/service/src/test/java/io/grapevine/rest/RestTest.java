@@ -8,6 +8,7 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.coordination.monitoring.Finding;
+import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.starter.PeerAutoConfiguration;
@@ -22,13 +23,14 @@ import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -164,6 +166,13 @@ public abstract class RestTest {
     @Bean
     OutcomeLedger ledger(FakeCoordinationService service) {
       return service.ledger();
+    }
+
+    /** Only lets the controller start. JobQueueTest calls it, with a real peer. */
+    @Bean
+    @SuppressWarnings("NullAway")
+    Schedules schedules() {
+      return new Schedules(null, null, InstantSource.system());
     }
 
     @Bean

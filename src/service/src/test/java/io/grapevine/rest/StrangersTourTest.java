@@ -42,7 +42,17 @@ class StrangersTourTest extends RestTest {
 
   private static final List<String> RIGHTS = List.of("metrics", "read", "submit", "run", "admin");
   private static final Set<String> SUBMITTING =
-      Set.of("getCallbackSecret", "submitJob", "runJob", "cancelJob", "submitBatch", "cancelBatch");
+      Set.of(
+          "getCallbackSecret",
+          "submitJob",
+          "runJob",
+          "cancelJob",
+          "submitBatch",
+          "cancelBatch",
+          "retryJob",
+          "retryJobs",
+          "putSchedule",
+          "deleteSchedule");
 
   /** A call of the contract, or another one that this peer answers. */
   record Call(String method, String path, String operation) {

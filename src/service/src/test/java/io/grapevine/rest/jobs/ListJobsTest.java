@@ -95,7 +95,7 @@ class ListJobsTest extends RestTest {
     "limit=-1, limit",
     "limit=ten, limit",
     "limit=1&limit=2, limit",
-    "status=QUEUED&status=FAILED, status",
+    "status=QUEUED&status=DEAD, status",
     "limit=99999999999, limit",
     "cursor=, cursor",
     "cursor=abc, cursor",

@@ -1,0 +1,441 @@
+package io.grapevine.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpServer;
+import io.grapevine.service.GrapevineService;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.SpringApplication;
+import org.springframework.context.ConfigurableApplicationContext;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Delays, keys, predecessors, retries and schedules over HTTP, with one real peer. */
+class JobQueueTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final String ADA = "ada-0123456789abcdef";
+  private static final String BOB = "bob-0123456789abcdef";
+  private static final String ADMIN = "admin-0123456789abcdef";
+  private static final String FAILS = "{'failure':'permanent'}";
+  private static final String YEARLY = "{'cron':'0 3 1 1 *','job':{'type':'echo','payload':1}}";
+  private static final JsonNode CONTRACT = Contract.json("/", Set.of());
+  private static final ContractSchemas SCHEMAS = new ContractSchemas(CONTRACT.toString());
+  private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+  private static HttpServer limited;
+  private static ConfigurableApplicationContext peer;
+
+  @BeforeAll
+  static void start(@TempDir Path data) throws IOException {
+    limited = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    limited.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            exchange.getResponseHeaders().set("Retry-After", "7200");
+            exchange.sendResponseHeaders(429, -1);
+          }
+        });
+    limited.start();
+    peer =
+        SpringApplication.run(
+            GrapevineService.class,
+            "--server.port=0",
+            "--grapevine.access.keys.ada.key=" + ADA,
+            "--grapevine.access.keys.ada.right=submit",
+            "--grapevine.access.keys.bob.key=" + BOB,
+            "--grapevine.access.keys.bob.right=submit",
+            "--grapevine.access.keys.operator.key=" + ADMIN,
+            "--grapevine.access.keys.operator.right=admin",
+            "--grapevine.access.key-file=" + data.resolve("access.key"),
+            "--grapevine.identity.key-file=" + data.resolve("peer.key"),
+            "--grapevine.http.endpoints.limited=http://127.0.0.1:" + limited.getAddress().getPort(),
+            "--grapevine.storage.url=memory",
+            "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+            "--grapevine.network.mdns=false",
+            "--grapevine.network.port-mapping=false");
+  }
+
+  @AfterAll
+  static void stop() {
+    peer.close();
+    limited.stop(0);
+  }
+
+  @Test
+  void delayedJobStartsNoEarlierThanItsTime() {
+    JsonNode done = awaitStatus(echo("1", "'delay':'1s'"), "SUCCEEDED");
+
+    assertThat(time(done, "/runAt")).isAfter(time(done, "/submittedAt"));
+    assertThat(time(done, "/attempts/0/awardedAt")).isAfterOrEqualTo(time(done, "/runAt"));
+    assertThat(eventKinds(text(done, "/id"))).startsWith("SUBMITTED", "RELEASED");
+  }
+
+  @Test
+  void scheduledJobIsListedWithItsReasonAndCanBeCancelled() {
+    String id = echo("1", "'delay':'2h','labels':{'test':'listed'}");
+
+    JsonNode listed = get("jobs?status=SCHEDULED,QUEUED&label=test=listed", "JobPage");
+    assertThat(text(listed, "/items/0/status")).isEqualTo("SCHEDULED");
+    assertThat(text(listed, "/items/0/waitsFor")).startsWith("It starts at its time");
+    cancel(id);
+    awaitStatus(id, "CANCELLED");
+  }
+
+  @Test
+  @Timeout(30)
+  void streamOfAllJobsHasAScheduledJob() throws Exception {
+    HttpRequest follow = to(ADA, "jobs/events?status=SCHEDULED,FAILED&label=test=stream").build();
+    try (Stream<String> lines = HTTP.send(follow, BodyHandlers.ofLines()).body()) {
+      String id = echo("1", "'delay':'2h','labels':{'test':'stream'}");
+
+      assertThat(lines.filter(line -> line.contains(id)).findFirst().orElseThrow())
+          .contains("SCHEDULED");
+    }
+  }
+
+  @Test
+  void backoffShowsTheNextAttempt() {
+    String id = echo("{'failFirst':1}", "'backoff':{'initial':'1h'}");
+
+    JsonNode job = awaitStatus(id, "SCHEDULED");
+    assertThat(time(job, "/nextAttemptAt"))
+        .isAfterOrEqualTo(time(job, "/submittedAt").plus(Duration.ofHours(1)));
+    assertThat(text(job, "/backoff/max")).isEqualTo("PT6H");
+    assertThat(eventKinds(id)).endsWith("DEFERRED");
+  }
+
+  @Test
+  void concurrencyKeyHoldsBackOnlyItsOwnJobs() {
+    String first = echo("{'failure':'hang'}", "'concurrencyKey':'a'");
+    String second = echo("2", "'concurrencyKey':'a'");
+    awaitStatus(first, "RUNNING");
+    awaitStatus(echo("3", "'concurrencyKey':'b'"), "SUCCEEDED");
+
+    awaitReason(second, "concurrency key `a`");
+    cancel(first);
+    awaitStatus(second, "SUCCEEDED");
+  }
+
+  @Test
+  void successorFollowsASuccessAndIsCancelledOtherwise() {
+    JsonNode batch = call(ADA, "POST", "batches?type=echo&delay=1s", "{'items':[1,2]}", 202);
+    String later = echo("1", "'delay':'2h'");
+    String ofLater = echo("2", "'after':['%s']".formatted(later));
+
+    awaitStatus(echo("3", "'after':['%s']".formatted(text(batch, "/id"))), "SUCCEEDED");
+    assertThat(text(get("batches/" + text(batch, "/id"), "Batch"), "/status"))
+        .isEqualTo("SUCCEEDED");
+    awaitReason(ofLater, later);
+    cancel(later);
+    assertThat(text(awaitStatus(ofLater, "CANCELLED"), "/failure/detail")).contains(later);
+  }
+
+  @Test
+  void predecessorOfAnotherClientIsRefused() {
+    String job = "{'type':'echo','payload':1,'after':['%s']}".formatted(echo("1", "'delay':'2h'"));
+
+    assertThat(text(call(BOB, "POST", "jobs", job, 400), "/errors/0/pointer")).isEqualTo("/after");
+  }
+
+  @Test
+  void retryMakesOneNewJobHoweverOftenItIsCalled() {
+    String dead = echo(FAILS, "'labels':{'test':'one'}");
+    awaitStatus(dead, "FAILED");
+
+    JsonNode retry = call(ADA, "POST", "jobs/" + dead + "/retry", "", 202);
+
+    assertThat(text(retry, "/retryOf")).isEqualTo(dead);
+    assertThat(text(retry, "/labels/test")).isEqualTo("one");
+    assertThat(text(get("jobs/" + dead, "Job"), "/retriedBy")).isEqualTo(text(retry, "/id"));
+    assertThat(call(ADA, "POST", "jobs/" + dead + "/retry", "", 202).path("id"))
+        .isEqualTo(retry.path("id"));
+    assertThat(values(get("jobs?label=test=one&retried=true", "JobPage"), "id"))
+        .containsExactly(dead);
+    call(BOB, "POST", "jobs/" + dead + "/retry", "", 404);
+  }
+
+  @Test
+  void retryIsRefusedForAnUnfinishedJobAndForABatch() {
+    String batch =
+        text(call(ADA, "POST", "batches?type=echo&delay=2h", "{'items':[1]}", 202), "/id");
+    call(ADA, "POST", "batches/" + batch + "/cancel", "", 202);
+    awaitStatus(batch, "CANCELLED");
+
+    for (String id : List.of(echo("1", "'delay':'2h'"), batch)) {
+      assertThat(text(call(ADA, "POST", "jobs/" + id + "/retry", "", 409), "/type"))
+          .isEqualTo("/problems/not-retried");
+    }
+  }
+
+  @Test
+  void retryByFilterTakesEachMatchingJobOnce() {
+    String label = "'labels':{'test':'many'}";
+    String failed = echo(FAILS, label);
+    String first = echo("1", label + ",'delay':'2h'");
+    String second = echo("2", label + ",'delay':'2h'");
+    cancel(first);
+    cancel(second);
+    awaitStatus(failed, "FAILED");
+    String path = "jobs/retry?label=test=many";
+
+    assertThat(values(call(BOB, "POST", path, "", 202), "retryOf")).isEmpty();
+    assertThat(values(call(ADA, "POST", path, "", 202), "retryOf")).containsExactly(failed);
+    JsonNode retries = call(ADA, "POST", path + "&status=CANCELLED", "", 202);
+    assertThat(SCHEMAS.errors("Retries", retries.toString())).isEmpty();
+    assertThat(values(retries, "retryOf")).containsExactly(first, second);
+    values(retries, "id").forEach(id -> awaitStatus(id, "SUCCEEDED"));
+    assertThat(values(call(ADA, "POST", path + "&status=CANCELLED", "", 202), "id")).isEmpty();
+  }
+
+  @Test
+  void scheduleMakesLabelledJobsAndCanBeReplacedAndDeleted() {
+    String path = "schedules/often";
+    call(ADA, "PUT", path, "{'cron':'* * * * * *','job':{'type':'echo','payload':1}}", 201);
+
+    JsonNode shown =
+        await().atMost(PATIENCE).until(() -> get(path, "Schedule"), it -> it.hasNonNull("lastJob"));
+    assertThat(text(awaitStatus(text(shown, "/lastJob"), "SUCCEEDED"), "/labels/schedule"))
+        .isEqualTo("often");
+    call(ADA, "PUT", path, shown.toString(), 200);
+    assertThat(text(call(ADA, "PUT", path, YEARLY, 200), "/nextRunAt"))
+        .endsWith("-01-01T03:00:00Z");
+    assertThat(values(get("schedules", "SchedulePage"), "name")).contains("often");
+    call(ADA, "DELETE", path, "", 204);
+    call(ADA, "GET", path, "", 404);
+  }
+
+  @Test
+  void scheduleIsForItsClientAndForAdministrators() {
+    String path = "schedules/of-ada";
+    call(ADA, "PUT", path, YEARLY, 201);
+
+    assertThat(text(call(BOB, "PUT", path, YEARLY, 409), "/type"))
+        .isEqualTo("/problems/schedule-taken");
+    call(BOB, "GET", path, "", 404);
+    call(BOB, "DELETE", path, "", 404);
+    assertThat(call(BOB, "GET", "schedules", "", 200).path("items")).isEmpty();
+    assertThat(values(call(ADMIN, "GET", "schedules", "", 200), "name")).contains("of-ada");
+    call(ADMIN, "DELETE", path, "", 204);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          jobs      | 'runAt':'tomorrow'                               | /runAt
+          jobs      | 'runAt':'9999-01-01T00:00:00Z'                   | /runAt
+          jobs      | 'delay':'-1s'                                    | /delay
+          jobs      | 'delay':'9999d'                                  | /delay
+          jobs      | 'delay':'1s','runAt':'2020-01-01T00:00:00Z'      | /delay
+          jobs      | 'backoff':'30s'                                  | /backoff
+          jobs      | 'backoff':{}                                     | /backoff/initial
+          jobs      | 'backoff':{'initial':'0s'}                       | /backoff/initial
+          jobs      | 'backoff':{'initial':'2h','max':'1h'}            | /backoff/max
+          jobs      | 'backoff':{'initial':'999d'}                     | /backoff
+          jobs      | 'maxAttempts':26                                 | /maxAttempts
+          jobs      | 'concurrencyKey':''                              | /concurrencyKey
+          jobs      | 'concurrencyLimit':2                             | /concurrencyLimit
+          jobs      | 'concurrencyKey':'a','concurrencyLimit':0        | /concurrencyLimit
+          jobs      | 'after':['yesterday']                            | /after/0
+          jobs      | 'after':[null]                                   | /after/0
+          jobs      | 'after':['00000000-0000-7000-8000-000000000007'] | /after
+          jobs/live | 'delay':'1s'                                     | /delay
+          """)
+  void wrongOptionIsNamed(String path, String options, String pointer) {
+    JsonNode problem = call(ADA, "POST", path, "{'type':'echo','payload':1," + options + "}", 400);
+
+    assertThat(problem.findValuesAsString("pointer")).containsExactly(pointer);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          'job':{'type':'echo','payload':1}                                 | /cron
+          'cron':'0 3 30 2 *','job':{'type':'echo','payload':1}             | /cron
+          'cron':'61 * * * *','job':{'type':'echo','payload':1}             | /cron
+          'cron':'0 3 * * *','zone':'Mars','job':{'type':'echo','payload':1} | /zone
+          'cron':'0 3 * * *','when':1,'job':{'type':'echo','payload':1}     | /when
+          'cron':'0 3 * * *'                                                | /job
+          'cron':'0 3 * * *','job':{'payload':1}                            | /job/type
+          'cron':'0 3 * * *','job':{'type':'echo','payload':1,'delay':'1s'} | /job/delay
+          'cron':'0 3 * * *','job':{'type':'echo','payload':{'delay':1}}    | /job/payload/delay
+          """)
+  void wrongMemberOfAScheduleIsNamed(String members, String pointer) {
+    JsonNode problem = call(ADA, "PUT", "schedules/wrong", "{" + members + "}", 400);
+
+    assertThat(problem.findValuesAsString("pointer")).containsExactly(pointer);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "POST, batches?type=echo&runAt=soon, runAt",
+    "POST, batches?type=echo&backoff=30s, backoff",
+    "POST, batches?type=echo&concurrencyKey=a&concurrencyLimit=x, concurrencyLimit",
+    "POST, batches?type=echo&after=x, after",
+    "POST, jobs/retry?status=RUNNING, status",
+    "POST, jobs/retry?limit=1001, limit",
+    "GET, 'jobs?status=FAILED,DEAD', status",
+    "GET, jobs?retried=maybe, retried",
+    "GET, jobs/events?retried=true, retried",
+    "GET, schedules?cursor=-, cursor",
+    "PUT, schedules/-, name"
+  })
+  void wrongParameterIsNamed(String method, String path, String name) {
+    JsonNode problem = call(ADA, method, path, method.equals("GET") ? "" : "{'items':[1]}", 400);
+
+    assertThat(problem.findValuesAsString("parameter")).containsExactly(name);
+  }
+
+  @Test
+  void pausedTypeSaysUntilWhen() {
+    String job = "{'type':'limited','payload':1}";
+    String refused = text(call(ADA, "POST", "jobs", job, 202), "/id");
+    awaitReason(refused, "A limit has paused `limited` until 2");
+    String behind = text(call(ADA, "POST", "jobs", job, 202), "/id");
+    awaitReason(behind, "A limit has paused `limited` until 2");
+
+    cancel(refused);
+
+    await().atMost(PATIENCE).until(() -> !get("jobs/" + behind, "Job").path("attempts").isEmpty());
+    cancel(behind);
+  }
+
+  @Test
+  void jobWithoutAWorkerSaysSoAndIsRefusedAtItsTimeout() {
+    String patient = text(call(ADA, "POST", "jobs", "{'type':'ehco','payload':1}", 202), "/id");
+    String hasty = "{'type':'ehco','payload':1,'timeout':'1s'}";
+
+    awaitReason(patient, "No machine does `ehco`");
+    awaitStatus(text(call(ADA, "POST", "jobs", hasty, 202), "/id"), "REFUSED");
+    assertThat(text(get("jobs/" + patient, "Job"), "/timeout")).isEqualTo("PT24H");
+  }
+
+  /** Swagger UI keeps the order of the contract. Its user copies an id from an earlier answer. */
+  @Test
+  void callsForJobsComeFirstAndTheirExamplesRun() {
+    assertThat(CONTRACT.path("tags").findValuesAsString("name")).startsWith("jobs", "schedules");
+    String succeeded = text(awaitStatus(echo("1", "'priority':'LOW'"), "SUCCEEDED"), "/id");
+    String cancelled = echo("1", "'delay':'2h'");
+    for (var path : CONTRACT.path("paths").properties()) {
+      for (var operation : path.getValue().properties()) {
+        JsonNode described = operation.getValue();
+        // The stream of all jobs never ends.
+        if (!text(described, "/tags/0").matches("jobs|schedules")
+            || text(described, "/operationId").equals("followJobs")) {
+          continue;
+        }
+        String method = operation.getKey().toUpperCase(Locale.ROOT);
+        String target =
+            path.getKey()
+                .replace("/api/v1/", "")
+                .replace("{id}", method.equals("GET") ? succeeded : cancelled)
+                .replace("{name}", text(CONTRACT, "/components/parameters/ScheduleName/example"));
+        List<String> bodies =
+            described.has("requestBody")
+                ? described
+                    .at("/requestBody/content/application~1json/examples")
+                    .valueStream()
+                    .map(example -> example.path("value").toString())
+                    .toList()
+                : List.of("");
+        assertThat(bodies).as(target).isNotEmpty();
+        for (String body : bodies) {
+          HttpResponse<String> answer = send(ADA, method, target, body);
+          assertThat(answer.statusCode()).as(target + answer.body()).isBetween(200, 204);
+        }
+      }
+    }
+  }
+
+  private static String echo(String payload, String options) {
+    String job = "{'type':'echo','payload':%s,%s}".formatted(payload, options);
+    return text(call(ADA, "POST", "jobs", job, 202), "/id");
+  }
+
+  private static void cancel(String id) {
+    call(ADA, "POST", "jobs/" + id + "/cancel", "", 202);
+  }
+
+  private static JsonNode awaitStatus(String id, String status) {
+    return await()
+        .atMost(PATIENCE)
+        .until(() -> get("jobs/" + id, "Job"), job -> text(job, "/status").equals(status));
+  }
+
+  private static void awaitReason(String id, String words) {
+    await()
+        .atMost(PATIENCE)
+        .until(() -> text(get("jobs/" + id, "Job"), "/waitsFor"), text -> text.contains(words));
+  }
+
+  private static List<String> eventKinds(String id) {
+    return values(get("jobs/" + id + "/events", "EventPage"), "kind");
+  }
+
+  /** Reads as Ada, and checks the answer against its schema. */
+  private static JsonNode get(String path, String schema) {
+    JsonNode answer = call(ADA, "GET", path, "", 200);
+    assertThat(SCHEMAS.errors(schema, answer.toString())).as(answer.toString()).isEmpty();
+    return answer;
+  }
+
+  /** The body has single quotes in place of double ones. */
+  private static JsonNode call(String key, String method, String path, String body, int status) {
+    HttpResponse<String> answer = send(key, method, path, body.replace('\'', '"'));
+    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
+    return JsonMapper.shared().readTree(answer.body());
+  }
+
+  private static HttpResponse<String> send(String key, String method, String path, String body) {
+    HttpRequest request = to(key, path).method(method, BodyPublishers.ofString(body)).build();
+    return HTTP.sendAsync(request, BodyHandlers.ofString()).join();
+  }
+
+  private static HttpRequest.Builder to(String key, String path) {
+    String port = peer.getEnvironment().getProperty("local.server.port");
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/api/v1/" + path))
+        .headers("Authorization", "Bearer " + key, "Content-Type", "application/json")
+        .timeout(PATIENCE);
+  }
+
+  private static List<String> values(JsonNode page, String member) {
+    return page.path("items").valueStream().map(item -> text(item, "/" + member)).toList();
+  }
+
+  private static String text(JsonNode node, String pointer) {
+    return node.at(pointer).asString("");
+  }
+
+  private static Instant time(JsonNode node, String pointer) {
+    return Instant.parse(text(node, pointer));
+  }
+}
