@@ -125,6 +125,70 @@ class PageIT extends PageFixture {
   }
 
   @Test
+  void scheduledJobIsCountedAndCanBeCancelledAndRetried() {
+    browser.open(page("laptop"));
+    callApi("POST", "jobs", "{type: 'echo', payload: 1, delay: '2h', labels: {name: 'reminder'}}");
+    browser.click("1 scheduled");
+    browser.see("Scheduled");
+    browser.clickOn(".row.job");
+    browser.see("It starts at its time");
+
+    browser.click("Cancel");
+    browser.see("Cancelled after");
+    browser.click("Retry");
+
+    browser.see("Succeeded after");
+    browser.see("Retry of");
+    browser.back();
+    browser.see("Retried by");
+  }
+
+  @Test
+  void jobInABackoffShowsItsNextAttempt() {
+    browser.open(page("laptop"));
+    String job = "{type: 'echo', payload: {failFirst: 1}, backoff: {initial: '1h'}}";
+    browser.open(page("laptop") + "#/jobs/" + callApi("POST", "jobs", job));
+
+    browser.see("Next attempt");
+    browser.see("Backoff until");
+    browser.click("Cancel");
+    browser.see("Cancelled after");
+  }
+
+  @Test
+  void refusedJobCountsAsDead() {
+    browser.open(page("studio"));
+    callApi("POST", "jobs", "{type: 'ehco', payload: 1}");
+    callApi("POST", "jobs", "{type: 'ehco', payload: 1, timeout: '1s'}");
+
+    browser.see("1 waiting 0 scheduled 1 dead");
+    browser.click("1 dead");
+    browser.see("ehco");
+  }
+
+  @Test
+  void scheduleIsListedWithItsNextRun() {
+    browser.open(page("laptop"));
+    callApi("PUT", "schedules/new-year", "{cron: '0 3 1 1 *', job: {type: 'echo', payload: 1}}");
+
+    browser.click("Schedules");
+
+    browser.see("new-year echo 0 3 1 1 * UTC");
+    assertThat(browser.script("return document.querySelector('td time').dateTime"))
+        .endsWith("-01-01T03:00:00Z");
+  }
+
+  /** Sends an object in JavaScript's notation from the open page, and gives the answer's id. */
+  private static String callApi(String method, String path, String object) {
+    return browser.script(
+        """
+        return fetch('api/v1/%s', {method: '%s', headers: {'Content-Type': 'application/json'}, body: JSON.stringify(%s)})
+          .then(answer => answer.json()).then(body => body.id ?? '')
+        """
+            .formatted(path, method, object));
+  }
+
+  @Test
   void cancelledJobIsShownAsCancelled() {
     gate = new CountDownLatch(1);
     browser.open(page("laptop") + "#/jobs/" + submit("transcribe"));

@@ -16,12 +16,13 @@ import { network } from './network.js';
 import * as outcomes from './outcomes.js';
 import { problem, tick } from './parts.js';
 import { current, link } from './router.js';
+import * as schedules from './schedules.js';
 import * as submit from './submit.js';
 
 /** By the first part of the address; those of one thing have its id as the second. */
-const VIEWS = new Map(Object.entries({ jobs, batches, new: submit, outcomes, add }));
+const VIEWS = new Map(Object.entries({ jobs, batches, schedules, new: submit, outcomes, add }));
 const VIEWS_OF_ONE = new Map(Object.entries({ jobs: job, batches: batch, machines: machine }));
-const PAGES = [['', 'Machines'], ['jobs', 'Jobs'], ['batches', 'Batches'], ['outcomes', 'Outcomes']];
+const PAGES = [['', 'Machines'], ['jobs', 'Jobs'], ['batches', 'Batches'], ['schedules', 'Schedules'], ['outcomes', 'Outcomes']];
 const LOGIN = '#login=';
 
 const main = document.getElementById('main');

@@ -10,15 +10,16 @@ import { jobName } from './job-name.js';
 import { emptyJobs, jobRow } from './jobs.js';
 import { every, live, paced } from './live.js';
 import { network } from './network.js';
-import { duration, heading, machine } from './parts.js';
+import { DEAD, duration, heading, machine, WAITING } from './parts.js';
 import { link } from './router.js';
 import { showRecentWork } from './task-sources.js';
 
 const RUNNING_MAX = 100;
+/** The jobs that the headline counts besides the running ones, each with its filter. */
+const COUNTED = [['waiting', { status: WAITING }], ['scheduled', { status: 'SCHEDULED' }], ['dead', { status: DEAD, retried: 'false' }]];
 const LATEST = 6;
 const SHOWN_PER_MACHINE = 3;
 const OFF_MAX = 24;
-const DAY = 86400000;
 const EXAMINATION_PAUSE = 120000;
 /** While something needs attention, so that it disappears soon after it was corrected. */
 const REEXAMINATION_PAUSE = 15000;
@@ -35,7 +36,7 @@ export async function show(view) {
     may('submit') && h('a', { class: 'button', href: link('new') }, 'New job')));
   element.append(...Object.values(parts));
 
-  const seen = { running: [], latest: [], totals: null, failed: null };
+  const seen = { running: [], latest: [], totals: null, counted: null };
   const draw = () => {
     render(parts.figures, figures(seen));
     render(parts.machines, machines(seen.running, may));
@@ -53,11 +54,10 @@ export async function show(view) {
   }, 500, signal);
   const readTotals = paced(async () => {
     try {
-      const since = new Date(Math.floor((now() - DAY) / 60000) * 60000).toISOString();
-      const [totals, failed] = await Promise.all([
+      const [totals, ...pages] = await Promise.all([
         get('outcomes/totals', { by: 'worker', limit: 1000 }, signal),
-        get('outcomes', { status: 'FAILED', since, limit: RUNNING_MAX }, signal)]);
-      Object.assign(seen, { totals: totals.items, failed, since });
+        ...COUNTED.map(([, filter]) => get('jobs', { ...filter, limit: RUNNING_MAX }, signal))]);
+      Object.assign(seen, { totals: totals.items, counted: pages.map(page => page.items.length) });
       draw();
     } catch {
       // As above.
@@ -98,14 +98,14 @@ function findings(all) {
       h('strong', null, one.subject), ' ', one.message, h('span', { class: 'advice' }, one.advice))));
 }
 
-function figures({ running, totals, failed, since, isRead }) {
+function figures({ running, totals, counted, isRead }) {
   const done = (totals ?? []).reduce((sum, total) => sum + total.jobs, 0);
   const time = (totals ?? []).reduce((sum, total) => sum + milliseconds(total.runTime), 0);
   return h('ul', { class: 'figures' },
     figure(isRead && atMost(running.length), 'running jobs', link('jobs', { status: 'RUNNING' })),
+    COUNTED.map(([text, filter], place) => figure(counted && atMost(counted[place]), text, link('jobs', filter))),
     figure(totals && count(done), 'jobs done in the network', link('outcomes', { status: 'SUCCEEDED' })),
-    figure(totals && span(time), 'of work', link('outcomes')),
-    figure(failed && atMost(failed.items.length), 'failed in 24 hours', link('outcomes', { status: 'FAILED', since })));
+    figure(totals && span(time), 'of work', link('outcomes')));
 }
 
 const atMost = number => (number < RUNNING_MAX ? count(number) : `${RUNNING_MAX}+`);

@@ -4,7 +4,7 @@ import { call, follow, get, getText } from './api.js';
 import { content, storedResult } from './content.js';
 import { announce, h, render } from './dom.js';
 import { aboutType } from './features.js';
-import { milliseconds, span, words } from './format.js';
+import { clock, milliseconds, span, words } from './format.js';
 import { nameOf } from './job-name.js';
 import { every, paced } from './live.js';
 import { action, age, duration, errorText, facts, heading, isOpen, labels, machine, problem, status, STATUS_TEXT } from './parts.js';
@@ -43,6 +43,9 @@ export async function show({ element, id, signal, may }) {
   const runAgain = async () => {
     location.hash = link('jobs/' + (await call('POST', 'jobs', { body: body() })).id);
   };
+  const retryJob = async () => {
+    location.hash = link('jobs/' + (await call('POST', path + '/retry')).id);
+  };
 
   const draw = () => {
     render(top,
@@ -51,6 +54,7 @@ export async function show({ element, id, signal, may }) {
           action('Run again', runAgain, { class: 'button quiet' }),
           h('a', { class: 'button quiet', href: link('new', { from: id }) }, 'Change and run'),
         ],
+        isRetriable(job) && may(about.right ?? 'submit') && action('Retry', retryJob, { class: 'button', 'data-key': 'retry' }),
         isOpen(job) && action('Cancel', cancel, { class: 'button quiet danger', 'data-key': 'cancel' }),
       ]),
       summary(job), about.advice?.(job));
@@ -128,8 +132,13 @@ export async function show({ element, id, signal, may }) {
   }
 }
 
-const KINDS = ['SUBMITTED', 'RESUMED', 'OFFER_ANNOUNCED', 'BID_RECEIVED', 'BID_REFUSED', 'AWARDED', 'ATTEMPT_STARTED', 'PAYLOAD_SENT',
-  'PROGRESS_REPORTED', 'STOP_REQUESTED', 'ATTEMPT_ENDED', 'FAILED_OVER', 'RESULT_ACKNOWLEDGED', 'OUTCOME_BROADCAST', 'CONCLUDED'];
+const KINDS = ['SUBMITTED', 'RELEASED', 'DEFERRED', 'RESUMED', 'OFFER_ANNOUNCED', 'BID_RECEIVED', 'BID_REFUSED', 'AWARDED',
+  'ATTEMPT_STARTED', 'PAYLOAD_SENT', 'PROGRESS_REPORTED', 'STOP_REQUESTED', 'ATTEMPT_ENDED', 'FAILED_OVER', 'RESULT_ACKNOWLEDGED',
+  'OUTCOME_BROADCAST', 'CONCLUDED'];
+
+const isRetriable = job => !isOpen(job) && job.status !== 'SUCCEEDED' && !job.retriedBy && !job.outcomeOnly && job.delivery !== 'LIVE';
+
+const jobLink = id => h('a', { href: link('jobs/' + id), title: id }, h('code', null, '…' + id.slice(-8)));
 
 const isTemporary = failure => failure.status === 0 || failure.status >= 500;
 
@@ -153,7 +162,7 @@ function summary(job) {
     h('p', { class: 'summary' }, status(job.status),
       job.finishedAt
         ? [' after ', duration(job.submittedAt, job.finishedAt), ', ', age(job.finishedAt)]
-        : [' for ', duration(job.submittedAt)],
+        : job.status !== 'SCHEDULED' && [' for ', duration(job.runAt ?? job.submittedAt)],
       labels(job.labels)),
     job.waitsFor && h('p', { class: 'note warn', role: 'status' }, job.waitsFor),
     job.failure && h('div', { class: 'note bad' }, errorText(withNames(job.failure.detail, job)),
@@ -178,6 +187,12 @@ function settings(job) {
   return facts([
     ['Id', h('code', null, job.id)],
     ['Submitted', [age(job.submittedAt), job.submitter ? ` by ${job.submitter}` : '', ' to ', machine(job.requester, job.requesterName)]],
+    ['Not before', job.runAt && clock(job.runAt)],
+    ['After', job.after?.length > 0 && job.after.map(id => [jobLink(id), ' '])],
+    ['Concurrency key', job.concurrencyKey && `${job.concurrencyKey}, ${job.concurrencyLimit} at a time`],
+    ['Next attempt', job.nextAttemptAt && clock(job.nextAttemptAt)],
+    ['Retry of', job.retryOf && jobLink(job.retryOf)],
+    ['Retried by', job.retriedBy && jobLink(job.retriedBy)],
     ['Time limit', job.timeout && span(milliseconds(job.timeout))],
     ['Limit for an attempt', job.attemptTimeout && span(milliseconds(job.attemptTimeout))],
     ['Attempts', job.maxAttempts && `${job.attempts?.filter(attempt => attempt.end !== 'NOT_BEGUN').length ?? 0} of at most ${job.maxAttempts}`],

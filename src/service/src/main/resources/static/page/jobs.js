@@ -1,13 +1,13 @@
 // The list of all jobs at this peer.
 
-import { call, get } from './api.js';
+import { call, get, now } from './api.js';
 import { h, render } from './dom.js';
-import { peerName, plural } from './format.js';
+import { clock, peerName, plural } from './format.js';
 import { queryOf, searchField, timeFilter } from './job-filters.js';
 import { jobName } from './job-name.js';
 import { live, paced } from './live.js';
 import { network } from './network.js';
-import { action, age, choice, duration, heading, problem, status, STATUS_TEXT, STATUSES } from './parts.js';
+import { action, age, choice, DEAD, duration, heading, problem, status, STATUS_TEXT, STATUSES, WAITING } from './parts.js';
 import { link, replace } from './router.js';
 import { Selection } from './selection.js';
 import { VirtualList } from './virtual-list.js';
@@ -15,6 +15,8 @@ import { VirtualList } from './virtual-list.js';
 /** The first jobs come soon, and those behind them in few parts. */
 const FIRST = 100;
 const FURTHER = 1000;
+
+const STATUS_CHOICES = [[WAITING, 'Waiting for a worker'], [DEAD, 'Dead'], ...STATUSES.map(name => [name, STATUS_TEXT[name]])];
 
 /** What was read for the latest filters, so that the way back leads to the same place in a long list. */
 let remembered = { filters: '', items: [], cursor: null };
@@ -25,17 +27,25 @@ export function jobRow(job) {
   return h('a', { class: 'row job', href: link('jobs/' + job.id) },
     status(job.status),
     h('span', { class: 'type' }, jobName(job)),
-    h('span', { class: 'where' }, worker, tries > 1 && h('span', { class: 'tries' }, `${tries} attempts`)),
+    job.status === 'SCHEDULED'
+      ? h('span', { class: 'where', title: job.waitsFor }, due(job))
+      : h('span', { class: 'where' }, worker, tries > 1 && h('span', { class: 'tries' }, `${tries} attempts`)),
     h('span', { class: 'labels' }, Object.entries(job.labels ?? {}).map(([name, value]) =>
       h('span', { class: 'label' }, `${name}=${value}`))),
-    h('span', { class: 'took' }, job.finishedAt || job.status === 'RUNNING' ? duration(job.submittedAt, job.finishedAt) : ''),
+    h('span', { class: 'took' }, job.finishedAt || job.status === 'RUNNING' ? duration(job.runAt ?? job.submittedAt, job.finishedAt) : ''),
     age(job.submittedAt));
+}
+
+function due(job) {
+  const time = job.nextAttemptAt ?? job.runAt;
+  return Date.parse(time) > now() ? clock(time) : 'after other jobs';
 }
 
 /** Whether a job that has changed belongs into a list with these filters. */
 function matches(job, filters) {
   const [name, ...value] = (filters.label ?? '').split('=');
-  return (!filters.status || job.status === filters.status)
+  return (!filters.status || filters.status.split(',').includes(job.status))
+    && (!filters.retried || String(Boolean(job.retriedBy)) === filters.retried)
     && (!filters.type || job.type === filters.type)
     && (!filters.worker || job.worker === filters.worker || job.workerName === filters.worker)
     && (!filters.submittedAfter || new Date(job.submittedAt) > new Date(filters.submittedAfter))
@@ -62,9 +72,10 @@ export function show(view) {
   const choices = h('div', { class: 'filters' });
   const drawChoices = () => render(choices,
     searchField(filters.search, search),
-    choice('Status', filters.status, STATUSES.map(name => [name, STATUS_TEXT[name]]), change('status')),
+    choice('Status', filters.status, STATUS_CHOICES, change('status')),
     choice('Type', filters.type, network.typeChoices(filters.type), change('type')),
     choice('Machine', filters.worker, network.workerChoices(filters.worker), change('worker')),
+    choice('Retried', filters.retried, [['false', 'no'], ['true', 'yes']], change('retried')),
     timeFilter(filters),
     filters.label && h('span', { class: 'filter' }, h('span', null, 'Label'),
       h('a', { class: 'label removable', href: link('jobs', { ...filters, label: '' }), title: 'Show all labels' }, filters.label)));

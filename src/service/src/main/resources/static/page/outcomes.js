@@ -5,7 +5,7 @@ import { h, render } from './dom.js';
 import { bytes, count, milliseconds, peerName, span, words } from './format.js';
 import { every, live, paced } from './live.js';
 import { network } from './network.js';
-import { age, choice, heading, problem, status, STATUS_TEXT, STATUSES } from './parts.js';
+import { age, choice, heading, OUTCOMES, problem, status, STATUS_TEXT } from './parts.js';
 import { link, replace } from './router.js';
 import { VirtualList } from './virtual-list.js';
 
@@ -26,7 +26,7 @@ export function show({ element, parameters: filters, signal }) {
     h('p', { class: 'quiet' }, 'The outcomes of all jobs in the network that this peer received.'));
   const choices = h('div', { class: 'filters' });
   const drawChoices = () => render(choices,
-    choice('Status', filters.status, STATUSES.slice(4).map(name => [name, STATUS_TEXT[name]]), change('status')),
+    choice('Status', filters.status, OUTCOMES.map(name => [name, STATUS_TEXT[name]]), change('status')),
     choice('Type', filters.type, network.typeChoices(filters.type), change('type')),
     choice('Worker', filters.worker, network.workerChoices(filters.worker), change('worker')),
     (filters.requester || filters.since) && h('a', { href: link('outcomes') }, 'Show all'));

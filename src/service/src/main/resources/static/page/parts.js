@@ -5,14 +5,20 @@ import { h } from './dom.js';
 import { ago, clock, peerName, span, words } from './format.js';
 import { link } from './router.js';
 
-const OPEN = ['QUEUED', 'SOLICITING', 'DIALING', 'RUNNING'];
+const OPEN = ['SCHEDULED', 'QUEUED', 'SOLICITING', 'DIALING', 'RUNNING'];
 
-export const STATUSES = [...OPEN, 'SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'EXPIRED'];
+export const OUTCOMES = ['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'EXPIRED'];
+export const STATUSES = [...OPEN, ...OUTCOMES];
+
+/** Values of the filter for the status that stand for several. */
+export const WAITING = 'QUEUED,SOLICITING';
+export const DEAD = 'FAILED,EXPIRED,REFUSED';
 
 /** Whether a job can still change. */
 export const isOpen = job => OPEN.includes(job.status);
 
 export const STATUS_TEXT = {
+  SCHEDULED: 'Scheduled',
   QUEUED: 'Queued',
   SOLICITING: 'Looking for a worker',
   DIALING: 'Connecting',

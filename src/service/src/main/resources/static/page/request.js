@@ -4,7 +4,8 @@ import { address, get } from './api.js';
 import { h } from './dom.js';
 import { action, copyable } from './parts.js';
 
-const OPTIONS = ['timeout', 'maxAttempts', 'attemptTimeout', 'labels', 'workers', 'readers', 'requirements', 'policy', 'priority', 'delivery'];
+const OPTIONS = ['timeout', 'maxAttempts', 'attemptTimeout', 'labels', 'workers', 'readers', 'requirements', 'policy', 'priority', 'delivery',
+  'backoff', 'concurrencyKey', 'concurrencyLimit'];
 
 /** Values that mean the same as no option, as JSON. */
 const DEFAULTS = ['null', 'false', '[]', '{}', '"NORMAL"', '"AT_LEAST_ONCE"'];

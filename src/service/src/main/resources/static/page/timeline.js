@@ -44,6 +44,10 @@ export function steps(job, received) {
   events.forEach((event, index) => {
     if (event.kind === 'SUBMITTED') {
       shown.push(step(job, event, ['Submitted to ', machine(job.requester, job.requesterName)]));
+    } else if (event.kind === 'RELEASED') {
+      shown.push(step(job, event, ['Became due at ', machine(event.requester, event.requesterName)]));
+    } else if (event.kind === 'DEFERRED') {
+      shown.push(step(job, event, `Backoff until ${clock(event.until)}`));
     } else if (event.kind === 'RESUMED') {
       shown.push(step(job, event, [machine(event.requester, event.requesterName), ' resumed the job']));
     } else if (event.kind === 'STOP_REQUESTED') {
