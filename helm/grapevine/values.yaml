@@ -72,6 +72,12 @@ poolDefaults:
         resource:
           name: cpu
           target: {type: AverageValue, averageValue: 750m}
+    # With a prometheusUrl, KEDA scales the pool on its waiting and running jobs instead of metrics, and minReplicas may be 0.
+    # That Prometheus must scrape the peers with the labels that serviceMonitor gives them.
+    keda:
+      prometheusUrl: ""
+      # The pool gets one worker for so many jobs or items of batches.
+      jobsPerReplica: 10
 
 # Settings of all peers as YAML, see docs/operate/configuration.md. The requester and each pool can have a configuration
 # of their own, which is merged over this one. A change restarts the pods that it concerns.

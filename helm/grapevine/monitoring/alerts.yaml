@@ -31,12 +31,18 @@ groups:
           summary: "No worker accepts {{ $labels.type }} jobs of {{ $labels.instance }}"
           description: The failure and the refusals of such a job say why. /api/v1/workers lists the workers that this peer knows.
       - alert: GrapevineJobsWait
-        expr: sum by (instance) (grapevine_jobs_waiting) > 0
+        expr: sum by (instance, type) (grapevine_jobs_waiting) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} jobs wait at {{ $labels.instance }}"
-          description: Jobs arrive faster than workers finish them. Add workers, or raise grapevine.jobs.active-max if workers are idle.
+          summary: "{{ $value }} {{ $labels.type }} jobs wait at {{ $labels.instance }}"
+          description: No worker does this type, or jobs arrive faster than workers finish them. The waitsFor of a job says which. Add workers, or raise grapevine.jobs.active-max if workers are idle.
+      - alert: GrapevineDeadJobs
+        expr: sum by (instance, type) (increase(grapevine_jobs_finished_total{kind!="share",outcome=~"failed|expired|refused"}[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.type }} jobs of {{ $labels.instance }} have failed, expired or were refused"
+          description: GET /api/v1/jobs?status=FAILED,EXPIRED,REFUSED&retried=false lists the single jobs among them, and POST /api/v1/jobs/retry retries them.
       - alert: GrapevineWorkersLost
         expr: sum by (instance) (increase(grapevine_failovers_total{after=~"connection_lost|heartbeats_missed"}[15m])) > 5
         labels: {severity: warning}

@@ -84,7 +84,46 @@ spec:
     matchLabels:
       {{- toYaml .selector | nindent 6 }}
 {{- end }}
-{{- if $autoscaled }}
+{{- if and $autoscaled .autoscaling.keda.prometheusUrl }}
+{{- if not $requester.replicas }}
+{{- fail (printf "workers.%s.autoscaling.keda scales on the jobs that wait at the requesters of this release, but requester.replicas is 0. Move the pool into the release of the requesters." .pool) }}
+{{- end }}
+{{- $release := printf "namespace=%q,service=%q" $.Release.Namespace (include "grapevine.peersService" $) }}
+{{- $types := .workTypes | default (list) | join "|" | replace "." "[.]" | default ".+" }}
+---
+apiVersion: keda.sh/v1alpha1
+kind: ScaledObject
+metadata:
+  name: {{ .name }}
+  labels:
+    {{- toYaml .labels | nindent 4 }}
+spec:
+  scaleTargetRef:
+    apiVersion: apps/v1
+    kind: {{ .kind }}
+    name: {{ .name }}
+  minReplicaCount: {{ int .autoscaling.minReplicas }}
+  maxReplicaCount: {{ int .autoscaling.maxReplicas }}
+  {{- with .autoscaling.behavior }}
+  advanced:
+    horizontalPodAutoscalerConfig:
+      behavior:
+        {{- toYaml . | nindent 8 }}
+  {{- end }}
+  triggers:
+    - type: prometheus
+      metadata:
+        serverAddress: {{ .autoscaling.keda.prometheusUrl | quote }}
+        threshold: {{ int .autoscaling.keda.jobsPerReplica | quote }}
+        # Running jobs count too, or the pool would be scaled to zero under its last jobs.
+        # Either sum may have no series: the first before the first job of a type, the second while the pool is empty.
+        query: >-
+          (sum(grapevine_jobs_waiting{ {{- $release }},type=~{{ $types | quote }}}) or vector(0))
+          + (sum(grapevine_worker_running{ {{- $release }},grapevine_pool={{ .pool | quote }}}) or vector(0))
+{{- else if $autoscaled }}
+{{- if not .autoscaling.minReplicas }}
+{{- fail (printf "workers.%s.autoscaling.minReplicas is 0, but only KEDA scales from zero. Set workers.%s.autoscaling.keda.prometheusUrl." .pool .pool) }}
+{{- end }}
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

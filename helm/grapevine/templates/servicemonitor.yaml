@@ -10,6 +10,7 @@ metadata:
     {{- end }}
 spec:
   jobLabel: app.kubernetes.io/name
+  podTargetLabels: [grapevine/pool]
   selector:
     matchLabels:
       {{- include "grapevine.selectorLabels" . | nindent 6 }}

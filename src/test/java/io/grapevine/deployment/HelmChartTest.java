@@ -323,6 +323,45 @@ class HelmChartTest {
   }
 
   @Test
+  void kedaScalesAPoolFromZeroOnItsWaitingAndRunningJobs() {
+    String pool = "workers.default.";
+    List<JsonNode> objects =
+        helm.render(
+            "--namespace=shop",
+            "--set=serviceMonitor.enabled=true",
+            "--set=" + pool + "workTypes={echo,pdf.v2}",
+            "--set=" + pool + "autoscaling.enabled=true",
+            "--set=" + pool + "autoscaling.minReplicas=0",
+            "--set=" + pool + "autoscaling.keda.prometheusUrl=http://prometheus:9090");
+    JsonNode scaled = one(objects, "ScaledObject").path("spec");
+
+    assertThat(kinds(objects)).doesNotContain("HorizontalPodAutoscaler");
+    assertThat(pool(objects, "default").path("spec").has("replicas")).isFalse();
+    assertThat(scaled.at("/scaleTargetRef/name").asString())
+        .isEqualTo("demo-grapevine-worker-default");
+    assertThat(scaled.path("minReplicaCount").asInt()).isZero();
+    assertThat(scaled.at("/triggers/0/metadata/threshold").stringValue()).isEqualTo("10");
+    assertThat(scaled.at("/triggers/0/metadata/query").asString())
+        .isEqualTo(
+            """
+            (sum(grapevine_jobs_waiting{%1$s,type=~"echo|pdf[.]v2"}) or vector(0)) \
+            + (sum(grapevine_worker_running{%1$s,grapevine_pool="default"}) or vector(0))\
+            """
+                .formatted("namespace=\"shop\",service=\"demo-grapevine-peers\""));
+    assertThat(one(objects, "ServiceMonitor").at("/spec/podTargetLabels/0").asString())
+        .isEqualTo("grapevine/pool");
+  }
+
+  @Test
+  void autoscalingThatCannotWorkIsRefused() {
+    String pool = "workers.default.autoscaling.enabled=true,workers.default.autoscaling.";
+
+    assertThat(refusal(pool + "minReplicas=0")).contains("only KEDA scales from zero");
+    assertThat(refusal(pool + "keda.prometheusUrl=http://prometheus,requester.replicas=0"))
+        .contains("requester.replicas is 0");
+  }
+
+  @Test
   void commandsAndModelsAreOffByDefault() {
     List<JsonNode> objects = helm.render();
 
