@@ -1,7 +1,7 @@
 package io.grapevine.scheduler;
 
-import static org.awaitility.Awaitility.await;
 import static io.grapevine.limits.Comparables.min;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -205,7 +205,7 @@ public final class Scheduler {
 
   /** The numbers of jobs and writes in progress. */
   public SchedulerLoad load() {
-    return new SchedulerLoad(queue.active(), queue.waiting(), queue.size(), effects.unwritten());
+    return new SchedulerLoad(queue.active(), queue.size(), effects.unwritten());
   }
 
   /** The number of jobs and of items of batches that wait for a worker, by their types. */

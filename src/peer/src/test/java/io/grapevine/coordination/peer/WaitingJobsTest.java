@@ -42,13 +42,13 @@ class WaitingJobsTest {
   void waitingJobStartsWhenThereIsRoom() {
     Job first = active();
     Job second = accepted("a", Priority.NORMAL, null);
-    await().atMost(LIMIT).until(() -> waiting(Priority.NORMAL) == 1);
+    await().atMost(LIMIT).until(() -> waits(second));
     assertThat(bench.peer.journal().find(second.id()).orElseThrow().status())
         .isEqualTo(JobStatus.QUEUED);
     assertThat(awards(second.id())).isZero();
     bench.peer.cancel(first.id(), "");
     bench.dialled(peer(2), second);
-    await().atMost(LIMIT).until(() -> waiting(Priority.NORMAL) == 0);
+    await().atMost(LIMIT).until(() -> !waits(second));
     assertThat(bench.peer.snapshot().activeJobs()).isEqualTo(1);
   }
 
@@ -57,7 +57,7 @@ class WaitingJobsTest {
     Job first = active();
     Job low = accepted("a", Priority.LOW, null);
     Job high = accepted("b", Priority.HIGH, null);
-    await().atMost(LIMIT).until(() -> waiting(Priority.HIGH) == 1);
+    await().atMost(LIMIT).until(() -> waits(high));
     bench.peer.cancel(first.id(), "");
     bench.dialled(peer(2), high);
     assertThat(awards(low.id())).isZero();
@@ -72,7 +72,7 @@ class WaitingJobsTest {
     assertThat(over.status()).isEqualTo(JobStatus.CANCELLED);
     bench.network.sent(Outcome.class, outcome -> outcome.job().equals(waiting.id()));
     assertThat(awards(waiting.id())).isZero();
-    await().atMost(LIMIT).until(() -> waiting(Priority.NORMAL) == 0);
+    await().atMost(LIMIT).until(() -> !waits(waiting));
     assertThat(bench.peer.snapshot().activeJobs()).isEqualTo(1);
   }
 
@@ -158,8 +158,8 @@ class WaitingJobsTest {
     return job;
   }
 
-  private int waiting(Priority priority) {
-    return -1; // FIXME
+  private boolean waits(Job job) {
+    return bench.peer.waitReason(job.id()).isPresent();
   }
 
   private long awards(JobId job) {

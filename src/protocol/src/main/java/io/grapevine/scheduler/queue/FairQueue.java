@@ -167,11 +167,6 @@ public final class FairQueue {
     return waiting.getOrDefault(kind, 0);
   }
 
-  /** The number of jobs of a priority. */
-  public int size(Priority priority) {
-    return band(priority).size;
-  }
-
   private Band band(Priority priority) {
     return Objects.requireNonNull(bands.get(priority));
   }

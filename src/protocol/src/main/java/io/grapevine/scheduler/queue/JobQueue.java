@@ -196,15 +196,6 @@ public final class JobQueue {
     return entries.size();
   }
 
-  /** The number of waiting jobs of each priority. */
-  public Map<Priority, Integer> waiting() {
-    Map<Priority, Integer> counts = new EnumMap<>(Priority.class);
-    for (Priority priority : Priority.values()) {
-      counts.put(priority, queue.size(priority));
-    }
-    return counts;
-  }
-
   private Room waiting(JobSpec job) {
     return waiting.computeIfAbsent(job.options().priority(), _ -> new Room());
   }

@@ -104,7 +104,6 @@ class FairQueueTest {
     queue.add(job(1), ECHO, queue.newPlace(Priority.HIGH, "c"), 1);
     queue.add(job(2), ECHO, queue.newPlace(Priority.LOW, "c"), 70);
     assertThat(queue.size(ECHO.kind())).isEqualTo(71);
-    assertThat(queue.size(Priority.LOW)).isEqualTo(1);
     assertThat(queue.queuesOf(ECHO.kind())).containsExactly(ECHO);
     queue.start(job(1));
     queue.remove(job(2));
@@ -153,10 +152,12 @@ class FairQueueTest {
                 assertThat(any.next().map(model::get).isPresent()).isEqualTo(!open.isEmpty());
                 any.next().ifPresent(next -> assertThat(open).contains(model.get(next)));
                 assertThat(any.queueOf(id)).isEqualTo(Optional.ofNullable(model.get(id)));
-                int sizes = 0;
-                for (Priority priority : Priority.values()) {
-                  sizes += any.size(priority);
-                }
+                int sizes =
+                    model.values().stream()
+                        .map(KindQueue::kind)
+                        .distinct()
+                        .mapToInt(any::size)
+                        .sum();
                 assertThat(sizes).isEqualTo(model.size());
               }
             });

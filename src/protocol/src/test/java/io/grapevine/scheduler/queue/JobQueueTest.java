@@ -13,7 +13,6 @@ import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -32,8 +31,6 @@ class JobQueueTest {
     assertThat(submit(3, Priority.NORMAL, 1)).as("waits").isTrue();
     assertThat(submit(4, Priority.NORMAL, 1)).as("one above the limit").isFalse();
     assertThat(submit(5, Priority.LOW, 1)).as("waits in its own priority").isTrue();
-    assertThat(queue.waiting())
-        .isEqualTo(Map.of(Priority.HIGH, 0, Priority.NORMAL, 3, Priority.LOW, 1));
     assertThat(startAll()).hasSize(2);
     assertThat(queue.active()).isEqualTo(2);
     assertThat(queue.size()).isEqualTo(4);
