@@ -9,6 +9,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
 import io.grapevine.job.WaitReason;
 import java.time.Duration;
 import java.time.Instant;
@@ -129,6 +130,24 @@ class ThrottleTest {
                     .endsWith("slow down");
               });
     }
+  }
+
+  @Test
+  void pauseEndsWhenNoRefusedJobWaits() {
+    Deque<Failure> first = new ArrayDeque<>(List.of(throttled(Duration.ofHours(2))));
+    fixture.worker(1, 1, CALL).answering(first::poll);
+    submit(3, Duration.ofHours(3));
+    fixture.run(Duration.ofMinutes(5));
+    assertThat(fixture.scheduler.waitReason(job(2), fixture.now).orElseThrow().pausedFor())
+        .isBetween(Duration.ofMinutes(114), Duration.ofMinutes(130));
+
+    fixture.handle(new SchedulerEvent.CancelRequested(job(3), "was not refused"));
+    fixture.run(Duration.ofMinutes(5));
+    assertThat(fixture.succeeded()).isZero();
+
+    fixture.handle(new SchedulerEvent.CancelRequested(job(1), "was refused"));
+    fixture.run(Duration.ofSeconds(10));
+    assertThat(fixture.outcome(2).map(Outcome::status)).contains(JobStatus.SUCCEEDED);
   }
 
   @Test

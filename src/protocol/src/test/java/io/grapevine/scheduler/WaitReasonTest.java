@@ -13,7 +13,10 @@ import io.grapevine.job.RefusalReason;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WaitReason.AwaitedWorker;
 import io.grapevine.job.WaitReason.Cause;
+import io.grapevine.job.WorkType;
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
@@ -21,6 +24,22 @@ class WaitReasonTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
 
   private final SchedulerFixture fixture = new SchedulerFixture();
+
+  @Test
+  void waitingCountHasJobsAndItemsByTypeButNotThoseThatRun() {
+    SchedulerFixture requester = new SchedulerFixture();
+    WorkType other = new WorkType("other");
+    requester.submit(1, 2);
+    requester.submitBatch(3, 200, other, null);
+    assertThat(requester.scheduler.waitingByType())
+        .isEqualTo(Map.of(JobSamples.ECHO, 2L, other, 200L));
+
+    requester.worker(1, 3, Duration.ofSeconds(30));
+    requester.run(Duration.ofSeconds(10));
+    assertThat(requester.started).hasSize(3);
+    assertThat(requester.scheduler.waitingByType().values().stream().reduce(Long::sum))
+        .contains(199L);
+  }
 
   @Test
   void busyWorkerHasAnExpectedEndAfterItsFirstResult() {

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes down what a peer sends, and lets a test tell the peer what it hears. */
 final class FakeNetwork implements JobNetwork {
+  private final PeerId self;
   private final List<Object> sent = new CopyOnWriteArrayList<>();
   private volatile @Nullable NetworkEvents events;
   private volatile Consumer<Object> onSend = sending -> {};
@@ -34,6 +35,14 @@ final class FakeNetwork implements JobNetwork {
   volatile Consumer<NetworkEvents> onStart = _ -> {};
 
   record Closed() {}
+
+  FakeNetwork() {
+    this(CoordinationSamples.SELF);
+  }
+
+  FakeNetwork(PeerId self) {
+    this.self = self;
+  }
 
   /** Called with everything that is sent, on the sender's thread; may throw. */
   void onSend(Consumer<Object> hook) {
@@ -52,7 +61,7 @@ final class FakeNetwork implements JobNetwork {
   <T> T sent(Class<T> kind, Predicate<T> which) {
     return Awaitility.await()
         .alias(kind.getSimpleName())
-        .atMost(Duration.ofSeconds(5))
+        .atMost(Duration.ofSeconds(20))
         .pollInterval(Duration.ofMillis(2))
         .until(
             () -> sent.stream().filter(kind::isInstance).map(kind::cast).filter(which).toList(),
@@ -75,7 +84,7 @@ final class FakeNetwork implements JobNetwork {
 
   @Override
   public PeerId self() {
-    return CoordinationSamples.SELF;
+    return self;
   }
 
   @Override

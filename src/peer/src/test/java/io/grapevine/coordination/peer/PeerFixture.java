@@ -46,7 +46,7 @@ final class PeerFixture implements AutoCloseable {
   /** A bid must still hold when the test answers it, also after a pause of this process. */
   private static final Duration RESERVATION = Duration.ofMinutes(1);
 
-  final FakeNetwork network = new FakeNetwork();
+  final FakeNetwork network;
   final FakeRunner runner = new FakeRunner();
   final PeerCoordination peer;
   private int bids;
@@ -61,6 +61,12 @@ final class PeerFixture implements AutoCloseable {
   }
 
   PeerFixture(CoordinationConfig bounds, UnaryOperator<PeerComponentsBuilder> change) {
+    this(new FakeNetwork(), bounds, change);
+  }
+
+  PeerFixture(
+      FakeNetwork network, CoordinationConfig bounds, UnaryOperator<PeerComponentsBuilder> change) {
+    this.network = network;
     PeerComponentsBuilder setup =
         new PeerComponentsBuilder(network, new InMemoryJobJournal(), new NoCatalog())
             .worker(
@@ -175,7 +181,7 @@ final class PeerFixture implements AutoCloseable {
     Receipt receipt =
         new Receipt(
             attempt,
-            CoordinationSamples.SELF,
+            network.self(),
             dial.worker(),
             result.digest(),
             new Usage(Duration.ofMillis(1), 5, result.size()),

@@ -9,7 +9,9 @@ import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
+import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -29,6 +31,7 @@ import io.grapevine.work.PayloadInspector;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -154,6 +157,38 @@ class RequestAdmissionTest {
 
     assertThat(spec.timeout()).isEqualTo(CONFIG.defaultTimeout());
     assertThat(spec.maxAttempts()).isEqualTo(CONFIG.defaultAttempts());
+  }
+
+  @Test
+  void attemptsHaveADefaultLimitOnlyIfTheJobHasNoTimeout() {
+    assertThat(spec(JobOptions.builder()).options().attemptTimeout())
+        .isEqualTo(Duration.ofMinutes(10));
+    assertThat(spec(JobOptions.builder().timeout(Duration.ofHours(1))).options().attemptTimeout())
+        .isNull();
+  }
+
+  @Test
+  void defaultTimeoutHasRoomForThePausesOfTheBackoff() {
+    BackoffPolicy backoff = new BackoffPolicy(Duration.ofMinutes(1), Duration.ofMinutes(3));
+    // The pauses are 66 s, 132 s and 180 s with the most jitter.
+    assertThat(spec(JobOptions.builder().backoff(backoff).maxAttempts(4)).timeout())
+        .isEqualTo(CONFIG.defaultTimeout().plusSeconds(378));
+  }
+
+  @Test
+  void schedulingOptionsOutOfRangeAreRefusedByName() {
+    Duration day = Duration.ofDays(1);
+    assertThat(error(JobOptions.builder().delay(day).runAt(T0), 1)).startsWith("delay must ");
+    assertThat(error(JobOptions.builder().runAt(Instant.MAX), 1)).startsWith("runAt must ");
+    assertThat(error(JobOptions.builder().delay(day).delivery(Delivery.LIVE), 1))
+        .startsWith("delay must ");
+    assertThat(error(JobOptions.builder().backoff(new BackoffPolicy(day, day)), 1))
+        .startsWith("backoff must ");
+  }
+
+  private JobSpec spec(JobOptions.Builder options) {
+    return admission.spec(
+        CoordinationSamples.request("x").withOptions(options.build()), JobSamples.job(1));
   }
 
   @Test

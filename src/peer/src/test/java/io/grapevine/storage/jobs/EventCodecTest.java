@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.BackoffPolicy;
+import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
@@ -134,7 +136,22 @@ class EventCodecTest {
             Failure.permanent(FailureCode.INPUT_REJECTED, "bad input")));
     all.addAll(StoredJobs.success(8, io.grapevine.testing.JobSamples.content("done")));
     all.add(StoredJobs.refused(9));
+    all.add(new JobEvent.Submitted(job(7), START, scheduledSpec(), peer(1)));
+    all.add(new JobEvent.Released(job(7), START, peer(2)));
+    all.add(new JobEvent.Deferred(job(7), START, START.plusSeconds(30)));
     return all;
+  }
+
+  private static JobSpec scheduledSpec() {
+    JobOptions options =
+        JobSamples.OPTIONS.toBuilder()
+            .runAt(START.plusSeconds(60))
+            .backoff(new BackoffPolicy(Duration.ofSeconds(30), Duration.ofHours(6)))
+            .concurrency(new Concurrency("customer-1", 2))
+            .after(List.of(job(1), job(2)))
+            .retryOf(job(3))
+            .build();
+    return new JobSpec(job(7), JobSamples.ECHO, spec().payload(), options, null, "ada");
   }
 
   private static JobSpec spec() {

@@ -1,0 +1,568 @@
+package io.grapevine.coordination.peer;
+
+import static io.grapevine.testing.CoordinationSamples.ECHO;
+import static io.grapevine.testing.CoordinationSamples.content;
+import static io.grapevine.testing.CoordinationSamples.peer;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.coordination.Cron;
+import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.ScheduledJobs.Hold;
+import io.grapevine.coordination.ScheduledJobs.Reason;
+import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.machine.MonotonicClock;
+import io.grapevine.job.BackoffPolicy;
+import io.grapevine.job.Concurrency;
+import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.job.message.Bid;
+import io.grapevine.job.message.Offer;
+import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Load;
+import io.grapevine.job.selection.ReservationId;
+import io.grapevine.job.selection.SelectionPolicy;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.scheduler.SchedulerEffect.Dial;
+import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.scheduler.queue.JobQueueLimits;
+import io.grapevine.storage.jobs.JournalConfig;
+import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.StoredJobs;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.Settings;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Scheduled jobs and schedules, with a real requester on a real store. The test moves the clock,
+ * and decides when the only worker ends an attempt.
+ */
+abstract class ScheduledJobsContract {
+  static final Duration HOUR = Duration.ofHours(1);
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+  private static final Duration YEAR = Duration.ofDays(365);
+  private static final String SCHEDULE = "report";
+
+  final JumpingClock clock = new JumpingClock();
+  private final List<Requester> started = new ArrayList<>();
+  private CoordinationConfig bounds = bounds(1_000, 1_000, 1_000);
+  Requester requester;
+
+  /** A new connection to the one database of this test. */
+  abstract Database database();
+
+  @BeforeEach
+  void startRequester() {
+    requester = start(1);
+  }
+
+  @AfterEach
+  void stopRequesters() {
+    List.copyOf(started).forEach(Requester::stop);
+  }
+
+  @Test
+  void jobStartsAtItsTimeAndNeverBefore() {
+    JobId job = requester.submit(at(HOUR));
+    JobId delayed = requester.submit(JobOptions.builder().delay(Duration.ofDays(7)));
+    clock.jump(HOUR.minusMillis(1));
+    assertWaits(job, Reason.TIME);
+
+    clock.jump(Duration.ofMillis(1));
+    requester.succeed(job);
+    assertWaits(delayed, Reason.TIME);
+
+    clock.jump(Duration.ofDays(7));
+    requester.succeed(delayed);
+  }
+
+  @Test
+  void timeInThePastMeansNow() {
+    JobId job = requester.submit(JobOptions.builder().runAt(Instant.MIN));
+    assertThat(job(job).status()).isNotEqualTo(JobStatus.SCHEDULED);
+    requester.succeed(job);
+  }
+
+  @Test
+  void keyAdmitsItsLimitInTheOrderOfSubmissionAndHoldsUpNoOtherKey() {
+    JobId notDue = requester.submit(key("k", 2).runAt(clock.instant().plus(HOUR)));
+    List<JobId> jobs = Stream.generate(() -> requester.submit(key("k", 2))).limit(4).toList();
+    requester.succeed(requester.submit(key("other", 1)));
+    requester.succeed(requester.submit(request("bob", key("k", 1))));
+    assertWaits(jobs.get(2), Reason.KEY);
+
+    requester.succeed(jobs.get(1));
+    requester.dial(jobs.get(2), 1);
+    assertWaits(jobs.get(3), Reason.KEY);
+
+    clock.jump(HOUR);
+    cancel(jobs.get(0));
+    requester.dial(notDue, 1);
+    assertWaits(jobs.get(3), Reason.KEY);
+  }
+
+  @Test
+  void backoffWaitsInTheStoreKeepsTheKeyAndCountsAttempts() {
+    JobId job = requester.submit(key("k", 1).backoff(new BackoffPolicy(HOUR, YEAR)).maxAttempts(3));
+    JobId next = requester.submit(key("k", 1));
+    for (int attempt = 1; attempt <= 2; attempt++) {
+      requester.fail(job, attempt);
+      await(() -> hold(job).isPresent());
+      Duration pause = Duration.between(clock.instant(), hold(job).orElseThrow().dueAt());
+      assertThat(pause.toMinutes()).isBetween(60L * attempt, 66L * attempt);
+      restart();
+      clock.jump(pause.minusMillis(1));
+      assertWaits(job, Reason.TIME);
+      assertWaits(next, Reason.KEY);
+      clock.jump(Duration.ofMillis(1));
+    }
+    requester.fail(job, 3);
+    assertThat(awaitEnd(job, JobStatus.FAILED).attempts()).hasSize(3);
+    requester.succeed(next);
+  }
+
+  @Test
+  void timeoutCountsFromTheFirstRelease() {
+    BackoffPolicy backoff = new BackoffPolicy(HOUR, HOUR);
+    JobId job =
+        requester.submit(at(HOUR.multipliedBy(5)).timeout(Duration.ofMinutes(90)).backoff(backoff));
+    clock.jump(HOUR.multipliedBy(9));
+    requester.fail(job, 1);
+    await(() -> hold(job).isPresent());
+    clock.jump(HOUR);
+
+    // Half an hour is left, which is too little for another pause.
+    requester.fail(job, 2);
+    await(() -> job(job).status().isFinal());
+    assertThat(job(job).attempts()).hasSize(2);
+  }
+
+  @Test
+  void successorStartsWhenAllItsPredecessorsHaveSucceeded() {
+    JobId first = requester.submit(JobOptions.builder());
+    JobId second = requester.submit(after(first));
+    JobId batch = requester.submit(batch(JobOptions.builder()));
+    JobId last = requester.submit(after(second, batch));
+    assertWaits(second, Reason.PREDECESSOR);
+
+    requester.succeed(first);
+    requester.succeed(second);
+    assertWaits(last, Reason.PREDECESSOR);
+    assertThat(hold(last).orElseThrow().predecessors()).containsExactly(batch);
+
+    requester.succeedBatch(batch);
+    requester.succeed(last);
+    requester.succeed(requester.submit(after(first)));
+  }
+
+  @Test
+  void failureCancelsTheWholeChainAndARetryRevivesNothing() {
+    JobId first = requester.submit(JobOptions.builder().maxAttempts(1));
+    JobId second = requester.submit(after(first));
+    JobId third = requester.submit(after(second));
+    requester.fail(first, 1);
+    assertCancelledUnrun(second, first + " ended as FAILED");
+    assertCancelledUnrun(third, second + " ended as CANCELLED");
+
+    requester.succeed(requester.submit(JobOptions.builder().retryOf(first)));
+    assertCancelledUnrun(requester.submit(after(first)), first + " ended as FAILED");
+    assertCancelledUnrun(second, first + " ended as FAILED");
+  }
+
+  @Test
+  void unknownOrForeignPredecessorIsRefused() {
+    JobId foreign = requester.submit(request("bob", JobOptions.builder()));
+    for (JobId predecessor : List.of(foreign, CoordinationSamples.job(1))) {
+      assertThat(requester.peer.submit(request("ada", after(predecessor))))
+          .isInstanceOfSatisfying(
+              Submission.OutOfRange.class,
+              refusal -> assertThat(refusal.field()).isEqualTo("after"));
+    }
+  }
+
+  @Test
+  void scheduledJobIsCancelledWhateverItWaitsFor() {
+    JobId holder = requester.submit(key("k", 1));
+    List<JobId> jobs =
+        Stream.of(at(HOUR), key("k", 1), after(holder)).map(requester::submit).toList();
+    JobId last = requester.submit(key("k", 1));
+    for (JobId job : jobs) {
+      requester.peer.cancel(job, "no need");
+      assertCancelledUnrun(job, "no need");
+    }
+    assertWaits(last, Reason.KEY);
+    requester.succeed(holder);
+    requester.succeed(last);
+  }
+
+  @Test
+  void scheduledJobsHaveALimitAndAQuotaApartFromTheQueue() {
+    bounds = bounds(1, 3, 2);
+    restart();
+    requester.submit(at(HOUR));
+    requester.submit(at(HOUR));
+    restart();
+    await(() -> requester.journal.scheduled().count() == 2);
+    assertThat(requester.peer.submit(request("ada", at(HOUR))))
+        .isInstanceOf(Submission.OverQuota.class);
+
+    requester.submit(JobOptions.builder());
+    assertThat(requester.peer.submit(request("bob", JobOptions.builder())))
+        .isInstanceOf(Submission.QueueFull.class);
+    requester.submit(request("bob", at(HOUR)));
+    await(() -> requester.peer.snapshot().scheduledJobs() == 3);
+    assertThat(requester.peer.submit(request("bob", at(HOUR))))
+        .isInstanceOf(Submission.NotAccepting.class);
+  }
+
+  @Test
+  void scheduledJobsAndBatchesSurviveARestart() {
+    JobId batch = requester.submit(batch(key("k", 1).runAt(clock.instant().plus(HOUR))));
+    JobId successor = requester.submit(after(batch));
+    restart();
+    assertWaits(batch, Reason.TIME);
+    assertWaits(successor, Reason.PREDECESSOR);
+
+    clock.jump(HOUR);
+    requester.succeedBatch(batch);
+    requester.succeed(successor);
+  }
+
+  @Test
+  void jobHasOneRetryHoweverOftenItIsAskedFor() {
+    JobId dead = requester.submit(JobOptions.builder());
+    cancel(dead);
+    assertThat(requester.journal.retriedBy(dead)).isEmpty();
+    JobRequest again = request("ada", JobOptions.builder().retryOf(dead));
+    JobId retry = requester.submit(again);
+    restart();
+
+    assertThat(job(retry).spec().options().retryOf()).isEqualTo(dead);
+    assertThat(requester.journal.retriedBy(dead)).contains(retry);
+    assertThat(requester.peer.submit(again))
+        .isInstanceOfSatisfying(
+            Submission.Repeated.class, same -> assertThat(same.job().id()).isEqualTo(retry));
+  }
+
+  @Test
+  void tickMakesOneJobAlsoAcrossARestartAndMissedTicksMakeOneInAll() {
+    putHourlySchedule();
+    assertThat(tickAfter(HOUR.minusMillis(1))).isEmpty();
+    List<JobId> first = tickAfter(Duration.ofMillis(1));
+    assertThat(first).hasSize(1);
+    requester.succeed(first.getFirst());
+    restart();
+    assertThat(tickAfter(Duration.ZERO)).isEqualTo(first);
+
+    requester.succeed(tickAfter(HOUR.multipliedBy(50)).getFirst());
+    assertThat(tickAfter(MINUTE)).hasSize(2);
+  }
+
+  @Test
+  void tickIsSkippedWhileThePreviousJobIsUnfinished() {
+    putHourlySchedule();
+    JobId first = tickAfter(HOUR).getFirst();
+    assertThat(tickAfter(HOUR)).containsExactly(first);
+    requester.succeed(first);
+    assertThat(tickAfter(MINUTE)).containsExactly(first);
+    assertThat(tickAfter(HOUR)).hasSize(2);
+  }
+
+  @Test
+  void clockThatIsSetBackRepeatsNoTick() {
+    putHourlySchedule();
+    requester.succeed(tickAfter(HOUR).getFirst());
+    assertThat(tickAfter(MINUTE.negated())).hasSize(1);
+    assertThat(tickAfter(MINUTE)).hasSize(1);
+    assertThat(tickAfter(HOUR)).hasSize(2);
+  }
+
+  @Test
+  void scheduleGoesOnAfterTheClockWasAYearAhead() {
+    putHourlySchedule();
+    requester.succeed(tickAfter(YEAR).getFirst());
+    assertThat(tickAfter(YEAR.negated())).hasSize(1);
+    assertThat(tickAfter(HOUR)).hasSize(2);
+  }
+
+  static JobOptions.Builder key(String key, int limit) {
+    return JobOptions.builder().concurrency(new Concurrency(key, limit));
+  }
+
+  JobOptions.Builder at(Duration fromNow) {
+    return JobOptions.builder().runAt(clock.instant().plus(fromNow));
+  }
+
+  private static JobOptions.Builder after(JobId... predecessors) {
+    return JobOptions.builder().after(List.of(predecessors));
+  }
+
+  private static JobRequest request(String client, JobOptions.Builder options) {
+    return new JobRequest(ECHO, content("x"), options.build(), client, null);
+  }
+
+  private static JobRequest batch(JobOptions.Builder options) {
+    Content item = Content.of(ShareFormat.ITEMS_MEDIA_TYPE, "1\n".getBytes(UTF_8));
+    return new JobRequest(ECHO, item, options.build(), "ada", null);
+  }
+
+  void putHourlySchedule() {
+    putSchedule("0 * * * *");
+  }
+
+  private void putSchedule(String expression) {
+    JobRequest job = request("ada", JobOptions.builder().timeout(YEAR));
+    assertThat(requester.schedules.put(SCHEDULE, new Cron(expression, ZoneOffset.UTC), job, false))
+        .isInstanceOf(Schedules.Stored.class);
+  }
+
+  private List<JobId> tickAfter(Duration jump) {
+    clock.jump(jump);
+    var _ = requester.schedules.tick();
+    return jobsOfSchedule();
+  }
+
+  /** The newest first. */
+  List<JobId> jobsOfSchedule() {
+    JobQuery query =
+        StoredJobs.query(null, null, null, null, null, Map.of(Schedule.LABEL, SCHEDULE));
+    return requester.journal.list(query).jobs().stream().map(Job::id).toList();
+  }
+
+  Job job(JobId id) {
+    return requester.journal.find(id).orElseThrow();
+  }
+
+  Optional<Hold> hold(JobId job) {
+    return requester.journal.scheduled().hold(job);
+  }
+
+  void cancel(JobId job) {
+    requester.peer.cancel(job, "no need");
+    awaitEnd(job, JobStatus.CANCELLED);
+  }
+
+  private Job awaitEnd(JobId job, JobStatus status) {
+    await(() -> job(job).status().isFinal());
+    assertThat(job(job).status()).isEqualTo(status);
+    return job(job);
+  }
+
+  void assertWaits(JobId job, Reason reason) {
+    requester.awaitPass();
+    assertThat(hold(job).map(Hold::reason)).contains(reason);
+    assertThat(job(job).status()).isEqualTo(JobStatus.SCHEDULED);
+  }
+
+  private void assertCancelledUnrun(JobId id, String reason) {
+    Job job = awaitEnd(id, JobStatus.CANCELLED);
+    assertThat(job.attempts()).isEmpty();
+    assertThat(requireNonNull(requireNonNull(job.outcome()).failure()).detail()).contains(reason);
+  }
+
+  static void await(Callable<Boolean> condition) {
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(30))
+        .pollInterval(Duration.ofMillis(5))
+        .until(condition);
+  }
+
+  private void restart() {
+    requester.stop();
+    requester = start(1);
+  }
+
+  Requester start(int number) {
+    return start(number, StoredJobs.CONFIG.lease());
+  }
+
+  Requester start(int number, Duration lease) {
+    started.add(new Requester(peer(number), lease));
+    return started.getLast();
+  }
+
+  /** The limits of time are so long that no jump of the clock ends an attempt. */
+  private static CoordinationConfig bounds(int queueMax, long scheduledMax, long clientMax) {
+    return new CoordinationConfig(
+        Duration.ofDays(1),
+        YEAR,
+        25,
+        SelectionPolicy.SOONEST,
+        YEAR,
+        YEAR,
+        new JobQueueLimits(queueMax, 1 << 20, 0, 0),
+        Settings.clients(),
+        scheduledMax,
+        clientMax,
+        1_000,
+        Duration.ZERO);
+  }
+
+  /**
+   * Stands still between its jumps. It begins at a full hour that is ahead of the system's clock.
+   */
+  static final class JumpingClock implements InstantSource {
+    private final AtomicReference<Instant> now =
+        new AtomicReference<>(
+            Instant.now().plus(3, ChronoUnit.HOURS).truncatedTo(ChronoUnit.HOURS));
+    private final AtomicLong skippedNanos = new AtomicLong();
+
+    void jump(Duration by) {
+      skippedNanos.addAndGet(Math.max(0, by.toNanos()));
+      now.updateAndGet(before -> before.plus(by));
+    }
+
+    @Override
+    public Instant instant() {
+      return requireNonNull(now.get());
+    }
+
+    /** The clock of a scheduler, which runs, and follows the jumps ahead. */
+    MonotonicClock monotonic() {
+      return new MonotonicClock(this, () -> System.nanoTime() + skippedNanos.get());
+    }
+  }
+
+  /** A requester whose worker bids for every offer, and confirms every award. */
+  final class Requester {
+    final PeerId id;
+    final Database database = database();
+    final SqlJobJournal journal;
+    final PeerCoordination peer;
+    final Schedules schedules;
+    private final PeerFixture fixture;
+
+    private Requester(PeerId id, Duration lease) {
+      this.id = id;
+      journal =
+          SqlJobJournal.open(
+              database, id, new JournalConfig(YEAR.multipliedBy(9), 1_000, 1 << 20, lease), clock);
+      FakeNetwork network = new FakeNetwork(id);
+      network.onSend(sent -> answers(sent).forEach(network.events()::schedulerEvent));
+      fixture =
+          new PeerFixture(
+              network,
+              bounds,
+              setup -> setup.journal(journal).clock(clock.monotonic()).random(new SecureRandom()));
+      peer = fixture.peer;
+      schedules = new Schedules(journal.schedules(), peer, clock);
+    }
+
+    private static List<SchedulerEvent> answers(Object sent) {
+      return switch (sent) {
+        case Offer offer ->
+            List.of(
+                new SchedulerEvent.OfferPublished(offer.id(), 1, 1),
+                new SchedulerEvent.BidReceived(
+                    new Bid(
+                        offer.id(),
+                        peer(9),
+                        new ReservationId(offer.id()),
+                        16,
+                        null,
+                        MINUTE,
+                        1 << 20,
+                        new Load(0, 16, 16, 0, 0),
+                        null,
+                        Attributes.NONE)));
+        case Dial dial -> List.of(new AttemptEvent.AwardConfirmed(dial.attempt()));
+        default -> List.of();
+      };
+    }
+
+    JobId submit(JobOptions.Builder options) {
+      return submit(request("ada", options));
+    }
+
+    JobId submit(JobRequest request) {
+      return fixture.submit(request).id();
+    }
+
+    /** Lets a job of its own through the store, so that all that was due before is released. */
+    void awaitPass() {
+      JobId marker = submit(key(UUID.randomUUID().toString(), 1));
+      await(() -> journal.scheduled().hold(marker).isEmpty());
+    }
+
+    /** Waits until an attempt of a job, or of a share of a batch, is under way. */
+    Dial dial(JobId job, int attempt) {
+      awaitPass();
+      Dial award =
+          fixture.network.sent(
+              Dial.class,
+              dial ->
+                  dial.attempt().number() == attempt
+                      && (job.equals(dial.job().id()) || job.equals(dial.job().batch())));
+      fixture.network.sent(
+          SchedulerEffect.SendPayload.class, sent -> sent.attempt().equals(award.attempt()));
+      return award;
+    }
+
+    void succeed(JobId job) {
+      succeed(job, content("done"));
+    }
+
+    private void succeed(JobId job, Content result) {
+      fixture.deliver(dial(job, 1), result);
+      awaitEnd(job, JobStatus.SUCCEEDED);
+    }
+
+    void succeedBatch(JobId batch) {
+      byte[] line = "{\"item\":1,\"result\":1}\n".getBytes(UTF_8);
+      succeed(batch, Content.of(ShareFormat.RESULT_MEDIA_TYPE, line));
+    }
+
+    void fail(JobId job, int attempt) {
+      Failure failure = Failure.transientFailure(FailureCode.WORK_FAILED, "out of luck");
+      fixture.tell(
+          new AttemptEvent.WorkFailed(dial(job, attempt).attempt(), failure, true, MINUTE));
+    }
+
+    void stop() {
+      started.remove(this);
+      fixture.close();
+      journal.close();
+      database.close();
+    }
+
+    /** Stops without another write, and lets the lease expire at once. */
+    void die() {
+      database.writer().submit(rows -> rows.add("UPDATE owners SET lease_until = 0")).join();
+      database.close();
+      stop();
+    }
+  }
+}
