@@ -2,6 +2,7 @@ package io.grapevine.coordination;
 
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
+import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +39,11 @@ public interface ScheduledJobs {
 
   /** Why a job is scheduled; empty if it is not. Waits for the store. */
   default Optional<Hold> hold(JobId job) {
+    return Optional.empty();
+  }
+
+  /** A stored cancellation of this job; empty if there is none. Waits for the store. */
+  default Optional<CancelRequested> cancellation(JobId job) {
     return Optional.empty();
   }
 

@@ -12,8 +12,8 @@ import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
-import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.coordination.monitoring.CoordinationListener;
+import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason;
@@ -175,19 +175,29 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     if (!unfinished.isEmpty()) {
       LOG.info("{} unfinished jobs continue", unfinished.size());
     }
-    unfinished.forEach(this::resume);
+    unfinished.forEach(history -> resume(recovered(history)));
+  }
+
+  /**
+   * The last requester may have released the job only to cancel it, so the cancellation has to
+   * arrive together with the job. Waits for the journal.
+   */
+  private SchedulerEvent.Recovered recovered(List<JobEvent> history) {
+    return new SchedulerEvent.Recovered(
+        history, journal.scheduled().cancellation(history.getFirst().job()).orElse(null));
   }
 
   /**
    * Resumes a job whose files are in the local block store. May block, so not for the loop thread.
    */
-  private void resume(List<JobEvent> history) {
+  private void resume(SchedulerEvent.Recovered job) {
+    List<JobEvent> history = job.history();
     try {
       files.share(JobEvent.submission(history).spec());
     } catch (RuntimeException unreadable) {
       LOG.warn("job {} continues without its files", history.getFirst().job(), unreadable);
     }
-    post(new SchedulerEvent.Recovered(history));
+    post(job);
   }
 
   /**
@@ -340,15 +350,16 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   public void takenOver(List<JobEvent> history) {
     LOG.info("job {} is taken over from another requester", history.getFirst().job());
 
+    SchedulerEvent.Recovered job = recovered(history);
     if (files.mayHaveTrees(JobEvent.submission(history).spec().type())) {
       // One after the other, so that a batch comes before its shares.
       takeOvers =
           takeOvers
               .thenRunAsync(() -> files.takeOver(history), Thread::startVirtualThread)
-              .handle((_, _) -> history)
+              .handle((_, _) -> job)
               .thenAccept(this::resume);
     } else {
-      resume(history);
+      resume(job);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.grapevine.storage.jobs;
 
+import io.grapevine.job.JobId;
 import io.grapevine.job.StopSignal;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
@@ -8,6 +9,7 @@ import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
@@ -38,6 +40,15 @@ final class Cancellations {
         .param(owner.toString())
         .query((row, _) -> request(row))
         .list();
+  }
+
+  /** One request for a job. A request without a signal, which ends the job at once, comes first. */
+  static Optional<CancelRequested> of(JobId job, JdbcClient reads) {
+    return reads
+        .sql(COLUMNS + " FROM job_cancellations WHERE job = ? ORDER BY signal LIMIT 1")
+        .param(Columns.id(job))
+        .query((row, _) -> request(row))
+        .optional();
   }
 
   private static CancelRequested request(ResultSet row) throws SQLException {

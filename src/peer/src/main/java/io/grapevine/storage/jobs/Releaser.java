@@ -255,6 +255,11 @@ final class Releaser implements ScheduledJobs, AutoCloseable {
   }
 
   @Override
+  public Optional<CancelRequested> cancellation(JobId job) {
+    return JournalFailures.read(() -> Cancellations.of(job, database.reads()));
+  }
+
+  @Override
   public long count() {
     return counts.total();
   }

@@ -229,6 +229,20 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
+  void cancelledJobDoesNotRunIfItsRequesterStopsRightAfterClaimingIt() {
+    JobId job = requester.submit(at(HOUR));
+    requester.stop();
+    try (Database database = database();
+        SqlJobJournal journal = SqlJobJournal.open(database, peer(2), StoredJobs.CONFIG, clock)) {
+      journal.own(new IdleOwner());
+      journal.requestCancellation(new SchedulerEvent.CancelRequested(job, "no need"));
+      await(() -> journal.scheduled().hold(job).isEmpty());
+    }
+    requester = start(1, Duration.ofSeconds(3));
+    assertCancelledUnrun(job, "no need");
+  }
+
+  @Test
   void scheduledJobsHaveALimitAndAQuotaApartFromTheQueue() {
     bounds = bounds(1, 3, 2);
     restart();
@@ -564,5 +578,22 @@ abstract class ScheduledJobsContract {
       database.close();
       stop();
     }
+  }
+
+  /** Claims jobs, and then does nothing with them. */
+  private static final class IdleOwner implements JobJournal.Ownership {
+    @Override
+    public boolean takesOver() {
+      return true;
+    }
+
+    @Override
+    public void takenOver(List<JobEvent> history) {}
+
+    @Override
+    public void lost() {}
+
+    @Override
+    public void regained() {}
   }
 }
