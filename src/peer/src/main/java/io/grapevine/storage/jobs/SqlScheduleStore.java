@@ -35,7 +35,7 @@ final class SqlScheduleStore implements ScheduleStore {
       INSERT INTO schedules AS kept (name, client, cron, zone, template, payload, next_run_at, planned_at)
       VALUES (?, ?, ?, ?, ?, ?, ?, ?)
       ON CONFLICT (name) DO UPDATE SET client = excluded.client, cron = excluded.cron, zone = excluded.zone,
-        template = excluded.template, payload = excluded.payload,
+        template = excluded.template, payload = excluded.payload, planned_at = excluded.planned_at,
         next_run_at = CASE WHEN kept.cron = excluded.cron AND kept.zone = excluded.zone
           THEN kept.next_run_at ELSE excluded.next_run_at END
       WHERE kept.client = excluded.client OR ? = 1

@@ -332,6 +332,15 @@ abstract class ScheduledJobsContract {
     assertThat(tickAfter(HOUR)).hasSize(2);
   }
 
+  @Test
+  void scheduleThatWasChangedWhileTheClockWasAheadGoesOn() {
+    putSchedule("0 0 1 1 *");
+    clock.jump(YEAR);
+    putHourlySchedule();
+    assertThat(tickAfter(YEAR.negated())).isEmpty();
+    assertThat(tickAfter(HOUR)).hasSize(1);
+  }
+
   static JobOptions.Builder key(String key, int limit) {
     return JobOptions.builder().concurrency(new Concurrency(key, limit));
   }
