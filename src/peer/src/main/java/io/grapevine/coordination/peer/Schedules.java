@@ -1,6 +1,5 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.job.data.Bytes;
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
@@ -11,6 +10,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Labels;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.limits.Comparables;
 import java.time.Duration;
 import java.time.Instant;
@@ -177,7 +177,8 @@ public final class Schedules implements AutoCloseable {
     if (store.nextRunAt().isEmpty()) {
       return SLEEP_MAX;
     }
-    for (Schedule schedule : store.due(now, now.plus(CORRECTION))) {
+    List<Schedule> due = store.due(now, now.plus(CORRECTION));
+    for (Schedule schedule : due) {
       JobSpec job = schedule.job();
       JobOptions options = job.options().toBuilder().runAt(schedule.nextRunAt()).build();
       JobEvent.Submitted entry =
@@ -187,7 +188,12 @@ public final class Schedules implements AutoCloseable {
         peer.scheduled(entry);
       }
     }
-    Duration untilNext = Duration.between(wallClock.instant(), store.nextRunAt().orElse(now));
+    Instant next = store.nextRunAt().orElse(now);
+    if (due.isEmpty() && !next.isAfter(now)) {
+      // A damaged schedule stays due, and each look at it logs an error.
+      return SLEEP_MAX;
+    }
+    Duration untilNext = Duration.between(wallClock.instant(), next);
     return Comparables.max(SLEEP_MIN, Comparables.min(untilNext, SLEEP_MAX));
   }
 

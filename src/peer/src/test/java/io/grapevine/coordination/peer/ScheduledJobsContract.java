@@ -341,6 +341,18 @@ abstract class ScheduledJobsContract {
     assertThat(tickAfter(HOUR)).hasSize(1);
   }
 
+  @Test
+  void damagedScheduleIsNotReadAgainAtOnce() {
+    putHourlySchedule();
+    requester
+        .database
+        .writer()
+        .submit(rows -> rows.add("UPDATE schedules SET cron = ?", "?"))
+        .join();
+    clock.jump(HOUR);
+    assertThat(requester.schedules.tick()).isEqualTo(Duration.ofSeconds(1));
+  }
+
   static JobOptions.Builder key(String key, int limit) {
     return JobOptions.builder().concurrency(new Concurrency(key, limit));
   }
