@@ -57,13 +57,18 @@ final class JobClient {
    * @throws IOException if it does not succeed
    */
   void job() throws IOException {
+    job(JOB);
+  }
+
+  /** The same for another submission. */
+  void job(byte[] submission) throws IOException {
     HttpURLConnection connection = (HttpURLConnection) jobs.openConnection();
     connection.setDoOutput(true);
-    connection.setFixedLengthStreamingMode(JOB.length);
+    connection.setFixedLengthStreamingMode(submission.length);
     connection.setRequestProperty("Content-Type", "application/json");
     connection.setRequestProperty("Prefer", "wait=20");
     try (OutputStream body = connection.getOutputStream()) {
-      body.write(JOB);
+      body.write(submission);
     }
     int status = connection.getResponseCode();
     try (InputStream body =

@@ -1,5 +1,6 @@
 package io.grapevine.benchmark;
 
+import io.grapevine.testing.Programs;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -65,6 +66,18 @@ final class ServiceProcesses implements AutoCloseable {
     List<String> bystander = new ArrayList<>(worker);
     bystander.add("--grapevine.worker.work-types=web-scrape");
     service.launch(BYSTANDER, bystander.toArray(String[]::new));
+    return service;
+  }
+
+  /** Starts a single peer, which does its jobs itself. */
+  static ServiceProcesses startAlone(ServiceVariant variant, String storeUrl) throws IOException {
+    ServiceProcesses service = new ServiceProcesses(variant);
+    service.launch(
+        "peer",
+        "--server.port=" + service.httpPort,
+        "--grapevine.network.mdns=false",
+        "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+        "--grapevine.storage.url=" + storeUrl);
     return service;
   }
 
@@ -172,6 +185,21 @@ final class ServiceProcesses implements AutoCloseable {
     } catch (IOException ended) {
       return 0;
     }
+  }
+
+  /** The heap that is in use after a full garbage collection, without the bystander. */
+  double heapMebibytes() {
+    String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+    long bytes = 0;
+    for (Process process : concerned()) {
+      String histogram =
+          Programs.run(
+                  directory, List.of(jcmd, String.valueOf(process.pid()), "GC.class_histogram"))
+              .strip();
+      // The histogram ends with the total of all classes.
+      bytes += Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
+    }
+    return (double) bytes / KIB / KIB;
   }
 
   /** Memory that all processes but the bystander occupy, as Linux counts it. */
