@@ -134,6 +134,21 @@ class ScraperIT {
   }
 
   @Test
+  void failedJobIsRetriedOnceUnlessItsHeadersWereErased() throws Exception {
+    String job = "{'type':'web-scrape','maxAttempts':1,'payload':{'url':'http://10.1.2.3/'%s}}";
+    String plain = post("jobs", job.formatted("")).path("id").asString();
+    String secret =
+        post("jobs", job.formatted(",'headers':{'Cookie':'a=b'}")).path("id").asString();
+
+    JsonNode retry = post("jobs/" + plain + "/retry", "");
+    assertThat(retry.path("retryOf").asString()).isEqualTo(plain);
+    assertThat(post("jobs/" + plain + "/retry", "").path("id")).isEqualTo(retry.path("id"));
+    assertThat(get("jobs/" + plain, ANN).body()).contains("\"retriedBy\":" + retry.path("id"));
+    assertThat(post("jobs/" + secret + "/retry", "").path("detail").asString())
+        .contains("secrets of the job were erased");
+  }
+
+  @Test
   void payloadWithAHiddenHeaderIsRefused() throws Exception {
     String job = "{'type':'web-scrape','payload':{'url':'%s','headers':{'Cookie':'***'}}}";
 
