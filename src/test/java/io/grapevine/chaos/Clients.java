@@ -7,6 +7,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,9 +20,12 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * A steady stream of jobs over HTTP. Each has an idempotency key, and is sent again under it until
- * it is acknowledged, as a client does that must not lose its job.
+ * it is acknowledged, as a client does that must not lose its job. One job in ten has a time to
+ * start, and another one in ten has a concurrency key.
  */
 final class Clients implements AutoCloseable {
+  static final int CONCURRENCY_LIMIT = 2;
+
   private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
 
   /** Shorter than some faults, so that jobs are sent again whose first request is still open. */
@@ -84,11 +88,17 @@ final class Clients implements AutoCloseable {
   /** What the peer answers to this document; anything but success is a failure of the test. */
   JsonNode post(ClusterPeer member, String path, String body)
       throws IOException, InterruptedException {
+    return send(member, "POST", path, body);
+  }
+
+  /** The same with any method. */
+  JsonNode send(ClusterPeer member, String method, String path, String body)
+      throws IOException, InterruptedException {
     HttpRequest request =
         HttpRequest.newBuilder(uri(member, path))
             .timeout(ANSWER_MAX)
             .header("Content-Type", "application/json")
-            .POST(HttpRequest.BodyPublishers.ofString(body))
+            .method(method, HttpRequest.BodyPublishers.ofString(body))
             .build();
     HttpResponse<String> answer = http.send(request, HttpResponse.BodyHandlers.ofString());
     if (answer.statusCode() / 100 != 2) {
@@ -98,11 +108,17 @@ final class Clients implements AutoCloseable {
   }
 
   private void submit(int number, int millis) {
+    boolean hasKey = number % 10 == 0;
+    String options =
+        hasKey
+            ? ",\"concurrencyKey\":\"chaos\",\"concurrencyLimit\":" + CONCURRENCY_LIMIT
+            : number % 10 == 5 ? ",\"runAt\":\"" + Instant.now().plusSeconds(3) + "\"" : "";
+    // Jobs with the key are short, so that their backlog does not lengthen the test.
     String body =
         """
-        {"type":"%s","payload":{"number":%d,"millis":%d},"timeout":"PT3M","maxAttempts":20}\
+        {"type":"%s","payload":{"number":%d,"millis":%d},"timeout":"PT3M","maxAttempts":20%s}\
         """
-            .formatted(LoggedWork.TYPE, number, millis);
+            .formatted(LoggedWork.TYPE, number, hasKey ? millis % 100 : millis, options);
     try {
       Duration pause = PAUSE_MIN;
       while (!giveUp && !acknowledged.containsKey(number)) {

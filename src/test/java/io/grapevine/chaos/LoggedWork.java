@@ -13,6 +13,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 
 /**
  * Work that takes as long as the payload says, and is on disk before it begins: whatever happens to
@@ -77,7 +78,7 @@ final class LoggedWork implements WorkHandler {
   @Override
   public WorkResult run(JobContext job) throws WorkException, InterruptedException {
     Order order = job.payloadAs(Order.class);
-    write("start " + job.attempt());
+    write("start " + job.attempt() + " " + Instant.now());
     Path hold = Path.of(System.getProperty(DIRECTORY)).resolveSibling(HOLD);
     boolean held = order.millis() == HELD;
     do {

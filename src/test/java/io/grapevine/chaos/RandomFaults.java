@@ -6,8 +6,11 @@ import static org.awaitility.Awaitility.await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
@@ -22,11 +25,20 @@ import tools.jackson.databind.JsonNode;
 /**
  * One requester and five workers as processes of their own, a steady stream of jobs over HTTP, and
  * a {@link FaultInjector}. When everything has healed, every job that was acknowledged has exactly
- * one outcome, and no worker ran an attempt twice.
+ * one outcome, and no worker ran an attempt twice. No job started before its time, no more jobs
+ * than its limit had the concurrency key at once, and no tick of a schedule made two jobs.
  */
 abstract class RandomFaults {
   private static final int WORKERS = 5;
   private static final int JOBS_PER_SECOND = 20;
+
+  private static final String SCHEDULE_PATH = "/api/v1/schedules/chaos";
+  private static final String SCHEDULE =
+      """
+      {"cron":"* * * * * *","zone":"UTC",
+       "job":{"type":"%s","payload":{"number":-1,"millis":0},"timeout":"PT3M","maxAttempts":20}}
+      """
+          .formatted(LoggedWork.TYPE);
 
   /** Longer than the time of a job. */
   private static final Duration HEALING_MAX = Duration.ofMinutes(4);
@@ -44,14 +56,21 @@ abstract class RandomFaults {
         Clients clients = new Clients(cluster.requester())) {
       awaitWorkers(cluster, clients);
       FaultInjector nemesis = new FaultInjector(cluster, new Random(seed));
+      clients.send(cluster.requester(), "PUT", SCHEDULE_PATH, SCHEDULE);
       run(clients, nemesis);
       awaitAcknowledgements(clients);
+      clients.send(cluster.requester(), "DELETE", SCHEDULE_PATH, "");
       for (String job : clients.acknowledged().values()) {
+        finished.put(job, awaitOutcome(cluster, clients, job));
+      }
+      for (String job : jobs(cluster, clients, "&label=schedule=chaos")) {
         finished.put(job, awaitOutcome(cluster, clients, job));
       }
       RunLog audit = RunLog.of(cluster.workers());
       report(nemesis, audit);
       judge(cluster, clients, audit);
+      judgeTimes(audit);
+      judgeKey(cluster, clients);
       assertThat(nemesis.killedWhileStopping()).as("peers that did not stop in time").isZero();
     } catch (Throwable failure) {
       throw new AssertionError("seed " + seed + ", logs in " + directory, failure);
@@ -105,7 +124,7 @@ abstract class RandomFaults {
     assertThat(new HashSet<>(clients.acknowledged().values()))
         .as("jobs behind the keys")
         .hasSize(clients.asked());
-    assertThat(allJobs(cluster, clients))
+    assertThat(jobs(cluster, clients, ""))
         .as("jobs that the requester knows")
         .isEqualTo(finished.keySet());
     for (String job : finished.keySet()) {
@@ -124,12 +143,63 @@ abstract class RandomFaults {
     }
   }
 
-  private static Set<String> allJobs(Cluster cluster, Clients clients) {
+  private void judgeTimes(RunLog audit) {
+    List<Instant> ticks = new ArrayList<>();
+    finished.forEach(
+        (id, job) -> {
+          if (job.hasNonNull("runAt")) {
+            Instant runAt = time(job, "runAt");
+            assertThat(audit.firstStart(id).orElse(runAt))
+                .as("start of job " + id)
+                .isAfterOrEqualTo(runAt);
+            if (job.path("labels").has("schedule")) {
+              ticks.add(runAt);
+            }
+          }
+        });
+    assertThat(ticks).as("ticks that made a job").isNotEmpty().doesNotHaveDuplicates();
+  }
+
+  /** A job has the key from its release to its outcome. */
+  private void judgeKey(Cluster cluster, Clients clients) {
+    Map<Instant, Integer> changes = new TreeMap<>();
+    finished.forEach(
+        (id, job) -> {
+          if (job.hasNonNull("concurrencyKey")) {
+            JsonNode release =
+                clients
+                    .get(cluster.requester(), "/api/v1/jobs/" + id + "/events")
+                    .orElseThrow()
+                    .path("items")
+                    .valueStream()
+                    .filter(event -> event.path("kind").asString().equals("RELEASED"))
+                    .findFirst()
+                    .orElseThrow();
+            changes.merge(time(release, "at"), 1, Integer::sum);
+            changes.merge(time(job, "finishedAt"), -1, Integer::sum);
+          }
+        });
+    int holders = 0;
+    int most = 0;
+    for (int change : changes.values()) {
+      holders += change;
+      most = Math.max(most, holders);
+    }
+    assertThat(most).as("jobs with the key at once").isBetween(1, Clients.CONCURRENCY_LIMIT);
+  }
+
+  private static Instant time(JsonNode object, String member) {
+    return Instant.parse(object.path(member).asString());
+  }
+
+  private static Set<String> jobs(Cluster cluster, Clients clients, String filter) {
     Set<String> jobs = new HashSet<>();
     String cursor = "";
     do {
       JsonNode page =
-          clients.get(cluster.requester(), "/api/v1/jobs?limit=100" + cursor).orElseThrow();
+          clients
+              .get(cluster.requester(), "/api/v1/jobs?limit=100" + filter + cursor)
+              .orElseThrow();
       page.path("items").forEach(job -> jobs.add(job.path("id").asString()));
       cursor = page.hasNonNull("nextCursor") ? "&cursor=" + page.path("nextCursor").asString() : "";
     } while (!cursor.isEmpty());

@@ -2,18 +2,24 @@ package io.grapevine.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.limits.Comparables;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** What the workers wrote down about their runs. */
 final class RunLog {
   /** By attempt, the workers that started it, once for each start. */
   private final Map<String, List<String>> starts = new LinkedHashMap<>();
+
+  /** By job, when a worker first started it. */
+  private final Map<String, Instant> firstStarts = new LinkedHashMap<>();
 
   private int ends;
 
@@ -55,11 +61,16 @@ final class RunLog {
     return starts.keySet().stream().anyMatch(attempt -> job(attempt).equals(job));
   }
 
+  /** When a worker first started this job; empty if none did. */
+  Optional<Instant> firstStart(String job) {
+    return Optional.ofNullable(firstStarts.get(job));
+  }
+
   private void read(ClusterPeer worker, String line) {
     if (line.startsWith("start ")) {
-      starts
-          .computeIfAbsent(line.substring("start ".length()), _ -> new ArrayList<>())
-          .add(worker.name());
+      String[] words = line.split(" ", -1);
+      starts.computeIfAbsent(words[1], _ -> new ArrayList<>()).add(worker.name());
+      firstStarts.merge(job(words[1]), Instant.parse(words[2]), Comparables::min);
     } else {
       ends++;
     }
