@@ -141,4 +141,7 @@ public interface JobRunner extends AutoCloseable {
     /** The handler failed or was stopped. */
     void failed(Assignment assignment, Failure failure);
   }
+
+  /** Holds jobs back while the application around the peer is not ready for them. */
+  default void setStarting(boolean isStarting) {}
 }

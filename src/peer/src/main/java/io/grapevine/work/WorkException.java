@@ -7,8 +7,10 @@ import java.time.Duration;
 /**
  * The work cannot be done. The client sees the detail, so it says what happened and what to do, and
  * contains no secrets.
+ *
+ * <p>The exception is unchecked, because Spring commits a transaction that a checked one ends.
  */
-public final class WorkException extends Exception {
+public final class WorkException extends RuntimeException {
   private Failure failure;
 
   private WorkException(Failure failure) {

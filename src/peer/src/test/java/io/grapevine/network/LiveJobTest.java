@@ -267,7 +267,7 @@ class LiveJobTest {
     public WorkResult run(JobContext job) throws WorkException, InterruptedException {
       try {
         return script.run(job);
-      } catch (WorkException | InterruptedException | RuntimeException asItIs) {
+      } catch (InterruptedException | RuntimeException asItIs) {
         throw asItIs;
       } catch (Exception broken) {
         throw new IllegalStateException(broken);

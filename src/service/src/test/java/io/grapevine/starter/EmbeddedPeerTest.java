@@ -11,7 +11,6 @@ import io.grapevine.client.JobFailedException;
 import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobRejectedException.Reason;
 import io.grapevine.client.JobResult;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
@@ -184,23 +183,21 @@ class EmbeddedPeerTest {
         .isThrownBy(() -> jobs.submit("greet", Map.of("last", "Lovelace")))
         .withMessageContaining("first")
         .matches(rejected -> rejected.retryAfter().isEmpty());
+    assertThatIllegalArgumentException().isThrownBy(() -> jobs.job("echo", 1).label("a=", ""));
     assertThatIllegalArgumentException()
-        .isThrownBy(
-            () -> jobs.submit("echo", 1, JobOptions.builder().labels(Map.of("a=", "")).build()));
+        .isThrownBy(() -> jobs.job("echo", 1).maxAttempts(0).submit());
     assertThatIllegalArgumentException()
-        .isThrownBy(
-            () -> jobs.submit("echo", 1, JobOptions.builder().delivery(Delivery.LIVE).build()));
-    assertThatIllegalArgumentException().isThrownBy(() -> jobs.submit("echo", 1, DEFAULTS, ""));
+        .isThrownBy(() -> jobs.job("echo", 1).idempotencyKey("").submit());
   }
 
   @Test
   void idempotencyKeyGivesTheSameJobOnlyForTheSameRequest() {
     JobClient jobs = client();
-    JobId first = jobs.submit("echo", 1, DEFAULTS, "order-7");
+    JobId first = jobs.job("echo", 1).idempotencyKey("order-7").submit();
 
-    assertThat(jobs.submit("echo", 1, DEFAULTS, "order-7")).isEqualTo(first);
+    assertThat(jobs.job("echo", 1).idempotencyKey("order-7").submit()).isEqualTo(first);
     assertThatExceptionOfType(JobRejectedException.class)
-        .isThrownBy(() -> jobs.submit("echo", 2, DEFAULTS, "order-7"))
+        .isThrownBy(() -> jobs.job("echo", 2).idempotencyKey("order-7").submit())
         .matches(rejected -> rejected.reason() == Reason.KEY_CONFLICT);
   }
 

@@ -2,8 +2,8 @@ package io.grapevine.client;
 
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
@@ -27,34 +27,46 @@ import org.jspecify.annotations.Nullable;
  */
 public interface JobClient {
 
-  /** Submits a job with the default options, as {@link #submit(String, Object, JobOptions)}. */
-  default JobId submit(String type, Object payload) {
-    return submit(type, payload, JobOptions.DEFAULTS);
-  }
-
-  /** Submits a job without an idempotency key. */
-  default JobId submit(String type, Object payload, JobOptions options) {
-    return submit(type, payload, options, null);
-  }
-
   /**
-   * Submits a job, and returns as soon as it is stored.
+   * Submits a job with the default options, and returns its id.
+   *
+   * <p>In a transaction of the application's {@code DataSource}, the job exists if and only if that
+   * transaction commits, and it starts after the commit. Otherwise this returns as soon as the job
+   * is stored.
    *
    * @param type the name of a work type, which this application need not have itself
    * @param payload an object that is written as JSON, or a {@link io.grapevine.job.Content} that is
    *     sent as it is. JSON is written with Jackson's defaults and not with the application's
    *     mapper, because another application may read it
-   * @param options timeout, attempts, priority, labels and requirements
-   * @param idempotencyKey 1 to 255 characters, or null. Repeating a request with the same key
-   *     returns the id of the first job. Applications with the same {@code spring.application.name}
-   *     share their keys
-   * @throws JobRejectedException if the peer does not accept the job; it says whether to retry
-   * @throws IllegalArgumentException if the type, a label or the key is malformed, if the payload
-   *     cannot be written as JSON, or if the request is for a batch or for live output
+   * @throws JobRejectedException if the peer does not accept the job; it says whether to retry. In
+   *     a transaction a full queue is no reason, since the job then waits in the outbox
+   * @throws IllegalArgumentException if the type is malformed, or the payload cannot be written
+   * @throws IllegalStateException if the transaction is read-only, or the outbox has no table
    */
-  JobId submit(String type, Object payload, JobOptions options, @Nullable String idempotencyKey);
+  default JobId submit(String type, @Nullable Object payload) {
+    return job(type, payload).submit();
+  }
 
-  /** Returns the current state of a job, with its attempts and outcome; empty if it is unknown. */
+  /** Begins a job with options. Type and payload are those of {@link #submit}. */
+  JobBuilder job(String type, @Nullable Object payload);
+
+  /**
+   * Begins a batch, in which the handler runs once for each payload. A batch is stored as one job,
+   * and is much faster than a job for each. Its own result counts how the items have ended.
+   */
+  JobBuilder batch(String type, Iterable<?> payloads);
+
+  /**
+   * Returns the items of a batch that have ended so far, in the order of their payloads.
+   *
+   * @throws java.util.NoSuchElementException if there is no such batch
+   */
+  List<BatchItemResult> items(JobId batch);
+
+  /**
+   * Returns the current state of a job, with its attempts and outcome. It is empty if the job is
+   * unknown, or has not left the outbox yet.
+   */
   Optional<Job> find(JobId id);
 
   /**
@@ -73,7 +85,8 @@ public interface JobClient {
    * @throws JobFailedException if the job ends without a result
    * @throws TimeoutException if the job is still unfinished after the limit; the job continues
    * @throws java.util.NoSuchElementException if the job is unknown or was deleted
-   * @throws IllegalStateException if the application stops first
+   * @throws IllegalStateException if the application stops first, or if the job is part of the
+   *     caller's open transaction, so that it cannot start
    */
   JobResult await(JobId id, Duration limit) throws InterruptedException, TimeoutException;
 
@@ -82,8 +95,7 @@ public interface JobClient {
    * succeed. If the store fails or needs more than eight seconds, a runtime exception says so, and
    * the call can be repeated.
    *
-   * @return false if the job is unknown, has ended already, or belongs to another instance on the
-   *     same database
+   * @return false if the job has ended already, or if {@link #find} does not know it
    */
   boolean cancel(JobId id);
 }

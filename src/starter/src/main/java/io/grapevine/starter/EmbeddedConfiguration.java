@@ -1,11 +1,16 @@
 package io.grapevine.starter;
 
 import io.grapevine.client.JobClient;
-import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JournalReader;
+import io.grapevine.client.TestJobs;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Client;
+import io.grapevine.job.WorkType;
+import io.grapevine.work.runner.HandlerCatalog;
+import java.io.IOException;
+import java.sql.SQLException;
 import java.util.Map;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -15,6 +20,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.health.contributor.CompositeHealthContributor;
 import org.springframework.boot.health.contributor.HealthContributor;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
@@ -36,20 +42,86 @@ class EmbeddedConfiguration {
     return new EmbeddedSettings(environment);
   }
 
+  @Bean
+  EmbeddedDefaults grapevineDefaults(
+      Environment environment, ObjectProvider<DataSource> dataSource) {
+    try {
+      return new EmbeddedDefaults(environment, dataSource.getIfUnique());
+    } catch (IOException unwritable) {
+      throw new StartupException(
+          "Grapevine cannot create its data directory: %s. Set grapevine.identity.key-file to a file in a writable directory."
+              .formatted(unwritable),
+          unwritable);
+    } catch (SQLException unreachable) {
+      throw new StartupException(
+          "Grapevine cannot reach the application's database: " + unreachable.getMessage(),
+          unreachable);
+    }
+  }
+
   /** Submits jobs under the name of the application, which workers can allow or refuse. */
   @Bean
   @ConditionalOnMissingBean(JobClient.class)
   PeerJobClient grapevineJobClient(
-      ObjectProvider<CoordinationService> service,
-      ObjectProvider<JournalReader> journal,
-      PeerNames names,
+      ObjectProvider<Peer> peer,
+      ObjectProvider<TransactionalOutbox> outbox,
+      ObjectProvider<ApplicationLifecycle> lifecycle,
       Environment environment) {
-    String name = environment.getProperty("spring.application.name", "");
     return new PeerJobClient(
-        SingletonSupplier.of(service::getObject),
-        SingletonSupplier.of(journal::getObject),
-        names,
-        Client.isName(name) ? name : "application");
+        SingletonSupplier.of(() -> peer.getObject().coordination()),
+        SingletonSupplier.ofNullable(outbox::getIfAvailable)::get,
+        () -> lifecycle.getObject().startWorking(),
+        clientName(environment));
+  }
+
+  private static String clientName(Environment environment) {
+    String name = environment.getProperty("spring.application.name", "");
+    return Client.isName(name) ? name : "application";
+  }
+
+  /** Absent if the application has no database, or several and no primary one. */
+  @Bean
+  @Nullable TransactionalOutbox grapevineOutbox(
+      ObjectProvider<DataSource> dataSources,
+      EmbeddedDefaults defaults,
+      OutboxProperties properties,
+      Store store,
+      Peer peer) {
+    DataSource dataSource = dataSources.getIfUnique();
+    if (dataSource == null) {
+      return null;
+    }
+    String storeId = store.network().storeId();
+    var table = new OutboxTable(dataSource, defaults.isStoreInApplicationDatabase(), storeId);
+    return new TransactionalOutbox(dataSource, table, properties, peer.coordination());
+  }
+
+  @Bean
+  ApplicationLifecycle grapevineLifecycle(ApplicationContext context, Peer peer) {
+    return new ApplicationLifecycle(context, peer);
+  }
+
+  /**
+   * Stores the schedules of annotated methods. An instance that only works leaves that to others.
+   */
+  @Bean
+  SmartInitializingSingleton grapevineCronSchedules(
+      Peer peer, PeerProperties own, HandlerCatalog catalog, Environment environment) {
+    String client = clientName(environment);
+    return () -> {
+      for (WorkType type : catalog.concurrency().keySet()) {
+        if (own.roles().contains(Role.REQUESTER)
+            && catalog.handler(type).orElseThrow() instanceof MethodHandler method) {
+          method.declareSchedule(peer.schedules(), client);
+        }
+      }
+    };
+  }
+
+  @Bean
+  @ConditionalOnBooleanProperty("grapevine.test")
+  TestJobs grapevineTestJobs(Peer peer) {
+    return peer.journal()::makeScheduledJobsDue;
   }
 
   /** Logs the id and the addresses, which the operator needs to configure other peers. */

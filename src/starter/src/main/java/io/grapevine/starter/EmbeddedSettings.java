@@ -1,10 +1,14 @@
 package io.grapevine.starter;
 
+import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Checks the settings of a peer inside another application, and supplies the checked records as the
@@ -23,12 +27,23 @@ final class EmbeddedSettings implements BeanFactoryPostProcessor {
 
   @Override
   public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
-    Map<Class<?>, Object> checked = new SettingsCheck().bindEmbedded(environment);
+    // The defaults depend on the application's DataSource, which does not exist yet.
+    Supplier<Map<Class<?>, Object>> checked =
+        SingletonSupplier.of(
+            () ->
+                new SettingsCheck()
+                    .bindEmbedded(
+                        environment,
+                        beans
+                            .getBean(EmbeddedDefaults.class)
+                            .after(ConfigurationPropertySources.get(environment))));
+    List<Class<?>> records = AutoConfigurations.settings();
     for (String name : beans.getBeanDefinitionNames()) {
       if (beans.getBeanDefinition(name) instanceof AbstractBeanDefinition definition
           && definition.hasBeanClass()
-          && checked.get(definition.getBeanClass()) instanceof Record settings) {
-        definition.setInstanceSupplier(() -> settings);
+          && records.contains(definition.getBeanClass())) {
+        definition.setInstanceSupplier(() -> checked.get().get(definition.getBeanClass()));
+        definition.setDependsOn("grapevineDefaults");
       }
     }
   }

@@ -17,14 +17,15 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /**
- * The work types of this peer: the built-in ones, one for each configured HTTP endpoint, and those
- * of the configured jar files.
+ * The work types of this peer: the beans and their annotated methods, one for each configured HTTP
+ * endpoint, and those of the configured jar files.
  */
 @Configuration(proxyBeanMethods = false)
 class HandlerConfiguration {
@@ -49,10 +50,12 @@ class HandlerConfiguration {
   @Bean
   HandlerCatalog grapevineHandlerCatalog(
       List<WorkHandler> handlers,
+      ConfigurableListableBeanFactory beans,
       PeerProperties peer,
       HttpProperties http,
       BoundedHttpClient client) {
     List<WorkHandler> all = new ArrayList<>(handlers);
+    all.addAll(MethodHandler.findAll(beans));
     all.addAll(WorkTypeJars.load(peer.workTypeJars()));
     try {
       http.endpoints()

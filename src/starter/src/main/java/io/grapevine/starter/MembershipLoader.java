@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +53,37 @@ final class MembershipLoader {
       return Membership.load(identity, file, InstantSource.system());
     } catch (IOException unusable) {
       throw new StartupException(String.valueOf(unusable.getMessage()), unusable);
+    }
+  }
+
+  /**
+   * The network of the peers on a shared store; empty if there is none, or if this peer has its
+   * own.
+   *
+   * @param mayCreate whether this peer gives the store a key if it has none
+   */
+  static Optional<Membership> ofStore(
+      NetworkProperties properties,
+      KeyPair identity,
+      Path keyFile,
+      Store store,
+      boolean mayCreate) {
+    if (!store.isShared()
+        || properties.open()
+        || properties.keyFile() != null
+        || Files.exists(MembershipFile.beside(keyFile).path())) {
+      return Optional.empty();
+    }
+    if (mayCreate) {
+      store.network().createNetworkKey();
+    }
+    Optional<String> key = store.network().networkKey();
+    try {
+      return key.isEmpty()
+          ? Optional.empty()
+          : Optional.of(Membership.unlisted(identity, PreSharedKey.parseAll(key.get())));
+    } catch (MalformedException damaged) {
+      throw new StartupException("The network key in the table store_facts is damaged.", damaged);
     }
   }
 

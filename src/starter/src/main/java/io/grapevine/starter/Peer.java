@@ -1,7 +1,6 @@
 package io.grapevine.starter;
 
 import io.grapevine.callback.CallbackSender;
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.peer.PeerCoordination;
@@ -15,6 +14,7 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.PeerNetwork;
 import io.grapevine.network.ledgersync.LedgerSync;
+import io.grapevine.storage.jobs.SqlJobJournal;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +42,7 @@ public record Peer(
     SharedPace pace,
     FileExchange files,
     JobChannels channels,
-    JobJournal journal,
+    SqlJobJournal journal,
     @Nullable CallbackSender callbacks,
     OutcomeLedger ledger,
     LedgerSync ledgerSync)

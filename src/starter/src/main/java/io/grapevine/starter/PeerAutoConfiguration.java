@@ -14,8 +14,8 @@ import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.doctor.BootstrapCheck;
-import io.grapevine.doctor.EndpointCheck.Server;
 import io.grapevine.doctor.EndpointCheck;
+import io.grapevine.doctor.EndpointCheck.Server;
 import io.grapevine.doctor.FailedJoin;
 import io.grapevine.doctor.MachineCheck;
 import io.grapevine.doctor.NetworkCheck;
@@ -45,6 +45,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -57,7 +58,8 @@ import org.springframework.util.FileSystemUtils;
 /**
  * Starts a peer in a Spring Boot application, which is either Grapevine's own service or an
  * application that has Grapevine as a dependency. Every bean of the type {@link
- * io.grapevine.work.WorkHandler} becomes one of its work types.
+ * io.grapevine.work.WorkHandler} and every {@link io.grapevine.client.JobHandler} method becomes
+ * one of its work types.
  *
  * <p>The beans share their context with those of the application, so their names begin with {@code
  * grapevine}.
@@ -71,6 +73,7 @@ import org.springframework.util.FileSystemUtils;
   LocalNetworkProperties.class,
   NetworkAccessProperties.class,
   NetworkProperties.class,
+  OutboxProperties.class,
   PeerProperties.class,
   StorageProperties.class,
   WorkerProperties.class
@@ -95,11 +98,15 @@ public class PeerAutoConfiguration {
       NetworkAccessProperties access,
       KeyPair identity,
       IdentityProperties files,
+      Store store,
+      @Nullable EmbeddedDefaults embedded,
       Environment environment) {
     if (network.stack() == NetworkProperties.Stack.JVM_LIBP2P) {
       JvmLibp2pSupport.check(network, access, files.keyFile(), environment);
     }
-    return MembershipLoader.of(network, identity, files.keyFile());
+    // The service begins a network with invitations instead, unless the store has a key already.
+    return MembershipLoader.ofStore(network, identity, files.keyFile(), store, embedded != null)
+        .orElseGet(() -> MembershipLoader.of(network, identity, files.keyFile()));
   }
 
   @Bean

@@ -61,6 +61,7 @@ import java.time.InstantSource;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -86,6 +87,7 @@ final class PeerFactory {
   private final HandlerCatalog catalog;
   private final Spool spool;
   private final Path pauseFile;
+  private final boolean isEmbedded;
 
   private final LoadProbe probe = new MachineLoad();
 
@@ -112,7 +114,9 @@ final class PeerFactory {
       WorkerProperties worker,
       HandlerCatalog catalog,
       Spool spool,
-      IdentityProperties files) {
+      IdentityProperties files,
+      @Nullable EmbeddedDefaults embedded) {
+    this.isEmbedded = embedded != null;
     this.peer = peer;
     this.network = network;
     this.access = access.toAccessList();
@@ -185,6 +189,7 @@ final class PeerFactory {
     var limits = new NetworkConfig(spool, files, catalog::hasSecrets, jobs.allowedWorkers());
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
     HandlerRunner runner = runner(identity.peerId(), work, location, observers);
+    runner.setStarting(isEmbedded && location.isFirst());
     CallbackSender sender = callbackSender(journal, host, roles);
     PeerCoordination coordination =
         PeerCoordination.start(
@@ -219,6 +224,11 @@ final class PeerFactory {
       membership.useNames(names);
     }
     peers.discovery().ifPresent(discovery -> discover(discovery, location, roles, observers));
+    if (store.isShared()) {
+      Map<PeerId, List<Multiaddr>> others =
+          store.network().meet(identity.peerId(), host.addresses());
+      peers.discovery().ifPresent(discovery -> others.forEach(discovery::introduce));
+    }
     return new Peer(
         peers,
         coordination,

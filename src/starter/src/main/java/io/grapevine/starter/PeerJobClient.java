@@ -1,27 +1,31 @@
 package io.grapevine.starter;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.client.BatchItemResult;
+import io.grapevine.client.JobBuilder;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
-import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobRejectedException.Reason;
+import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobResult;
-import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
-import io.grapevine.job.Labels;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.data.WellFormedText;
+import io.grapevine.job.batch.ItemResult;
+import java.io.ByteArrayOutputStream;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
@@ -41,7 +45,6 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** The {@link JobClient} that calls the peer of this process directly. */
 final class PeerJobClient implements JobClient, SmartLifecycle {
-  private static final int KEY_LENGTH_MAX = 255;
 
   /** Reads of the store and the application's callbacks must stay off the peer's event loop. */
   private static final Executor VIRTUAL =
@@ -50,9 +53,9 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   private static final Executor AFTER_A_SECOND =
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, VIRTUAL);
 
-  private final Supplier<CoordinationService> service;
-  private final Supplier<JournalReader> journal;
-  private final PeerNames names;
+  private final Supplier<PeerCoordination> service;
+  private final Supplier<@Nullable TransactionalOutbox> outbox;
+  private final Runnable beforeWaiting;
   private final String name;
 
   /** One check for each future that is not complete. */
@@ -63,64 +66,65 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   /**
    * @param service is resolved at the first call. The peer depends on its handlers, so a handler
    *     that submits jobs would otherwise be part of a dependency cycle
-   * @param journal is resolved at the first call, for the same reason
+   * @param outbox gives null if the application has no database
+   * @param beforeWaiting runs when the application asks for a result
    * @param name the submitter of the jobs
    */
   PeerJobClient(
-      Supplier<CoordinationService> service,
-      Supplier<JournalReader> journal,
-      PeerNames names,
+      Supplier<PeerCoordination> service,
+      Supplier<@Nullable TransactionalOutbox> outbox,
+      Runnable beforeWaiting,
       String name) {
     this.service = service;
-    this.journal = journal;
-    this.names = names;
+    this.outbox = outbox;
+    this.beforeWaiting = beforeWaiting;
     this.name = name;
   }
 
   @Override
-  public JobId submit(String type, Object payload, JobOptions options, @Nullable String key) {
-    JobRequest request = new JobRequest(new WorkType(type), content(payload), options, name, key);
-    check(request);
-    return accepted(service.get().submit(request));
+  public JobBuilder job(String type, @Nullable Object payload) {
+    return builder(
+        type,
+        payload instanceof Content content ? content : Content.of(Content.JSON, json(payload)));
   }
 
-  private static Content content(Object payload) {
+  @Override
+  public JobBuilder batch(String type, Iterable<?> payloads) {
+    ByteArrayOutputStream lines = new ByteArrayOutputStream();
+    for (Object payload : payloads) {
+      lines.writeBytes(json(payload));
+      lines.write('\n');
+    }
+    return builder(type, Content.of(ShareFormat.ITEMS_MEDIA_TYPE, lines.toByteArray()));
+  }
+
+  private JobBuilder builder(String type, Content payload) {
+    WorkType workType = new WorkType(type);
+    return new JobBuilder(
+        (options, key) -> submit(new JobRequest(workType, payload, options, name, key)));
+  }
+
+  private JobId submit(JobRequest request) {
+    TransactionalOutbox box = outbox.get();
+    return accepted(
+        box != null && box.isInTransaction() ? box.add(request) : service.get().submit(request));
+  }
+
+  private static byte[] json(@Nullable Object payload) {
     try {
-      return payload instanceof Content content
-          ? content
-          : Content.of(Content.JSON, JsonMapper.shared().writeValueAsBytes(payload));
+      return JsonMapper.shared().writeValueAsBytes(payload);
     } catch (JacksonException unwritable) {
       throw new IllegalArgumentException(
           "The payload cannot be written as JSON: " + unwritable.getOriginalMessage(), unwritable);
     }
   }
 
-  private static void check(JobRequest request) {
-    require(
-        !request.isBatch() && request.options().delivery() != Delivery.LIVE,
-        "Batches and live output need the HTTP API. Submit single jobs here.");
-    String key = request.idempotencyKey();
-    require(
-        key == null
-            || (!key.isEmpty()
-                && key.length() <= KEY_LENGTH_MAX
-                && WellFormedText.isWellFormed(key)),
-        "An idempotency key has 1 to %d characters.".formatted(KEY_LENGTH_MAX));
-    var labels = request.options().labels();
-    require(
-        labels.size() <= Labels.COUNT_MAX,
-        "A job has at most %d labels.".formatted(Labels.COUNT_MAX));
-    labels.forEach(
-        (label, value) -> require(Labels.isValid(label, value), "A label " + Labels.RULE + "."));
-  }
-
-  private static void require(boolean condition, String message) {
-    if (!condition) {
-      throw new IllegalArgumentException(message);
-    }
-  }
-
-  private static JobId accepted(Submission answer) {
+  /**
+   * The id of the job that answers a request.
+   *
+   * @throws JobRejectedException if there is none
+   */
+  static JobId accepted(Submission answer) {
     return switch (answer) {
       case Submission.Accepted(Job job) -> job.id();
       case Submission.Repeated(Job job) -> job.id();
@@ -158,11 +162,29 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public Optional<Job> find(JobId id) {
-    return journal.get().find(id);
+    return service.get().journal().find(id);
+  }
+
+  @Override
+  public List<BatchItemResult> items(JobId batch) {
+    BatchResults reader =
+        service.get().batches().results(batch, 0).orElseThrow(() -> unknown(batch));
+    List<BatchItemResult> items = new ArrayList<>();
+    do {
+      for (String line : new String(reader.next().orElse(new byte[0]), UTF_8).lines().toList()) {
+        ItemResult item = ItemResult.parse(line.getBytes(UTF_8));
+        items.add(
+            new BatchItemResult(
+                item.item(), item.json().orElse(null), item.failure().orElse(null)));
+      }
+    } while (!reader.isCaughtUp());
+    items.sort(Comparator.comparingInt(BatchItemResult::index));
+    return items;
   }
 
   @Override
   public CompletableFuture<JobResult> result(JobId id) {
+    beforeWaiting.run();
     CompletableFuture<JobResult> future = new CompletableFuture<>();
     Runnable check = () -> completeIfOver(id, future);
     // The watch begins before the first check, so that no outcome falls between the two.
@@ -189,22 +211,19 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   private void completeIfOver(JobId id, CompletableFuture<JobResult> future) {
     try {
-      Job job = find(id).orElseThrow(() -> unknown(id));
-      Outcome outcome = job.outcome();
-      if (outcome != null && outcome.hasResult()) {
-        Content content = journal.get().result(id).orElseThrow(() -> unknown(id));
-        JobResult result = new JobResult(id, content);
-        if (outcome.failure() != null) {
-          throw new JobFailedException(outcome, result);
-        }
-        future.complete(result);
-      } else if (outcome != null) {
-        throw new JobFailedException(outcome, null);
+      // A job enters the store before it leaves the outbox, so the second look cannot miss it.
+      Optional<Job> job = find(id);
+      if (job.isEmpty() && !isInOutbox(id)) {
+        job = Optional.of(find(id).orElseThrow(() -> unknown(id)));
+      }
+      Outcome outcome = job.map(Job::outcome).orElse(null);
+      if (outcome != null) {
+        future.complete(resultOf(outcome));
       } else if (stopped) {
         throw new IllegalStateException(
             "The application stops before job %s has ended.".formatted(id));
-      } else if (!isOwn(job) && !future.isDone()) {
-        // Another instance on the same database runs this job, so no event arrives here.
+      } else if (!future.isDone()) {
+        // No event tells of a rollback, and the notification of another instance may get lost.
         AFTER_A_SECOND.execute(() -> completeIfOver(id, future));
       }
     } catch (RuntimeException failure) {
@@ -212,17 +231,38 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     }
   }
 
-  private boolean isOwn(Job job) {
-    return job.requester().equals(names.self());
+  private boolean isInOutbox(JobId id) {
+    TransactionalOutbox box = outbox.get();
+    return box != null && box.has(id);
+  }
+
+  private JobResult resultOf(Outcome outcome) {
+    if (!outcome.hasResult()) {
+      throw new JobFailedException(outcome, null);
+    }
+    JobId id = outcome.job();
+    JobResult result =
+        new JobResult(id, service.get().journal().result(id).orElseThrow(() -> unknown(id)));
+    if (outcome.failure() != null) {
+      throw new JobFailedException(outcome, result);
+    }
+    return result;
   }
 
   private static NoSuchElementException unknown(JobId id) {
     return new NoSuchElementException(
-        "This peer has no job %s. Another peer accepted it, or it was deleted.".formatted(id));
+        "The store has no job %s. It was rolled back or deleted, or is in another store."
+            .formatted(id));
   }
 
   @Override
   public JobResult await(JobId id, Duration limit) throws InterruptedException, TimeoutException {
+    TransactionalOutbox box = outbox.get();
+    if (box != null && box.awaitsCommitOfCaller(id)) {
+      throw new IllegalStateException(
+          "Job %s starts when this transaction has committed. Wait for it afterwards."
+              .formatted(id));
+    }
     CompletableFuture<JobResult> future = result(id);
     try {
       return future.get(TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
@@ -250,9 +290,9 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public boolean cancel(JobId id) {
-    return find(id)
-        .filter(this::isOwn)
-        .flatMap(_ -> service.get().cancel(id, "cancelled by the client"))
+    return service
+        .get()
+        .cancel(id, "cancelled by the client")
         .filter(answer -> !answer.tooLate())
         .isPresent();
   }

@@ -16,6 +16,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     characters; by default the one that was given to join, or else the host name
  * @param roles what this peer does: requester (accepts jobs over HTTP), worker, or both
  * @param workTypeJars jar files, or folders of jar files, with work types in Java
+ * @param test whether an application that embeds the peer gets a private one in memory, whatever
+ *     its settings for storage, identity and network say
  */
 @ConfigurationProperties("grapevine")
 public record PeerProperties(
@@ -27,4 +29,5 @@ public record PeerProperties(
         @Nullable String name,
     @NotEmpty(message = "must be requester, worker, or both") @DefaultValue({"requester", "worker"})
         Set<Role> roles,
-    @DefaultValue List<Path> workTypeJars) {}
+    @DefaultValue List<Path> workTypeJars,
+    @DefaultValue("false") boolean test) {}

@@ -105,10 +105,10 @@ public final class SettingsCheck implements BindHandler {
    *
    * @return the records of settings by their types
    */
-  Map<Class<?>, Object> bindEmbedded(ConfigurableEnvironment environment) {
+  Map<Class<?>, Object> bindEmbedded(
+      ConfigurableEnvironment environment, List<ConfigurationPropertySource> sources) {
     var converters = new ApplicationConversionService();
     addConverters(converters);
-    var sources = ConfigurationPropertySources.get(environment);
     Binder binder =
         new Binder(
             sources,

@@ -9,6 +9,7 @@ import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.jobs.SqlPeerNames;
 import io.grapevine.storage.jobs.SqlResultStore;
+import io.grapevine.storage.jobs.StoreNetwork;
 import io.grapevine.storage.ledger.SqlOutcomeLedger;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
@@ -46,6 +47,14 @@ record Store(Database database, JournalConfig jobsKept, int outcomesKept) implem
 
   OutcomeLedger ledger(PeerId self) {
     return SqlOutcomeLedger.open(database, self, outcomesKept, OutcomeCodec::read);
+  }
+
+  boolean isShared() {
+    return database.dialect() == Dialect.POSTGRESQL;
+  }
+
+  StoreNetwork network() {
+    return new StoreNetwork(database);
   }
 
   ResultStore results(PeerId self) {

@@ -161,6 +161,13 @@ public final class Discovery implements AutoCloseable {
     offer(DialCandidate.announced(admitted, subscribed));
   }
 
+  /** Adds a peer that a trusted source has named. It is forgotten if it stays unreachable. */
+  public void introduce(PeerId peer, List<Multiaddr> addresses) {
+    List<Multiaddr> elsewhere = new ArrayList<>(addresses);
+    elsewhere.removeAll(host.addresses());
+    offer(DialCandidate.ofPeer(peer, elsewhere, Source.KNOWN));
+  }
+
   /** Asks the router from now on to forward a port to the host, by UPnP. To be called once. */
   public void mapPort() {
     ports.start();

@@ -55,6 +55,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -188,26 +189,83 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   @Override
   public Submission submit(JobRequest request) {
-    Optional<JobJournal.Key> key = request.key();
     Submission answer =
-        admission
-            .check(request)
-            .or(() -> key.flatMap(scheduler::recall))
-            .or(() -> schedulingRefusal(request))
-            .or(() -> components.files().refusal(request))
-            .or(() -> callbackRefusal(request))
-            .orElseGet(() -> submitNew(request, key.orElse(null)));
+        answerWithoutNewJob(request, _ -> false)
+            .orElseGet(() -> submitNew(jobFor(request), request.key().orElse(null)));
     listeners.notifyEach(each -> each.requestAnswered(answer));
     return answer;
   }
 
-  private Optional<Submission> schedulingRefusal(JobRequest request) {
+  /**
+   * The first of three steps into which an outbox splits {@link #submit(JobRequest)}: the refusal
+   * of a request, or the earlier job of its idempotency key. Empty if it asks for a valid new job.
+   *
+   * @param isOnItsWay whether a predecessor is in the outbox, and so need not be in the store
+   */
+  public Optional<Submission> answerWithoutNewJob(JobRequest request, Predicate<JobId> isOnItsWay) {
+    return admission
+        .check(request)
+        .or(() -> request.key().flatMap(scheduler::recall))
+        .or(() -> schedulingRefusal(request, isOnItsWay))
+        .or(() -> components.files().refusal(request))
+        .or(() -> callbackRefusal(request));
+  }
+
+  /** The answer for an idempotency key that the store knows; empty if it is new. */
+  public Optional<Submission> recall(JobJournal.Key key) {
+    return scheduler.recall(key);
+  }
+
+  /** The second step: the job for a valid request, with a new id. Nothing is stored. */
+  public JobSpec jobFor(JobRequest request) {
+    return admission.spec(request, ids.next());
+  }
+
+  /**
+   * The third step, which any requester on the same store may take: stores the job and starts it.
+   * The store refuses a second job with the same id, as if it were unavailable.
+   */
+  public Submission submitNew(JobSpec job, JobJournal.@Nullable Key key) {
+    JobId id = job.id();
+    JobSpec spec = job;
+    if (spec.payload().bytes().source() != null && !spec.isLive()) {
+      // Before the time of the job begins, and before a worker waits for the payload.
+      try {
+        spec = spec.withPayload(components.journal().keep(spec.payload()));
+      } catch (JournalException unwritable) {
+        return SchedulerDriver.unavailable(unwritable.trouble());
+      }
+    }
+    var entry = new JobEvent.Submitted(id, clock.instant(), spec, components.network().self());
+    if (spec.options().isScheduled()) {
+      Submission answer = scheduler.schedule(entry, key);
+      if (answer instanceof Submission.Accepted) {
+        scheduled(entry);
+      }
+      return answer;
+    }
+    live.submitted(entry);
+    listeners.notifyEach(each -> each.jobSubmitted(entry));
+    Submission answer = scheduler.submit(entry, key);
+    if (!(answer instanceof Submission.Accepted)) {
+      live.rejected(id);
+      listeners.notifyEach(each -> each.jobRejected(id));
+    }
+    return answer;
+  }
+
+  /** Whether a job is still on its way into the store, so that it must not be submitted again. */
+  public boolean isSubmitting(JobId job) {
+    return scheduler.isSubmitting(job);
+  }
+
+  private Optional<Submission> schedulingRefusal(JobRequest request, Predicate<JobId> isOnItsWay) {
     Optional<Submission> ofFiles =
         RequestAdmission.schedulingOption(request.options())
             .flatMap(option -> components.files().refusalOfScheduled(request, option));
     return ofFiles.isPresent() || !request.options().isScheduled()
         ? ofFiles
-        : admission.checkAgainst(components.journal(), request);
+        : admission.checkAgainst(components.journal(), request, isOnItsWay);
   }
 
   /** Why a schedule cannot have this job; empty if it can. */
@@ -238,35 +296,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private Optional<Submission> callbackRefusal(JobRequest request) {
     return Optional.ofNullable(request.options().callback())
         .flatMap(url -> components.callbacks().refusal(url, request.client()));
-  }
-
-  private Submission submitNew(JobRequest request, JobJournal.@Nullable Key key) {
-    JobId id = ids.next();
-    JobSpec spec = admission.spec(request, id);
-    if (spec.payload().bytes().source() != null && !spec.isLive()) {
-      // Before the time of the job begins, and before a worker waits for the payload.
-      try {
-        spec = spec.withPayload(components.journal().keep(spec.payload()));
-      } catch (JournalException unwritable) {
-        return SchedulerDriver.unavailable(unwritable.trouble());
-      }
-    }
-    var entry = new JobEvent.Submitted(id, clock.instant(), spec, components.network().self());
-    if (spec.options().isScheduled()) {
-      Submission answer = scheduler.schedule(entry, key);
-      if (answer instanceof Submission.Accepted) {
-        scheduled(entry);
-      }
-      return answer;
-    }
-    live.submitted(entry);
-    listeners.notifyEach(each -> each.jobSubmitted(entry));
-    Submission answer = scheduler.submit(entry, request, key);
-    if (!(answer instanceof Submission.Accepted)) {
-      live.rejected(id);
-      listeners.notifyEach(each -> each.jobRejected(id));
-    }
-    return answer;
   }
 
   @Override
@@ -409,6 +438,12 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     }
     announce(announcement());
     return running;
+  }
+
+  /** Lets the worker take jobs, which it does not while the application around it is starting. */
+  public void startWorking() {
+    components.runner().setStarting(false);
+    announce(announcement());
   }
 
   /** Whether this machine runs jobs, or delivers their results. Never waits. */

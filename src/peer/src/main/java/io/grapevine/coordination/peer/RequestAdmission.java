@@ -30,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -146,9 +147,11 @@ final class RequestAdmission {
   }
 
   /** Why the store cannot keep this scheduled job; empty if it can. Waits for the store. */
-  Optional<Submission> checkAgainst(JournalReader journal, JobRequest request) {
+  Optional<Submission> checkAgainst(
+      JournalReader journal, JobRequest request, Predicate<JobId> isOnItsWay) {
     for (JobId id : requireNonNullElse(request.options().after(), List.<JobId>of())) {
-      if (journal.find(id).map(Job::spec).filter(job -> mayPrecede(job, request)).isEmpty()) {
+      if (!isOnItsWay.test(id)
+          && journal.find(id).map(Job::spec).filter(job -> mayPrecede(job, request)).isEmpty()) {
         return outOfRange(
             "after", "names %s, which is no stored job or batch of this client".formatted(id));
       }

@@ -3,7 +3,6 @@ package io.grapevine.coordination.peer;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobNetwork;
-import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.Submission;
@@ -12,8 +11,8 @@ import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
-import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
+import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason;
@@ -204,17 +203,22 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
    * Submits a job, and waits until it is in the journal or is rejected, or until the client has
    * waited long enough. Its files are shared until it is over, or certainly not in the journal.
    */
-  Submission submit(JobEvent.Submitted entry, JobRequest request, JobJournal.@Nullable Key key) {
+  Submission submit(JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
     CompletableFuture<Submission> answer = new CompletableFuture<>();
     files.share(entry.spec());
     submissions.put(entry.job(), new Pending(key, answer));
-    if (!post(new SchedulerEvent.Submitted(entry, request.client()))) {
+    if (!post(new SchedulerEvent.Submitted(entry, entry.spec().client()))) {
       reject(entry.job(), SchedulerEffect.Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN);
     }
     return answer
         .completeOnTimeout(
             unavailable(StoreTrouble.SLOW), ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS)
         .join();
+  }
+
+  /** Whether a submission of this job still waits for the journal, even if its client gave up. */
+  boolean isSubmitting(JobId job) {
+    return submissions.containsKey(job);
   }
 
   /** Stores a job that is not due yet, and waits for that. The scheduler does not hear of it. */

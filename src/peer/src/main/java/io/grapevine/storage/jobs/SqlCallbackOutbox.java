@@ -52,7 +52,9 @@ final class SqlCallbackOutbox implements CallbackOutbox {
   private final PeerId self;
   private final Database database;
   private final JobTables tables;
-  private volatile Runnable listener = () -> {};
+
+  /** Absent if this peer sends no callbacks. It then leaves them to the other requesters. */
+  private volatile @Nullable Runnable listener;
 
   SqlCallbackOutbox(PeerId self, Database database, JobTables tables) {
     this.self = self;
@@ -71,12 +73,13 @@ final class SqlCallbackOutbox implements CallbackOutbox {
 
   /** Adds the callback of a finished job. Call {@link #added} after the commit. */
   void insert(WriteBatch batch, JobSpec job, CallbackStatus status) throws SQLException {
+    String owner = listener == null ? JobTables.NO_OWNER : self.toString();
     batch.add(
         "INSERT INTO callbacks ("
             + STATUS
             + ", job, owner, client, receiver) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
             + " ON CONFLICT DO NOTHING",
-        row(status, Columns.id(job.id()), self.toString(), job.client(), receiver(job)));
+        row(status, Columns.id(job.id()), owner, job.client(), receiver(job)));
   }
 
   /** The host and port of the URL, such as {@code hooks.example:443}; empty if it has none. */
@@ -91,7 +94,7 @@ final class SqlCallbackOutbox implements CallbackOutbox {
   }
 
   void added() {
-    listener.run();
+    Optional.ofNullable(listener).ifPresent(Runnable::run);
   }
 
   @Override
@@ -129,7 +132,7 @@ final class SqlCallbackOutbox implements CallbackOutbox {
     return new WhereClause()
         .and("next_attempt_at IS NOT NULL")
         .and(
-            "(owner = ? OR owner IN (SELECT peer FROM owners WHERE lease_until < %s))"
+            "(owner IN (?, '') OR owner IN (SELECT peer FROM owners WHERE lease_until < %s))"
                 .formatted(database.dialect().nowMillis()),
             self.toString());
   }

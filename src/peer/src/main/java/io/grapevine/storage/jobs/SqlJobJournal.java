@@ -26,6 +26,7 @@ import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.storage.jobs.JobTables.KeyTakenException;
 import io.grapevine.storage.jobs.JobTables.KeyUse;
 import io.grapevine.storage.jobs.UnfinishedJob.Entry;
+import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.LargeContents;
@@ -443,6 +444,14 @@ public final class SqlJobJournal implements JobJournal {
   @Override
   public ScheduledJobs scheduled() {
     return releaser;
+  }
+
+  /** For tests of applications: ends every delay and backoff that is in the store now. */
+  public void makeScheduledJobsDue() {
+    long now = Columns.nanos(clock.instant());
+    String sql = "UPDATE jobs SET due_at = ? WHERE waits_for IS NOT NULL AND due_at > ?";
+    JournalFailures.await(writer.submit(batch -> batch.add(sql, now, now)), SETTLE_LIMIT);
+    releaser.wake();
   }
 
   /** The schedules of this store. */

@@ -10,6 +10,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
@@ -25,6 +26,9 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 public final class Database implements AutoCloseable {
   /** The URL of a new database in memory, which is lost when it is closed. */
   public static final String MEMORY = "memory";
+
+  /** The schema that has the tables on PostgreSQL, unless the URL names a {@code currentSchema}. */
+  public static final String SCHEMA = "grapevine";
 
   /** Not the usual {@code db/migration}, which belongs to an application that embeds the peer. */
   static final String MIGRATIONS = "classpath:io/grapevine/storage/migration";
@@ -83,7 +87,8 @@ public final class Database implements AutoCloseable {
     if (config.url().startsWith(Postgres.URL)) {
       PGSimpleDataSource source = Postgres.source(config);
       String name = Postgres.name(source);
-      migrate(Postgres.migrating(config), Dialect.POSTGRESQL, name);
+      migrate(
+          Postgres.migrating(config), Dialect.POSTGRESQL, name, List.of(source.getCurrentSchema()));
       ConnectionFactory writing = wrapper.apply(source::getConnection);
       return new Database(Dialect.POSTGRESQL, name, writing, source, config, () -> {});
     }
@@ -115,8 +120,8 @@ public final class Database implements AutoCloseable {
     try {
       SqliteFile.prepare(file);
       DataSource source = SqliteFile.writing(file);
-      migrate(source, Dialect.SQLITE, file.toString());
-      ConnectionFactory writing = wrapper.apply(source::getConnection);
+      migrate(source, Dialect.SQLITE, file.toString(), List.of());
+      ConnectionFactory writing = wrapper.apply(() -> SqliteFile.connect(source));
       return new Database(
           Dialect.SQLITE, file.toString(), writing, SqliteFile.reading(file), config, lock);
     } catch (SQLException broken) {
@@ -137,10 +142,12 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  private static void migrate(DataSource source, Dialect dialect, String name) {
+  private static void migrate(
+      DataSource source, Dialect dialect, String name, List<String> schemas) {
     Flyway flyway =
         Flyway.configure(Database.class.getClassLoader())
             .dataSource(source)
+            .schemas(schemas.toArray(String[]::new))
             .locations(MIGRATIONS)
             .placeholders(dialect.placeholders())
             .table("grapevine_schema")

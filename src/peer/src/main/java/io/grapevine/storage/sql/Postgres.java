@@ -41,6 +41,9 @@ final class Postgres {
     if (config.password() != null) {
       source.setPassword(config.password());
     }
+    if (source.getCurrentSchema() == null) {
+      source.setCurrentSchema(Database.SCHEMA);
+    }
     source.setApplicationName("grapevine");
     source.setConnectTimeout(CONNECT_SECONDS);
     source.setLoginTimeout(CONNECT_SECONDS);

@@ -12,6 +12,7 @@ import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConfig;
@@ -153,6 +154,19 @@ final class SqliteFile {
     return source(file, config());
   }
 
+  /** Opens a connection for the writer. */
+  static Connection connect(DataSource writing) throws SQLException {
+    Connection connection = writing.getConnection();
+    // The driver that Spring Boot 4.0 chooses has no setting for this.
+    try (Statement statement = connection.createStatement()) {
+      statement.execute("PRAGMA wal_autocheckpoint = " + WAL_PAGES_MAX);
+      return connection;
+    } catch (SQLException failed) {
+      connection.close();
+      throw failed;
+    }
+  }
+
   static SQLiteDataSource reading(Path file) {
     SQLiteConfig config = config();
     config.setTransactionMode(SQLiteConfig.TransactionMode.DEFERRED);
@@ -168,7 +182,6 @@ final class SqliteFile {
     config.setTransactionMode(SQLiteConfig.TransactionMode.IMMEDIATE);
     config.setBusyTimeout(BUSY_MILLIS);
     config.setJournalSizeLimit(WAL_BYTES_KEPT);
-    config.setPragma(SQLiteConfig.Pragma.WAL_AUTOCHECKPOINT, String.valueOf(WAL_PAGES_MAX));
     // Deleted rows are overwritten where that costs no further write.
     config.setPragma(SQLiteConfig.Pragma.SECURE_DELETE, "FAST");
     config.setCacheSize(-CACHE_KIBIBYTES);

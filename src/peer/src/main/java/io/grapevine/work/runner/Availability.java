@@ -34,6 +34,7 @@ public final class Availability {
   private final Clock clock;
   private final DoubleSupplier others;
   private long busyAt;
+  private volatile boolean isStarting;
 
   /** A time of the day, every day; it may contain midnight. */
   public record Hours(LocalTime from, LocalTime until) {
@@ -88,12 +89,19 @@ public final class Availability {
     return new Availability(new Pause(null, clock), null, false, clock, () -> 0);
   }
 
+  void setStarting(boolean isStarting) {
+    this.isStarting = isStarting;
+  }
+
   Pause pause() {
     return pause;
   }
 
   /** Why the machine may not be used now; empty if it may. */
   Optional<String> obstacle() {
+    if (isStarting) {
+      return Optional.of("its application is starting");
+    }
     Optional<Instant> end = pause.end();
     if (end.isPresent()) {
       DateTimeFormatter format = pause.left().toDays() == 0 ? TIME : DAY_AND_TIME;

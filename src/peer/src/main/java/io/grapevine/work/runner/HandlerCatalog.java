@@ -54,10 +54,7 @@ public final class HandlerCatalog implements WorkCatalog {
       if (earlier != null) {
         throw new IllegalArgumentException(
             "two handlers do the work type %s: %s and %s"
-                .formatted(
-                    handler.type(),
-                    earlier.handler.getClass().getName(),
-                    handler.getClass().getName()));
+                .formatted(handler.type(), earlier.handler, handler));
       }
     }
     longRunning = types(handlers, LongRunningHandler.class::isInstance);
@@ -150,7 +147,8 @@ public final class HandlerCatalog implements WorkCatalog {
     return Collections.unmodifiableSortedMap(concurrency);
   }
 
-  Optional<WorkHandler> handler(WorkType type) {
+  /** The handler of a work type; empty if this peer has none. */
+  public Optional<WorkHandler> handler(WorkType type) {
     return Optional.ofNullable(entries.get(type)).map(Entry::handler);
   }
 

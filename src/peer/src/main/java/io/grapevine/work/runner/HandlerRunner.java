@@ -137,6 +137,11 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
   }
 
   @Override
+  public void setStarting(boolean isStarting) {
+    availability.setStarting(isStarting);
+  }
+
+  @Override
   public Duration pausedFor() {
     return availability.pause().left();
   }
@@ -304,6 +309,8 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
 
   private WorkResult result(RunContext job, WorkHandler handler)
       throws WorkException, InterruptedException {
+    Thread thread = Thread.currentThread();
+    ClassLoader usual = thread.getContextClassLoader();
     try (job) {
       List<PayloadError> errors =
           job.withMemory(() -> catalog.check(handler.type(), job.payload()));
@@ -312,10 +319,14 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
             "the payload does not satisfy the schema of %s: %s"
                 .formatted(handler.type(), JsonSchema.describe(errors)));
       }
+      // Libraries look there for the handler's resources and service providers.
+      thread.setContextClassLoader(handler.getClass().getClassLoader());
       WorkResult returned = handler.run(job);
       return new WorkResult(job.result(returned.content()), returned.failure());
     } catch (IOException full) {
       throw WorkException.retryable("the worker cannot keep the result: " + full.getMessage());
+    } finally {
+      thread.setContextClassLoader(usual);
     }
   }
 

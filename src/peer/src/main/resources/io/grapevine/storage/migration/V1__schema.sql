@@ -10,7 +10,14 @@ CREATE TABLE owners (
   epoch       BIGINT  NOT NULL,
   lease_until BIGINT  NOT NULL, -- milliseconds since 1970 by this database's clock
   fenced      INTEGER NOT NULL, -- 1 after it has stopped, or another requester found the lease expired
-  network     TEXT              -- the fingerprints of its network keys, separated by spaces
+  network     TEXT,             -- the fingerprints of its network keys, separated by spaces
+  addresses   TEXT              -- at which it listens, separated by spaces
+);
+
+-- The id of this store, and the network key of peers that have no other.
+CREATE TABLE store_facts (
+  name  TEXT NOT NULL PRIMARY KEY,
+  value TEXT NOT NULL
 );
 
 -- The columns by which jobs are searched. Everything else is in their events.

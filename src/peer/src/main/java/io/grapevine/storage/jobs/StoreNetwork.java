@@ -1,0 +1,110 @@
+package io.grapevine.storage.jobs;
+
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pnet.PreSharedKey;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import java.security.SecureRandom;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * What lets the peers on one store find each other without any setting: a network key, and their
+ * addresses. Whoever can read the store can read all jobs already, so the key reveals nothing more.
+ *
+ * <p>Each method waits for the store, and throws a {@link
+ * io.grapevine.coordination.JournalException} if that does not work.
+ */
+public final class StoreNetwork {
+  private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
+  private static final String NETWORK_KEY = "network key";
+
+  private final Database database;
+
+  public StoreNetwork(Database database) {
+    this.database = database;
+  }
+
+  /** A random UUID that tells this store from all others. */
+  public String storeId() {
+    return putIfAbsent("id", UUID.randomUUID().toString());
+  }
+
+  /** The key in the format of {@code swarm.key}; empty if the peers have a network of their own. */
+  public Optional<String> networkKey() {
+    return get(NETWORK_KEY);
+  }
+
+  /** Gives the store a network key, unless another peer was first. */
+  public void createNetworkKey() {
+    var _ = putIfAbsent(NETWORK_KEY, PreSharedKey.generate(new SecureRandom()).toFileText());
+  }
+
+  /**
+   * Stores the addresses of a peer that has opened its journal, and returns those of the other
+   * living peers. Of two peers that start together, at least one sees the other.
+   */
+  public Map<PeerId, List<Multiaddr>> meet(PeerId self, List<Multiaddr> addresses) {
+    String own = addresses.stream().map(Multiaddr::toString).collect(Collectors.joining(" "));
+    write("UPDATE owners SET addresses = ? WHERE peer = ?", own, self.toString());
+    String sql =
+        "SELECT peer, addresses FROM owners WHERE peer <> ? AND addresses <> '' AND lease_until > "
+            + database.dialect().nowMillis();
+    return JournalFailures.read(
+        () ->
+            database
+                .reads()
+                .sql(sql)
+                .param(self.toString())
+                .query(
+                    (row, _) -> Map.entry(Columns.peer(row.getString(1)), parse(row.getString(2))))
+                .list()
+                .stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
+  }
+
+  private static List<Multiaddr> parse(String addresses) throws SQLException {
+    List<Multiaddr> parsed = new ArrayList<>();
+    try {
+      for (String address : addresses.split(" ", -1)) {
+        parsed.add(Multiaddr.parse(address));
+      }
+    } catch (MalformedException damaged) {
+      throw new SQLException("the addresses of a peer are damaged", damaged);
+    }
+    return parsed;
+  }
+
+  private String putIfAbsent(String name, String value) {
+    if (get(name).isEmpty()) {
+      write(
+          "INSERT INTO store_facts (name, value) VALUES (?, ?) ON CONFLICT DO NOTHING",
+          name,
+          value);
+    }
+    return get(name).orElseThrow();
+  }
+
+  private Optional<String> get(String name) {
+    return JournalFailures.read(
+        () ->
+            database
+                .reads()
+                .sql("SELECT value FROM store_facts WHERE name = ?")
+                .param(name)
+                .query(String.class)
+                .optional());
+  }
+
+  private void write(String sql, Object... values) {
+    JournalFailures.await(database.writer().submit(batch -> batch.add(sql, values)), WRITE_LIMIT);
+  }
+}

@@ -1,0 +1,45 @@
+package io.grapevine.client;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Makes a method of a bean the handler of a work type.
+ *
+ * {@snippet :
+ * @JobHandler("letter")
+ * Letter write(Visit visit) { return new Letter(visit.owner()); }
+ * }
+ *
+ * <p>The method may take the payload, a {@link io.grapevine.work.JobContext}, both or neither.
+ * Payload and result are JSON, and the schema of the payload follows from its type. The method is
+ * called through the bean's proxy, so {@code @Transactional} applies. It must not be private,
+ * static or final, and the job ends when it returns, so it must not return a future.
+ *
+ * <p>If it throws, the job is tried again while it has attempts left. A {@link
+ * io.grapevine.work.WorkException} can say otherwise. A job may run more than once, and several
+ * jobs run at the same time.
+ */
+@Documented
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.METHOD)
+public @interface JobHandler {
+  /** The work type: 1 to 64 lower-case letters, digits, dots and hyphens. */
+  String value();
+
+  /**
+   * A cron expression with five fields, or six with the seconds first. Each tick makes one job for
+   * all instances that share a store, and is skipped while the previous job is unfinished. The
+   * method then takes no payload. Placeholders such as {@code ${report.cron}} are resolved.
+   */
+  String cron() default "";
+
+  /** The time zone of {@link #cron}, such as {@code Europe/Berlin}; by default that of the JVM. */
+  String zone() default "";
+
+  /** The most jobs of this type that one instance runs at once; by default it finds the best. */
+  int concurrency() default 0;
+}

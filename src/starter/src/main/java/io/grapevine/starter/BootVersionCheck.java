@@ -1,0 +1,19 @@
+package io.grapevine.starter;
+
+import org.springframework.boot.SpringBootVersion;
+import org.springframework.context.ApplicationContextInitializer;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/** Stops an application on an old Spring Boot, before a missing class does so less clearly. */
+final class BootVersionCheck
+    implements ApplicationContextInitializer<ConfigurableApplicationContext> {
+  @Override
+  public void initialize(ConfigurableApplicationContext context) {
+    String version = String.valueOf(SpringBootVersion.getVersion());
+    if (version.matches("[123]\\..*")) {
+      throw new StartupException(
+          "Grapevine needs Spring Boot 4.0 or later, but this application has %s."
+              .formatted(version));
+    }
+  }
+}

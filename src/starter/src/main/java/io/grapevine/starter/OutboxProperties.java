@@ -1,0 +1,20 @@
+package io.grapevine.starter;
+
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * The table in an application's own database that holds the jobs of its transactions.
+ *
+ * @param initializeSchema when Grapevine creates the table: always, never, or embedded, which means
+ *     in an embedded database such as H2, or in a PostgreSQL database that is also the store
+ */
+@ConfigurationProperties("grapevine.outbox")
+public record OutboxProperties(@DefaultValue("embedded") Initialization initializeSchema) {
+  /** The values that Spring Boot's own {@code initialize-schema} settings have. */
+  public enum Initialization {
+    ALWAYS,
+    EMBEDDED,
+    NEVER
+  }
+}

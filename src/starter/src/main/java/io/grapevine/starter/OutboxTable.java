@@ -1,0 +1,205 @@
+package io.grapevine.starter;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.journal.EventCodec;
+import io.grapevine.job.Content;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.data.Digest;
+import io.grapevine.storage.sql.Database;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * The table of the {@link TransactionalOutbox} in the application's database. Every statement joins
+ * the transaction of its caller, and uses only SQL that all usual databases understand.
+ */
+final class OutboxTable {
+  private static final Logger LOG = LoggerFactory.getLogger(OutboxTable.class);
+
+  /** Most rows in one answer, and most ids in one statement. */
+  static final int PAGE = 200;
+
+  private static final String CREATE =
+      "CREATE TABLE %s (id CHAR(36) NOT NULL PRIMARY KEY, store_id CHAR(36) NOT NULL,"
+          + " job_key CHAR(64) NOT NULL UNIQUE, job %s NOT NULL, payload %<s NOT NULL)";
+
+  private static final Map<String, String> BYTES_TYPES =
+      Map.of(
+          "PostgreSQL", "BYTEA",
+          "MySQL", "LONGBLOB",
+          "MariaDB", "LONGBLOB",
+          "Microsoft SQL Server", "VARBINARY(MAX)");
+
+  private static final Set<String> EMBEDDED =
+      Set.of("H2", "HSQL Database Engine", "Apache Derby", "SQLite");
+
+  private final DataSource dataSource;
+  private final JdbcClient sql;
+  private final String name;
+  private final String storeId;
+
+  /** A job in the outbox, with its idempotency key. */
+  record Row(JobSpec job, JobJournal.@Nullable Key key) {}
+
+  /** The column {@code job}, as JSON. */
+  private record Stored(String submission, JobJournal.@Nullable Key key) {}
+
+  /**
+   * @param isBesideStore whether the store is in this database. The table is then in its schema
+   * @param storeId only rows that name this store are seen
+   */
+  OutboxTable(DataSource dataSource, boolean isBesideStore, String storeId) {
+    JdbcTemplate template = new JdbcTemplate(dataSource);
+    template.setMaxRows(PAGE);
+    this.dataSource = dataSource;
+    this.sql = JdbcClient.create(template);
+    this.name = (isBesideStore ? Database.SCHEMA + "." : "") + "grapevine_outbox";
+    this.storeId = storeId;
+  }
+
+  /**
+   * Creates the table if it is missing and the setting allows that.
+   *
+   * @return what to tell the user if there is no table; empty if there is one
+   */
+  Optional<String> prepare(OutboxProperties.Initialization mode) throws SQLException {
+    // Not the connection of the caller's transaction, which DDL or a failed statement would end.
+    try (Connection connection = dataSource.getConnection()) {
+      connection.setAutoCommit(true);
+      String product = connection.getMetaData().getDatabaseProductName();
+      String create = CREATE.formatted(name, BYTES_TYPES.getOrDefault(product, "BLOB"));
+      String probe = "SELECT id FROM " + name + " WHERE 1 = 0";
+      boolean mayCreate =
+          switch (mode) {
+            case ALWAYS -> true;
+            case EMBEDDED -> EMBEDDED.contains(product) || name.contains(".");
+            case NEVER -> false;
+          };
+      // If the creation fails, another instance may have been faster.
+      return succeeds(connection, probe)
+              || (mayCreate && (succeeds(connection, create) || succeeds(connection, probe)))
+          ? Optional.empty()
+          : Optional.of(
+              "Jobs cannot be submitted in transactions, because the table %s is missing. %s: %s"
+                  .formatted(
+                      name,
+                      mayCreate
+                          ? "Grapevine could not create it. Run this and restart"
+                          : "Set grapevine.outbox.initialize-schema=always, or add this to your"
+                                + " migrations",
+                      create));
+    }
+  }
+
+  private static boolean succeeds(Connection connection, String command) {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(command);
+      return true;
+    } catch (SQLException failed) {
+      LOG.debug("The database has refused {}", command, failed);
+      return false;
+    }
+  }
+
+  /** Whether the statements of this thread are part of a transaction. */
+  boolean isInTransaction() {
+    Connection connection = DataSourceUtils.getConnection(dataSource);
+    try {
+      return !connection.getAutoCommit();
+    } catch (SQLException broken) {
+      throw new DataAccessResourceFailureException("The connection is broken", broken);
+    } finally {
+      DataSourceUtils.releaseConnection(connection, dataSource);
+    }
+  }
+
+  void insert(JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
+    String id = entry.job().toString();
+    byte[] job = JsonMapper.shared().writeValueAsBytes(new Stored(EventCodec.encode(entry), key));
+    sql.sql("INSERT INTO " + name + " (id, store_id, job_key, job, payload) VALUES (?, ?, ?, ?, ?)")
+        .params(
+            id,
+            storeId,
+            digest(key == null ? id : key.value()),
+            job,
+            entry.spec().payload().bytes().array())
+        .update();
+  }
+
+  private String digest(String key) {
+    return Digest.of((storeId + key).getBytes(UTF_8)).hex();
+  }
+
+  Optional<Row> find(JobJournal.Key key) {
+    return rows("job_key = :value", digest(key.value())).stream().findFirst();
+  }
+
+  /** The rows of at most {@link #PAGE} jobs, oldest first. */
+  List<Row> find(List<JobId> jobs) {
+    return rows("id IN (:value)", texts(jobs));
+  }
+
+  /** The ids of the next {@link #PAGE} jobs, oldest first; from the beginning for null. */
+  List<JobId> idsAfter(@Nullable JobId last) {
+    return sql.sql("SELECT id FROM " + name + " WHERE store_id = ? AND id > ? ORDER BY id")
+        .params(storeId, last == null ? "0" : last.toString())
+        .query((row, _) -> new JobId(UUID.fromString(row.getString(1))))
+        .list();
+  }
+
+  private List<Row> rows(String condition, Object value) {
+    return sql
+        .sql(
+            "SELECT id, job, payload FROM %s WHERE store_id = :store AND %s ORDER BY id"
+                .formatted(name, condition))
+        .param("store", storeId)
+        .param("value", value)
+        .query(OutboxTable::decode)
+        .list()
+        .stream()
+        .flatMap(Optional::stream)
+        .toList();
+  }
+
+  private static Optional<Row> decode(ResultSet row, int number) throws SQLException {
+    try {
+      Stored stored = JsonMapper.shared().readValue(row.getBytes(2), Stored.class);
+      JobSpec job = ((JobEvent.Submitted) EventCodec.decode(stored.submission())).spec();
+      Content payload = Content.of(job.payload().mediaType(), row.getBytes(3));
+      return Optional.of(new Row(job.withPayload(payload), stored.key()));
+    } catch (JacksonException | IllegalArgumentException | ClassCastException damaged) {
+      LOG.warn("Job {} stays in the outbox, because its row cannot be read", row.getString(1));
+      return Optional.empty();
+    }
+  }
+
+  /** Deletes the rows of at most {@link #PAGE} jobs. */
+  void delete(List<JobId> jobs) {
+    sql.sql("DELETE FROM " + name + " WHERE id IN (:ids)").param("ids", texts(jobs)).update();
+  }
+
+  private static List<String> texts(List<JobId> jobs) {
+    return jobs.stream().map(JobId::toString).toList();
+  }
+}
