@@ -699,7 +699,7 @@ paths:
         - $ref: "#/components/parameters/BatchPriority"
         - $ref: "#/components/parameters/BatchRequirements"
         - $ref: "#/components/parameters/BatchWorker"
-        - $ref: "#/components/parameters/BatchHeadStarts"
+        - $ref: "#/components/parameters/BatchPreferredWorker"
         - $ref: "#/components/parameters/BatchReader"
         - $ref: "#/components/parameters/BatchCallback"
         - $ref: "#/components/parameters/BatchRunAt"
@@ -870,7 +870,7 @@ paths:
         - $ref: "#/components/parameters/BatchPriority"
         - $ref: "#/components/parameters/BatchRequirements"
         - $ref: "#/components/parameters/BatchWorker"
-        - $ref: "#/components/parameters/BatchHeadStarts"
+        - $ref: "#/components/parameters/BatchPreferredWorker"
         - $ref: "#/components/parameters/BatchReader"
         - $ref: "#/components/parameters/BatchCallback"
         - $ref: "#/components/parameters/BatchRunAt"
@@ -2291,17 +2291,11 @@ components:
       in: query
       description: "Time for all items from when the batch becomes due, such as 10m. Default: 7 days, for runs a year, and at most the limit of the peer."
       schema: {$ref: "#/components/schemas/TimeLimit"}
-    BatchHeadStarts:
-      name: headStarts
+    BatchPreferredWorker:
+      name: preferredWorker
       in: query
-      description: >-
-        Head starts of workers, as JSON of the form that a job has. A worker that has finished an item is warm from
-        then on.
-      schema:
-        type: string
-        pattern: ^\s*\{[\s\S]*\}\s*$
-        contentMediaType: application/json
-        contentSchema: {$ref: "#/components/schemas/HeadStarts"}
+      description: A worker that gets items whenever it has a free slot.
+      schema: {$ref: "#/components/schemas/PeerId"}
     BatchWorker:
       name: worker
       in: query
@@ -3343,10 +3337,9 @@ components:
           type: array
           description: The only workers that may run it; empty for any.
           items: {type: string}
-        headStarts:
-          type: object
-          description: The time that warm workers save on it, by their peer ids.
-          additionalProperties: {type: string}
+        preferredWorker:
+          type: [string, "null"]
+          description: The worker that gets it if it has a free slot.
         readers:
           type: array
           description: Further clients that may read and cancel it. Those of other peers end in @ and a peer id.
@@ -3424,19 +3417,9 @@ components:
             the outcome told all peers; everything else is null or empty.
       required:
         [after, attemptTimeout, attempts, backoff, bids, callback, callbackStatus, concurrencyKey, concurrencyLimit,
-        delivery, failure, finishedAt, headStarts, id, labels, maxAttempts, nextAttemptAt, outcomeOnly,
+        delivery, failure, finishedAt, preferredWorker, id, labels, maxAttempts, nextAttemptAt, outcomeOnly,
         policy, priority, progress, queuedFor, readers, refusals, requester, requesterName, requirements, result,
         retriedBy, retryOf, runAt, status, submittedAt, submitter, timeout, type, waitsFor, worker, workerName, workers]
-
-    HeadStarts:
-      type: object
-      description: >-
-        The time that workers save because of what they have from earlier jobs, by their peer ids. It stays at the
-        requester. More than a day counts as a day.
-      propertyNames: {$ref: "#/components/schemas/PeerId"}
-      additionalProperties: {$ref: "#/components/schemas/TimeLimit"}
-      maxProperties: 16
-      x-errorMessage: {type: must be an object with a time for each peer id, maxProperties: must have at most 16 members}
 
     JobEvent:
       type: object
@@ -3660,9 +3643,9 @@ components:
           items: {$ref: "#/components/schemas/PeerId"}
           maxItems: 64
           x-errorMessage: {type: must be a list of peer ids, maxItems: must have at most 64 peer ids}
-        headStarts:
-          anyOf: [{$ref: "#/components/schemas/HeadStarts"}, {type: "null"}]
-          description: "Makes the matching prefer workers that are warm. Default: none."
+        preferredWorker:
+          anyOf: [{$ref: "#/components/schemas/PeerId"}, {type: "null"}]
+          description: "Gets the job if it has a free slot, even if others are faster. Default: none."
         readers:
           type: [array, "null"]
           description: >-

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
-import io.grapevine.job.HeadStart;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
@@ -99,14 +98,12 @@ public record JobRequest(
               options.delay(),
               options.backoff(),
               options.concurrency(),
-              options.after())) {
+              options.after(),
+              options.preferredWorker())) {
         out.writeUTF(String.valueOf(option));
       }
       for (PeerId worker : options.workers()) {
         out.writeUTF(worker.toString());
-      }
-      for (HeadStart start : requireNonNullElse(options.headStarts(), List.<HeadStart>of())) {
-        out.writeUTF("head start " + start.worker() + " " + start.time());
       }
       for (Client reader : requireNonNullElse(options.readers(), List.<Client>of())) {
         out.writeUTF("reader " + reader);

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param priority among the jobs of its requester
  * @param attemptTimeout longest time for one attempt; absent for no limit but the job's own
  * @param workers the only ones that may have the job, in the order of their ids; empty for any
- * @param headStarts of the workers that are warm for this job; absent for none
+ * @param preferredWorker gets the job if it has a free slot, even if others would be faster
  * @param readers clients that may use the job besides its submitter; absent for none
  * @param callback the URL that is notified when the job has ended; absent for none
  * @param runAt the job starts no earlier; absent for now
@@ -48,7 +48,7 @@ public record JobOptions(
     Priority priority,
     @Nullable Duration attemptTimeout,
     Set<PeerId> workers,
-    @Nullable List<HeadStart> headStarts,
+    @Nullable PeerId preferredWorker,
     @Nullable List<Client> readers,
     @Nullable String callback,
     @Nullable Instant runAt,
@@ -83,7 +83,6 @@ public record JobOptions(
     }
     labels = labels.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(labels));
     workers = workers.isEmpty() ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(workers));
-    headStarts = headStarts == null || headStarts.isEmpty() ? null : List.copyOf(headStarts);
     readers = readers == null || readers.isEmpty() ? null : readers.stream().distinct().toList();
     after = after == null || after.isEmpty() ? null : after.stream().distinct().toList();
   }
@@ -96,17 +95,6 @@ public record JobOptions(
   /** Whether this worker may have the job. */
   public boolean accepts(PeerId worker) {
     return workers.isEmpty() || workers.contains(worker);
-  }
-
-  /** How much longer the job takes at this worker than at the one with the greatest head start. */
-  public Duration coldStartAt(PeerId worker) {
-    Duration greatest = Duration.ZERO;
-    Duration own = Duration.ZERO;
-    for (HeadStart start : headStarts == null ? List.<HeadStart>of() : headStarts) {
-      greatest = start.time().compareTo(greatest) > 0 ? start.time() : greatest;
-      own = start.worker().equals(worker) ? start.time() : own;
-    }
-    return greatest.minus(own);
   }
 
   /** A builder that begins with the defaults. */
@@ -126,7 +114,7 @@ public record JobOptions(
         .priority(priority)
         .attemptTimeout(attemptTimeout)
         .workers(workers)
-        .headStarts(headStarts)
+        .preferredWorker(preferredWorker)
         .readers(readers)
         .callback(callback)
         .runAt(runAt)
@@ -148,7 +136,7 @@ public record JobOptions(
     private Priority priority = Priority.NORMAL;
     private @Nullable Duration attemptTimeout;
     private Set<PeerId> workers = Set.of();
-    private @Nullable List<HeadStart> headStarts;
+    private @Nullable PeerId preferredWorker;
     private @Nullable List<Client> readers;
     private @Nullable String callback;
 
@@ -206,8 +194,8 @@ public record JobOptions(
       return this;
     }
 
-    public Builder headStarts(@Nullable List<HeadStart> headStarts) {
-      this.headStarts = headStarts;
+    public Builder preferredWorker(@Nullable PeerId preferredWorker) {
+      this.preferredWorker = preferredWorker;
       return this;
     }
 
@@ -263,7 +251,7 @@ public record JobOptions(
           priority,
           attemptTimeout,
           workers,
-          headStarts,
+          preferredWorker,
           readers,
           callback,
           runAt,

@@ -27,9 +27,8 @@ import java.util.function.ToDoubleFunction;
  *       back by the {@link Throttle}. A worker that has tried this job before comes last.
  *   <li>The slot with the soonest expected result wins. Estimates within 25 % count as equal, and
  *       then the least used worker wins, as masa-oracle issue 507 asks. Missing a soft requirement
- *       counts like being slower, and so does a cold start, if the job names workers with a {@link
- *       io.grapevine.job.HeadStart}. With the policy {@link SelectionPolicy#FAIR}, the worker that
- *       has done the least work wins instead.
+ *       counts like being slower. With the policy {@link SelectionPolicy#FAIR}, the worker that has
+ *       done the least work wins instead. A job's preferred worker wins whenever it has room.
  *   <li>If a better worker has room but holds no slot, or answers to an offer are still due, the
  *       job may wait for them for up to 250 ms, as in delay scheduling (Zaharia and others, 2010).
  *   <li>A slow worker gets no job if the faster ones, though busy, will have emptied the whole
@@ -81,18 +80,12 @@ final class Matching {
    * @param seconds until the result, once the job has a slot
    * @param cost these seconds, up to {@link #PREFERENCE} times if it misses soft requirements
    * @param isWarm whether it had the latest job with the same soft requirements
-   * @param coldStart the seconds that it needs besides, to catch up with the warmest worker
    */
   private record Option(
-      KnownWorker worker,
-      boolean isFree,
-      double seconds,
-      double cost,
-      boolean isWarm,
-      double coldStart) {
+      KnownWorker worker, boolean isFree, double seconds, double cost, boolean isWarm) {
     /** A warm cache cancels the penalty for missed soft requirements, but no job waits for it. */
     double costIfFree() {
-      return coldStart + (isWarm ? seconds : cost);
+      return isWarm ? seconds : cost;
     }
   }
 
@@ -135,7 +128,12 @@ final class Matching {
     if (open.isEmpty()) {
       return Optional.empty();
     }
-    Option best = best(job.spec(), open);
+    PeerId preferred = job.spec().options().preferredWorker();
+    Option best =
+        open.stream()
+            .filter(one -> one.worker.id().equals(preferred))
+            .findAny()
+            .orElseGet(() -> best(job.spec(), open));
     if (!best.isFree) {
       Instant until = min(pool.awaitBid(now), best.worker.awaitBid(now)).plus(PATIENCE_MAX);
       if (now.isBefore(until)) {
@@ -145,13 +143,17 @@ final class Matching {
       return choose(job, pool, waiting, askedAt, now);
     }
     boolean isTried = job.hasTried(best.worker.id());
+    if (!isTried && best.worker.id().equals(preferred)) {
+      return Optional.of(best.worker);
+    }
     boolean isWorthAnswers =
-        best.worker.running() > 0
+        preferred != null
+            || best.worker.running() > 0
             || isTried
             || best.seconds >= LONG_SECONDS
             || best.costIfFree() > best.seconds;
     Instant answersBy =
-        askedAt.plus(best.coldStart > 0 ? PATIENCE_MAX : part(best.seconds, PATIENCE_PARTS));
+        askedAt.plus(preferred != null ? PATIENCE_MAX : part(best.seconds, PATIENCE_PARTS));
     if (isWorthAnswers && now.isBefore(answersBy)) {
       return waitUntil(answersBy);
     }
@@ -213,13 +215,7 @@ final class Matching {
               : soft.stream().filter(one -> !one.isMetBy(worker.attributes())).count();
       double cost = seconds * (1 + (PREFERENCE - 1) * missed / Math.max(1, soft.size()));
       options.add(
-          new Option(
-              worker,
-              worker.free(now) > 0,
-              seconds,
-              cost,
-              pool.hasServed(soft, worker),
-              pool.coldStartSeconds(job.spec(), worker)));
+          new Option(worker, worker.free(now) > 0, seconds, cost, pool.hasServed(soft, worker)));
     }
     return options;
   }
@@ -239,7 +235,7 @@ final class Matching {
         double soonest = open.stream().mapToDouble(Option::costIfFree).min().orElseThrow();
         yield open.stream()
             .filter(one -> one.costIfFree() <= soonest * EQUAL_FACTOR)
-            .min(Comparator.comparingDouble(Option::coldStart).thenComparing(leastUsed))
+            .min(leastUsed)
             .orElseThrow();
       }
     };
@@ -254,7 +250,7 @@ final class Matching {
   private static double jobsDoneSooner(Option chosen, List<Option> options, Instant now) {
     double jobs = 0;
     for (Option other : options) {
-      double times = (chosen.costIfFree() - other.coldStart) / other.cost;
+      double times = chosen.costIfFree() / other.cost;
       if (times > EQUAL_FACTOR) {
         jobs += other.worker.jobsWithin(times * other.seconds, other.seconds, now);
       }

@@ -1,7 +1,6 @@
 package io.grapevine.scheduler;
 
 import io.grapevine.job.AttemptEnd;
-import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
 import io.grapevine.job.RunTimes;
@@ -29,11 +28,6 @@ final class WorkerRegistry {
 
   /** The worker that had the latest job with these soft requirements, such as a conversation. */
   private final BoundedMap<List<Requirement>, PeerId> served = new BoundedMap<>(SERVED_MAX);
-
-  /** The workers that have finished an item of a batch, and so have paid for their cold start. */
-  private final BoundedMap<BatchAtWorker, Boolean> warmed = new BoundedMap<>(SERVED_MAX);
-
-  private record BatchAtWorker(JobId batch, PeerId worker) {}
 
   /** The run times as they would have been at a worker of usual speed. */
   private final RunTimes runTimes = new RunTimes();
@@ -139,9 +133,6 @@ final class WorkerRegistry {
       if (!soft.isEmpty()) {
         served.putLast(soft, worker.id());
       }
-      if (job.batch() != null && job.options().headStarts() != null) {
-        warmed.putLast(new BatchAtWorker(job.batch(), worker.id()), true);
-      }
     }
     if (stopwatch != null) {
       stopwatch.close();
@@ -167,13 +158,6 @@ final class WorkerRegistry {
         other.passedOver(stopwatch.seconds(now) / atOnce, worker, runTimes.expected());
       }
     }
-  }
-
-  /** The seconds that this worker needs to catch up with the one that is warmest for a job. */
-  double coldStartSeconds(JobSpec job, KnownWorker worker) {
-    boolean isWarmed =
-        job.batch() != null && warmed.containsKey(new BatchAtWorker(job.batch(), worker.id()));
-    return isWarmed ? 0 : job.options().coldStartAt(worker.id()).toMillis() / 1e3;
   }
 
   /** Whether this worker had the latest job with these soft requirements, and has them cached. */

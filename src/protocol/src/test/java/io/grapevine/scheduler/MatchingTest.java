@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Delivery;
-import io.grapevine.job.HeadStart;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.selection.Attributes;
@@ -42,8 +41,7 @@ class MatchingTest {
           SelectionPolicy.SOONEST,
           worker -> workDone.getOrDefault(SchedulerFixture.number(worker), 0.0));
   private List<Requirement> soft = List.of();
-  private List<HeadStart> headStarts = List.of();
-  private boolean isBatch;
+  private @Nullable PeerId preferred;
   private SelectionPolicy policy = SelectionPolicy.SOONEST;
   private Instant now = START;
   private int attempts;
@@ -118,34 +116,18 @@ class MatchingTest {
   }
 
   @Test
-  void warmWorkerWinsUnlessItIsSlowerByMoreThanItsHeadStart() {
+  void preferredWorkerWinsAlthoughItIsSlower() {
     worker(1, 1, Duration.ofSeconds(1));
     worker(2, 1, Duration.ofSeconds(20));
-    headStarts = List.of(new HeadStart(peer(2), Duration.ofSeconds(30)));
+    preferred = peer(2);
     assertThat(choose(1)).contains(2);
-    headStarts = List.of(new HeadStart(peer(2), Duration.ofSeconds(5)));
-    assertThat(choose(1)).contains(1);
   }
 
   @Test
-  void smallHeadStartDecidesAmongEquallySoonWorkers() {
-    worker(1, 1, Duration.ofSeconds(60));
-    worker(2, 1, Duration.ofSeconds(60));
-    for (int warm : List.of(1, 2)) {
-      headStarts = List.of(new HeadStart(peer(warm), Duration.ofSeconds(1)));
-      assertThat(choose(1)).contains(warm);
-    }
-  }
-
-  @Test
-  void coldStartIsPaidOnceInABatch() {
-    isBatch = true;
-    headStarts = List.of(new HeadStart(peer(2), Duration.ofSeconds(30)));
+  void preferredWorkerThatIsAbsentHoldsNoJobBack() {
     worker(1, 1, Duration.ofSeconds(1));
-    worker(2, 1, Duration.ofSeconds(5));
-    assertThat(choose(99)).contains(2);
-    run(1);
-    assertThat(choose(99)).contains(1);
+    preferred = peer(2);
+    assertThat(choose(1)).contains(1);
   }
 
   // Workers that failed
@@ -359,10 +341,10 @@ class MatchingTest {
           plain.options().toBuilder()
               .maxAttempts(3)
               .requirements(new Requirements(List.of(), soft))
-              .headStarts(headStarts)
+              .preferredWorker(preferred)
               .policy(policy)
               .build(),
-          isBatch ? plain.id() : null,
+          null,
           "ada");
     }
 

@@ -53,11 +53,11 @@ public class ContractAgreementTest extends RestTest {
           "label status",
           "submitBatch",
           "type delivery policy timeout label maxAttempts priority requirements worker reader"
-              + " attemptTimeout headStarts callback runAt delay backoff concurrencyKey"
+              + " attemptTimeout preferredWorker callback runAt delay backoff concurrencyKey"
               + " concurrencyLimit after",
           "submitCrawl",
           "depth maxPages scope sitemap timeout label maxAttempts priority requirements"
-              + " attemptTimeout headStarts worker reader callback runAt delay backoff"
+              + " attemptTimeout preferredWorker worker reader callback runAt delay backoff"
               + " concurrencyKey concurrencyLimit after");
 
   private static final Map<Class<?>, String> JSON_TYPES =

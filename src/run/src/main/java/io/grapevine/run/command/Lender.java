@@ -2,7 +2,6 @@ package io.grapevine.run.command;
 
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
-import io.grapevine.os.OperatingSystem;
 import io.grapevine.os.Platform;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -25,10 +24,5 @@ record Lender(String peerId, String name, Platform platform) {
       // The next call that matters reports this.
     }
     return lenders;
-  }
-
-  /** The platform that a command finds there. A container is Linux on each system. */
-  Platform platform(boolean inContainer) {
-    return inContainer ? new Platform(OperatingSystem.LINUX, platform.arch()) : platform;
   }
 }

@@ -174,10 +174,6 @@ final class RunFollower {
       if (role == Role.OWNER && !run.arguments().has(RunOption.FRESH)) {
         new KnownWorkspaces(terminal, run.project).missingAt(worker, machine).forEach(status::say);
       }
-      if (lender.isPresent()) {
-        Platform there = lender.get().platform(run.arguments().has(RunOption.IMAGE));
-        run.compiled.warnings(machine, there, run.project).forEach(status::say);
-      }
       attempt = number;
     }
     if (attempt > 0 && output == null && role != Role.SILENT) {

@@ -95,9 +95,6 @@ final class RunRecord {
   /** Why only some machines can take it, for people; see {@link Portability#reason}. */
   String restriction = "";
 
-  /** The compiled files that it has sent. */
-  CompiledFiles compiled = CompiledFiles.NONE;
-
   /** The variables for the command, only while it waits for another run. */
   Map<String, String> variables = Map.of();
 
@@ -436,7 +433,6 @@ final class RunRecord {
     id = json.path("id").asString("");
     machines = Json.strings(json.path("machines"));
     restriction = json.path("restriction").asString("");
-    compiled = CompiledFiles.of(json.path("compiled"));
     sent = json.path("sent").asString("");
     withSize = json.path("withSize").asLong(0);
     startedAt = Instant.ofEpochSecond(json.path("startedAt").asLong(0));
@@ -460,7 +456,6 @@ final class RunRecord {
     json.put("pending", pending);
     json.put("machines", machines);
     json.put("restriction", restriction);
-    json.put("compiled", compiled.toJson());
     json.put("variables", variables);
     json.put("id", id);
     json.put("sent", sent);

@@ -36,7 +36,7 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     RunFiles files = new RunFiles(terminal, peer, run);
     RunSources sources = files.list();
     RunRequest request = new RunRequest(arguments, run.items, run.project);
-    Portability portability = examine(run, request, sources, workers);
+    Portability portability = examine(run, request, sources);
     files.upload(sources, status);
     Map<String, Object> body =
         run.items.isSweep()
@@ -44,12 +44,10 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
             : job(run, request, files, variables);
     Map<String, Object> options = new HashMap<>();
     arguments.value(RunOption.TIMEOUT).ifPresent(time -> options.put("timeout", time));
-    Map<String, String> headStarts =
-        new KnownWorkspaces(terminal, run.project)
-            .headStarts(
-                sources.project().listing().size() + run.withSize, arguments.has(RunOption.FRESH));
-    if (!headStarts.isEmpty()) {
-      options.put("headStarts", headStarts);
+    if (!run.items.isSweep() && !arguments.has(RunOption.FRESH)) {
+      new KnownWorkspaces(terminal, run.project)
+          .last()
+          .ifPresent(machine -> options.put("preferredWorker", machine));
     }
     // A sweep wants all machines, and a preference would keep the others idle towards its end.
     List<?> soft = run.items.isSweep() ? List.of() : portability.preferences();
@@ -67,19 +65,13 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     send(run, true);
   }
 
-  /** Restricts the request to the platforms that suit it, and notes what the user has to know. */
-  private Portability examine(
-      RunRecord run, RunRequest request, RunSources sources, List<String> workers)
+  /** Restricts the request to the platforms that suit it. */
+  private static Portability examine(RunRecord run, RunRequest request, RunSources sources)
       throws IOException {
-    List<String> command = request.command(run.pending.getFirst());
-    Portability portability =
-        new Portability(run.arguments(), command, run.project, sources, () -> Lender.all(peer));
+    String program = request.command(run.pending.getFirst()).getFirst();
+    Portability portability = new Portability(run.arguments(), program, run.project, sources);
     request.require(portability.members());
     run.restriction = portability.reason();
-    run.compiled = portability.compiled();
-    if (run.isDetached || run.items.isSweep()) {
-      portability.warnings(workers).forEach(status::say);
-    }
     return portability;
   }
 

@@ -14,7 +14,6 @@ import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.os.Platform;
 import io.grapevine.run.folder.FolderMerge;
 import io.grapevine.run.folder.FolderMerge.Outcome;
 import io.grapevine.run.folder.Project;
@@ -117,9 +116,6 @@ record SingleRunResult(
     boolean isFresh = run.arguments().has(RunOption.FRESH);
     lines.addAll(isFresh ? List.of() : workspaces.missedBy(result, !run.isDetached));
     lines.addAll(report.warnings());
-    lines.addAll(
-        CompiledFiles.among(outcome.changes(), run.project)
-            .warnings("this machine", Platform.CURRENT, run.project));
     List<String> out = new RunRequest(run.arguments(), run.items, run.project).out(0);
     List<String> unmatched = unmatched(run, out, result);
     if (!unmatched.isEmpty()) {
@@ -129,7 +125,7 @@ record SingleRunResult(
         (exitCode(result) == 0 ? "" : "exit code " + exitCode(result) + " after ")
             + Words.time(result.path("seconds").asDouble(0))
             + report.summary()
-            + workspaces.learn(result, sent.size() + run.withSize, isFresh));
+            + workspaces.learn(result, isFresh));
     if (!outcome.failures().isEmpty()) {
       throw new CommandException(report.failures() + "\n" + String.join("\n", lines));
     }

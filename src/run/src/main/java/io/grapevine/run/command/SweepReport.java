@@ -2,7 +2,6 @@ package io.grapevine.run.command;
 
 import io.grapevine.cli.client.Words;
 import io.grapevine.files.FileNames;
-import io.grapevine.os.Platform;
 import io.grapevine.run.command.SweepTable.Row;
 import io.grapevine.run.folder.SweepMerge.Summary;
 import java.io.IOException;
@@ -39,9 +38,6 @@ record SweepReport(RunRecord run, Collection<Row> rows, Summary files) {
             + (notLent == 0 ? "" : ", " + notLent + " " + SweepTable.NOT_LENT)
             + ("; see " + run.name() + "/" + SweepTable.FILE));
     lines.addAll(aboutFiles());
-    lines.addAll(
-        CompiledFiles.among(files.outcome().changes(), run.project)
-            .warnings("this machine", Platform.CURRENT, run.project));
     if (!failed.isEmpty() && run.machines.isEmpty()) {
       Row first = failed.getFirst();
       lines.add("item " + run.items.folders().get(first.item()) + " " + first.failure());

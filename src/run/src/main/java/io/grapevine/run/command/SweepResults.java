@@ -308,9 +308,8 @@ final class SweepResults implements SweepMerge.Contents {
     round.caches.addAll(caches);
     String worker = result.path("peerId").asString("");
     if (workers.add(worker)) {
-      // The first result of a machine has the cost of its cold start.
       new KnownWorkspaces(terminal, run.project)
-          .learn(result, sent.size() + run.withSize, run.arguments().has(RunOption.FRESH));
+          .learn(result, run.arguments().has(RunOption.FRESH));
     }
     return new Row(
         item,

@@ -9,7 +9,6 @@ import io.grapevine.run.folder.Project;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -28,28 +27,11 @@ class KnownWorkspacesTest {
   }
 
   @Test
-  void headStartIsTheTimeToSendAndToBuildButNotThatOfLaterRuns() {
-    learn(BOX, true, 21, MODULES);
-    learn(BOX, false, 9000, MODULES);
-
-    assertThat(known().headStarts(100_000_000, false)).isEqualTo(Map.of(BOX, "23000ms"));
-    assertThat(known().headStarts(100_000_000, true)).isEqualTo(Map.of(BOX, "2000ms"));
-  }
-
-  @Test
-  void longRunWithASmallCacheGivesASmallHeadStartAndBytecodeNone() {
-    learn(BOX, true, 9000, "{'path':'build','bytes':5}");
-    learn(NAS, true, 9000, "{'path':'a/__pycache__','bytes':5}");
-
-    assertThat(known().headStarts(0, false)).isEqualTo(Map.of(BOX, "30000ms"));
-  }
-
-  @Test
-  void machineOfTheLatestRunIsAheadOfAnEquallyWarmOne() {
+  void machineOfTheLastRunIsRemembered() {
     learn(BOX, true, 20, MODULES);
-    learn(NAS, true, 20, MODULES);
+    learn(NAS, true, 20, "");
 
-    assertThat(known().headStarts(0, false)).isEqualTo(Map.of(NAS, "20000ms", BOX, "10000ms"));
+    assertThat(known().last()).contains(NAS);
   }
 
   @Test
@@ -77,7 +59,7 @@ class KnownWorkspacesTest {
   }
 
   private String learn(String peer, boolean isCold, int seconds, String caches) {
-    return known().learn(result(peer, isCold, seconds, caches), 100_000_000, false);
+    return known().learn(result(peer, isCold, seconds, caches), false);
   }
 
   private static JsonNode result(String peer, boolean isCold, int seconds, String caches) {

@@ -254,7 +254,7 @@ final class SubmissionReader {
         options.put(name, number);
       }
     }
-    for (String name : List.of("requirements", "headStarts", "backoff")) {
+    for (String name : List.of("requirements", "backoff")) {
       String json = query.getParameter(name);
       if (json != null) {
         try {

@@ -8,7 +8,6 @@ import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Client;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Delivery;
-import io.grapevine.job.HeadStart;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.Labels;
@@ -27,6 +26,7 @@ import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -49,7 +49,7 @@ public record OptionsView(
     @Nullable Priority priority,
     @Nullable String attemptTimeout,
     @Nullable List<String> workers,
-    @Nullable Map<String, String> headStarts,
+    @Nullable String preferredWorker,
     @Nullable List<String> readers,
     @Nullable String callback,
     @Nullable String runAt,
@@ -67,6 +67,7 @@ public record OptionsView(
           "policy",
           "priority",
           "callback",
+          "preferredWorker",
           "runAt",
           "delay",
           "concurrencyKey");
@@ -74,17 +75,13 @@ public record OptionsView(
   /** For a job of which only the outcome is known. */
   static final OptionsView UNKNOWN =
       new OptionsView(
-          Map.of(), null, null, null, null, null, null, null, List.of(), Map.of(), List.of(), null,
+          Map.of(), null, null, null, null, null, null, null, List.of(), null, List.of(), null,
           null, null, null, null, null, List.of());
 
   /** The JSON form of a {@link BackoffPolicy}. */
   public record BackoffView(String initial, @Nullable String max) {}
 
   static OptionsView of(JobOptions options) {
-    Map<String, String> headStarts = new TreeMap<>();
-    for (HeadStart start : requireNonNullElse(options.headStarts(), List.<HeadStart>of())) {
-      headStarts.put(start.worker().toString(), Views.text(start.time()));
-    }
     BackoffPolicy pauses = options.backoff();
     Concurrency concurrency = options.concurrency();
     return new OptionsView(
@@ -97,7 +94,7 @@ public record OptionsView(
         options.priority(),
         Views.text(options.attemptTimeout()),
         options.workers().stream().map(PeerId::toString).toList(),
-        headStarts,
+        Objects.toString(options.preferredWorker(), null),
         options.readers() == null
             ? List.of()
             : options.readers().stream().map(Client::toString).toList(),
@@ -123,7 +120,7 @@ public record OptionsView(
         .timeout(duration("/timeout", timeout, errors))
         .attemptTimeout(duration("/attemptTimeout", attemptTimeout, errors))
         .workers(peers(errors))
-        .headStarts(headStarts(errors))
+        .preferredWorker(preferredWorker(errors))
         .readers(readers(names, errors))
         .callback(callback)
         .requirements(requirements(errors))
@@ -243,22 +240,12 @@ public record OptionsView(
     return peers;
   }
 
-  private List<HeadStart> headStarts(List<PayloadError> errors) {
-    List<HeadStart> starts = new ArrayList<>();
-    Map<String, String> texts = headStarts == null ? Map.of() : new TreeMap<>(headStarts);
-    texts.forEach(
-        (id, text) -> {
-          String place = JsonPointer.compile("/headStarts").appendProperty(id).toString();
-          Optional<PeerId> worker = PeerId.ofText(id);
-          Duration time = duration(place, text, errors);
-          if (worker.isEmpty()) {
-            errors.add(
-                new PayloadError(place, "must be named by a peer id, as in /api/v1/workers"));
-          } else if (time != null) {
-            starts.add(new HeadStart(worker.get(), time));
-          }
-        });
-    return starts;
+  private @Nullable PeerId preferredWorker(List<PayloadError> errors) {
+    Optional<PeerId> worker = Optional.ofNullable(preferredWorker).flatMap(PeerId::ofText);
+    if (preferredWorker != null && worker.isEmpty()) {
+      errors.add(new PayloadError("/preferredWorker", "must be a peer id, as in /api/v1/workers"));
+    }
+    return worker.orElse(null);
   }
 
   private List<Client> readers(PeerNames names, List<PayloadError> errors) {

@@ -8,8 +8,8 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
-import io.grapevine.job.WaitReason;
 import io.grapevine.job.WaitReason.Cause;
+import io.grapevine.job.WaitReason;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.rest.RestTest;
 import io.grapevine.rest.model.ResultView;
@@ -53,7 +53,7 @@ class GetJobTest extends RestTest {
             "priority",
             "attemptTimeout",
             "workers",
-            "headStarts",
+            "preferredWorker",
             "readers",
             "callback",
             "runAt",
