@@ -61,7 +61,7 @@ public record NetworkCheck(
   /**
    * @param ahead seconds by which the clock of the peer is surely ahead of this one
    */
-  private record Answer(PeerId peer, Checkup said, long ahead) {}
+  private record PeerCheckup(PeerId peer, Checkup said, long ahead) {}
 
   @Override
   public List<Finding> examine() {
@@ -187,7 +187,7 @@ public record NetworkCheck(
     List<PeerId> on = new ArrayList<>(on());
     Collections.shuffle(on);
     List<Finding> found = Collections.synchronizedList(new ArrayList<>());
-    List<Answer> answers =
+    List<PeerCheckup> answers =
         PeerDoctor.found(on.stream().limit(PEERS_MAX).toList(), peer -> ask(peer, found));
     ownPort(answers).ifPresent(found::add);
     announced().ifPresent(found::add);
@@ -195,13 +195,13 @@ public record NetworkCheck(
     return found;
   }
 
-  private Optional<Answer> ask(PeerId peer, List<Finding> found) {
+  private Optional<PeerCheckup> ask(PeerId peer, List<Finding> found) {
     try {
       long before = clock.millis();
       Checkup said = Checkups.ask(host, peer);
       long inTime = Math.clamp(said.getTime(), before, Math.max(before, clock.millis()));
       way(peer).ifPresent(found::add);
-      return Optional.of(new Answer(peer, said, said.getTime() / 1000 - inTime / 1000));
+      return Optional.of(new PeerCheckup(peer, said, said.getTime() / 1000 - inTime / 1000));
     } catch (IOException failed) {
       // A connected peer is of another version, or was switched off a moment ago.
       if (!host.isConnected(peer)) {
@@ -253,8 +253,8 @@ public record NetworkCheck(
     return new Finding(severity, subject, why.message() + " " + effect, why.advice());
   }
 
-  private Optional<Finding> ownPort(List<Answer> answers) {
-    List<Answer> tried = answers.stream().filter(one -> one.said().hasOpen()).toList();
+  private Optional<Finding> ownPort(List<PeerCheckup> answers) {
+    List<PeerCheckup> tried = answers.stream().filter(one -> one.said().hasOpen()).toList();
     if (tried.isEmpty() || tried.stream().anyMatch(one -> one.said().getOpen())) {
       return Optional.empty();
     }
@@ -278,8 +278,8 @@ public record NetworkCheck(
   }
 
   /** If all others disagree with this clock, it is the wrong one. */
-  private List<Finding> clocks(List<Answer> answers) {
-    List<Answer> wrong =
+  private List<Finding> clocks(List<PeerCheckup> answers) {
+    List<PeerCheckup> wrong =
         answers.stream().filter(one -> Math.abs(one.ahead()) > CLOCK_TOLERANCE_SECONDS).toList();
     if (wrong.isEmpty()) {
       String message = "The clock agrees with %s.".formatted(peers(answers.size()));
@@ -290,7 +290,7 @@ public record NetworkCheck(
           .map(one -> clock(names.label(one.peer()), one.ahead(), "this one", "there"))
           .toList();
     }
-    Answer one = wrong.getFirst();
+    PeerCheckup one = wrong.getFirst();
     String where = wrong.size() == 1 ? "on both" : "here";
     return List.of(
         clock("this machine", -one.ahead(), "that of " + names.label(one.peer()), where));

@@ -138,7 +138,6 @@ public class SettingsCheckTest {
         "jobs.drain-limit | 3 | needs a unit",
         "jobs.drain-limit | ${HOLD:3} | needs a unit",
         "jobs.drain-limit | soon | not a valid duration",
-        "jobs.default-timeout | 999d | is longer than grapevine.jobs.max-timeout",
         "worker.payload-size-max | 8 | needs a unit",
         "name | ${MACHINE} | refers to a variable that is not set",
         "worker.attributes | region=eu | grapevine.worker.attributes.NAME=VALUE",

@@ -1,9 +1,12 @@
 package io.grapevine.starter;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.zaxxer.hikari.HikariDataSource;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.storage.sql.Database;
 import java.io.IOException;
+import java.net.URLEncoder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,6 +67,7 @@ final class EmbeddedDefaults implements AutoCloseable {
       directory = () -> FileSystemUtils.deleteRecursively(temporary);
       identity = temporary.resolve("peer.key");
       values.put(STORE, Database.MEMORY);
+      values.put("grapevine.outbox.initialize-schema", "always");
     } else {
       String given = settings.bind(IDENTITY, String.class).orElse(null);
       identity = given != null ? Path.of(given) : claimDirectory().resolve("peer.key");
@@ -83,23 +87,30 @@ final class EmbeddedDefaults implements AutoCloseable {
    * its own, because it keeps two of them for good and must not wait for the application's pool.
    */
   private boolean usePostgres(DataSource dataSource, Environment environment) throws SQLException {
+    StringBuilder url = new StringBuilder();
     try (Connection connection = dataSource.getConnection()) {
       DatabaseMetaData database = connection.getMetaData();
       if (!database.getDatabaseProductName().equals("PostgreSQL")) {
         return false;
       }
-      // The last value of a parameter counts.
-      String url = database.getURL();
-      values.put(STORE, url + (url.contains("?") ? "&" : "?") + "currentSchema=" + Database.SCHEMA);
+      url.append(database.getURL()).append(database.getURL().contains("?") ? '&' : '?');
       values.put("grapevine.storage.user", database.getUserName());
     }
-    String password =
-        dataSource.isWrapperFor(HikariDataSource.class)
-            ? dataSource.unwrap(HikariDataSource.class).getPassword()
-            : environment.getProperty("spring.datasource.password");
+    String password = environment.getProperty("spring.datasource.password");
+    if (dataSource.isWrapperFor(HikariDataSource.class)) {
+      HikariDataSource pool = dataSource.unwrap(HikariDataSource.class);
+      password = pool.getPassword();
+      // These may be settings of TLS.
+      pool.getDataSourceProperties()
+          .forEach(
+              (name, value) ->
+                  url.append(name + "=" + URLEncoder.encode(value.toString(), UTF_8) + "&"));
+    }
     if (password != null) {
       values.put("grapevine.storage.password", password);
     }
+    // The last value of a parameter counts.
+    values.put(STORE, url + "currentSchema=" + Database.SCHEMA);
     return true;
   }
 

@@ -5,7 +5,6 @@ import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.queue.JobQueueLimits;
-import jakarta.validation.constraints.AssertTrue;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.PositiveOrZero;
@@ -63,11 +62,6 @@ public record JobProperties(
 
   private static final long ACTIVE_BYTES_MAX = 48L << 20;
   private static final int CLIENTS_MAX = 10_000;
-
-  @AssertTrue(message = "{default-timeout} is longer than {max-timeout}")
-  boolean isTimeoutInOrder() {
-    return defaultTimeout.compareTo(maxTimeout) <= 0;
-  }
 
   /**
    * @param requests whether the peer accepts jobs

@@ -28,6 +28,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
@@ -47,6 +49,8 @@ import tools.jackson.databind.json.JsonMapper;
  * depend on the peer, which depends on its handlers.
  */
 final class MethodHandler implements WorkHandler {
+  private static final Logger LOG = LoggerFactory.getLogger(MethodHandler.class);
+
   private final BeanFactory beans;
   private final String beanName;
   private final Method method;
@@ -150,8 +154,15 @@ final class MethodHandler implements WorkHandler {
     }
     Content nothing = Content.of(Content.JSON, "null".getBytes(UTF_8));
     JobRequest job = new JobRequest(type, nothing, JobOptions.DEFAULTS, client, null);
-    if (schedules.put(name, cron, job, true) instanceof Schedules.Refused(Submission reason)) {
-      throw new StartupException("The schedule of %s was refused: %s".formatted(this, reason));
+    switch (schedules.put(name, cron, job, false)) {
+      case Schedules.Stored _ -> {}
+      case Schedules.NameTaken _ ->
+          LOG.warn(
+              "The cron expression of {} is ignored, because another client has the schedule {}",
+              this,
+              name);
+      case Schedules.Refused(Submission reason) ->
+          throw new StartupException("The schedule of %s was refused: %s".formatted(this, reason));
     }
   }
 

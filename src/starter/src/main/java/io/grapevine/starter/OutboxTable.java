@@ -27,6 +27,7 @@ import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -107,7 +108,7 @@ final class OutboxTable {
                       mayCreate
                           ? "Grapevine could not create it. Run this and restart"
                           : "Set grapevine.outbox.initialize-schema=always, or add this to your"
-                                + " migrations",
+                              + " migrations",
                       create));
     }
   }
@@ -124,6 +125,12 @@ final class OutboxTable {
 
   /** Whether the statements of this thread are part of a transaction. */
   boolean isInTransaction() {
+    // After the commit, Spring ends the synchronization before it gives the connection back.
+    if (!TransactionSynchronizationManager.isActualTransactionActive()
+        || !TransactionSynchronizationManager.isSynchronizationActive()
+        || !TransactionSynchronizationManager.hasResource(dataSource)) {
+      return false;
+    }
     Connection connection = DataSourceUtils.getConnection(dataSource);
     try {
       return !connection.getAutoCommit();

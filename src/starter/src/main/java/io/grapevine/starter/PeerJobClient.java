@@ -6,8 +6,8 @@ import io.grapevine.client.BatchItemResult;
 import io.grapevine.client.JobBuilder;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
-import io.grapevine.client.JobRejectedException.Reason;
 import io.grapevine.client.JobRejectedException;
+import io.grapevine.client.JobRejectedException.Reason;
 import io.grapevine.client.JobResult;
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobRequest;
@@ -106,8 +106,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   private JobId submit(JobRequest request) {
     TransactionalOutbox box = outbox.get();
-    return accepted(
-        box != null && box.isInTransaction() ? box.add(request) : service.get().submit(request));
+    return accepted(box == null ? service.get().submit(request) : box.submit(request));
   }
 
   private static byte[] json(@Nullable Object payload) {

@@ -45,8 +45,8 @@ import org.springframework.util.function.SingletonSupplier;
  * The transactional outbox, which makes a job part of the application's transaction.
  *
  * <ol>
- *   <li>{@link #add} checks the request, gives the job its id, and inserts a row with the caller's
- *       connection. The commit of that row decides whether the job exists.
+ *   <li>{@link #submit} checks the request, gives the job its id, and inserts a row with the
+ *       caller's connection. The commit of that row decides whether the job exists.
  *   <li>After the commit, the same thread reads its rows back and relays them to the store. So a
  *       job starts at once, and a row that was rolled back to a savepoint is not relayed.
  *   <li>Once a second a sweep deletes the rows of stored jobs, and relays those that were left
@@ -106,15 +106,18 @@ final class TransactionalOutbox implements SmartLifecycle {
             });
   }
 
-  /** Whether the caller is in a transaction that includes the application's database. */
-  boolean isInTransaction() {
-    return TransactionSynchronizationManager.isActualTransactionActive()
-        && TransactionSynchronizationManager.isSynchronizationActive()
-        && table.isInTransaction();
+  /**
+   * Submits a job with the caller's transaction, or at once if there is none that includes the
+   * application's database. The answer is the one that the peer would give.
+   */
+  Submission submit(JobRequest request) {
+    return request
+        .key()
+        .flatMap(this::recall)
+        .orElseGet(() -> table.isInTransaction() ? add(request) : peer.submit(request));
   }
 
-  /** Adds a job to the caller's transaction. The answer is the one that the peer would give. */
-  Submission add(JobRequest request) {
+  private Submission add(JobRequest request) {
     if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       throw new IllegalStateException("A job cannot be submitted in a read-only transaction.");
     }
@@ -125,8 +128,7 @@ final class TransactionalOutbox implements SmartLifecycle {
               throw new IllegalStateException(advice);
             });
     JobJournal.Key key = request.key().orElse(null);
-    Optional<Submission> answer =
-        request.key().flatMap(this::recall).or(() -> answerWithoutNewJob(request));
+    Optional<Submission> answer = answerWithoutNewJob(request);
     if (answer.isPresent()) {
       return answer.get();
     }
@@ -143,6 +145,9 @@ final class TransactionalOutbox implements SmartLifecycle {
   }
 
   private Optional<Submission> recall(JobJournal.Key key) {
+    if (missingTable.get().isPresent()) {
+      return Optional.empty();
+    }
     return table
         .find(key)
         .map(
@@ -223,8 +228,10 @@ final class TransactionalOutbox implements SmartLifecycle {
               .filter(row -> !row.job().options().isScheduled())
               .map(row -> CompletableFuture.supplyAsync(() -> relay(row), threads))
               .toList();
-      return together.stream().allMatch(CompletableFuture::join)
-          && rows.stream().filter(row -> row.job().options().isScheduled()).allMatch(this::relay);
+      boolean hasTakenAll =
+          together.stream().map(CompletableFuture::join).reduce(true, Boolean::logicalAnd);
+      return rows.stream().filter(row -> row.job().options().isScheduled()).allMatch(this::relay)
+          && hasTakenAll;
     }
   }
 
@@ -241,10 +248,21 @@ final class TransactionalOutbox implements SmartLifecycle {
       }
     }
     Submission answer = peer.submitNew(row.job(), row.key());
-    boolean isSettled =
-        answer instanceof Submission.Accepted
-            || answer instanceof Submission.Repeated
-            || answer instanceof Submission.KeyConflict;
+    JobId stored =
+        switch (answer) {
+          case Submission.Accepted(Job job) -> job.id();
+          case Submission.Repeated(Job job) -> job.id();
+          case Submission.KeyConflict(JobId other) -> other;
+          default -> null;
+        };
+    boolean isSettled = stored != null;
+    if (isSettled && !id.equals(stored)) {
+      LOG.error(
+          "Job {} is dropped, because job {} took its idempotency key while its transaction was"
+              + " open",
+          id,
+          stored);
+    }
     if (isSettled) {
       relayed.add(id);
     }

@@ -227,7 +227,7 @@ public final class PeerClient {
         throw refusal(service, call);
       }
       hasCalled = true;
-      return new Answer(call, service);
+      return new ResponseBody(call, service);
     } catch (CommandException | FileSystemException explained) {
       call.disconnect();
       throw explained;
@@ -239,7 +239,7 @@ public final class PeerClient {
 
   /** A header of an answer that {@link #open} gave. */
   public static @Nullable String header(InputStream answer, String name) {
-    return ((Answer) answer).call.getHeaderField(name);
+    return ((ResponseBody) answer).call.getHeaderField(name);
   }
 
   private PeerException refusal(String service, HttpURLConnection call) throws IOException {
@@ -275,12 +275,12 @@ public final class PeerClient {
   }
 
   /** Lets a reader tell a lost peer from a fault of its own disk. */
-  private static final class Answer extends FilterInputStream {
+  private static final class ResponseBody extends FilterInputStream {
     private final String service;
 
     private final HttpURLConnection call;
 
-    Answer(HttpURLConnection call, String service) throws IOException {
+    ResponseBody(HttpURLConnection call, String service) throws IOException {
       super(call.getInputStream());
       this.call = call;
       this.service = service;

@@ -123,7 +123,7 @@ final class InferenceController {
     usage.requireTokens(client);
     JobId job = submissions.acceptWithoutPolicy(toJob(call, client)).id();
     files.passTo(job);
-    Answer answer = new Answer(call, client, job, response);
+    Reply answer = new Reply(call, client, job, response);
     try {
       responses.send(job, answer, request, response);
     } finally {
@@ -146,7 +146,7 @@ final class InferenceController {
   }
 
   /** The answer to one call. */
-  private final class Answer implements LiveResponses.Listener {
+  private final class Reply implements LiveResponses.Listener {
     private final InferenceCall call;
     private final String client;
     private final JobId job;
@@ -156,7 +156,7 @@ final class InferenceController {
     private boolean hasOutput;
     private boolean isRecorded;
 
-    Answer(InferenceCall call, String client, JobId job, HttpServletResponse response) {
+    Reply(InferenceCall call, String client, JobId job, HttpServletResponse response) {
       this.client = client;
       this.call = call;
       this.job = job;

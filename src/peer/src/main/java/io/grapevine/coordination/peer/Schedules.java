@@ -55,16 +55,16 @@ public final class Schedules implements AutoCloseable {
   private volatile boolean isClosed;
 
   /** The answer to {@link #put}. */
-  public sealed interface Answer {}
+  public sealed interface PutResult {}
 
   /** The schedule is durable. */
-  public record Stored(Schedule schedule, boolean isNew) implements Answer {}
+  public record Stored(Schedule schedule, boolean isNew) implements PutResult {}
 
   /** Another client has a schedule with this name. */
-  public record NameTaken() implements Answer {}
+  public record NameTaken() implements PutResult {}
 
   /** The peer would not accept the job, or has too many schedules. */
-  public record Refused(Submission reason) implements Answer {}
+  public record Refused(Submission reason) implements PutResult {}
 
   /** Creates the service. It makes no jobs before {@link #start}. */
   public Schedules(ScheduleStore store, PeerCoordination peer, InstantSource wallClock) {
@@ -85,7 +85,7 @@ public final class Schedules implements AutoCloseable {
    * @param isAdministrator whether the client may replace the schedules of others
    * @throws JournalException if the store does not work
    */
-  public Answer put(String name, Cron cron, JobRequest job, boolean isAdministrator) {
+  public PutResult put(String name, Cron cron, JobRequest job, boolean isAdministrator) {
     Instant now = wallClock.instant();
     boolean isNew = store.find(name).isEmpty();
     Optional<Submission> refusal =

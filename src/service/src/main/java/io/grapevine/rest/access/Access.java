@@ -144,9 +144,9 @@ public final class Access {
   }
 
   /**
-   * The configured key of an administrator, since replicas have that in common: the one named
-   * {@code admin}, or else the first by name. Without any, it is the key in the key file, which a
-   * peer that needs no key makes only now.
+   * The configured key of an administrator, since requesters on one store have that in common: the
+   * one named {@code admin}, or else the first by name. Without any, it is the key in the key file,
+   * which a peer that needs no key makes only now.
    */
   private String rootKey() {
     return Stream.concat(Stream.of(OWN_NAME), configured.keySet().stream().sorted())

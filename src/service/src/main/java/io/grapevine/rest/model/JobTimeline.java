@@ -43,12 +43,12 @@ public final class JobTimeline {
   private final PeerNames names;
   private final List<JobEventView> events = new ArrayList<>();
   private final Set<Long> shownOffers = new HashSet<>();
-  private final Set<Answer> shownAnswers = new HashSet<>();
+  private final Set<WorkerAnswer> shownAnswers = new HashSet<>();
   private final Map<AttemptId, PeerId> workers = new HashMap<>();
   private final Map<AttemptId, AttemptEnd> ends = new HashMap<>();
   private JobEvent.@Nullable Awarded latestAward;
 
-  private record Answer(PeerId worker, OfferAnswer said) {}
+  private record WorkerAnswer(PeerId worker, OfferAnswer said) {}
 
   private JobTimeline(JobEvent.Submitted submission, PeerNames names) {
     this.submission = submission;
@@ -133,18 +133,18 @@ public final class JobTimeline {
   }
 
   /** The answers of these workers, in the order in which they came. */
-  private static List<Answer> answers(List<ScoredBid> bids) {
-    List<Answer> answers = new ArrayList<>();
+  private static List<WorkerAnswer> answers(List<ScoredBid> bids) {
+    List<WorkerAnswer> answers = new ArrayList<>();
     for (ScoredBid bid : bids) {
       if (bid.answer() != null) {
-        answers.add(new Answer(bid.worker(), bid.answer()));
+        answers.add(new WorkerAnswer(bid.worker(), bid.answer()));
       }
     }
     answers.sort(Comparator.comparing(answer -> answer.said().at()));
     return answers;
   }
 
-  private void answer(Answer answer) {
+  private void answer(WorkerAnswer answer) {
     OfferAnswer said = answer.said();
     Members event =
         said.slots() > 0
