@@ -52,7 +52,7 @@ public interface JobClient {
 
   /**
    * Begins a batch, in which the handler runs once for each payload. A batch is stored as one job,
-   * and is much faster than a job for each. Its own result counts how the items have ended.
+   * and is much faster than a job for each. It fails if an item fails; see {@link #items}.
    */
   JobBuilder batch(String type, Iterable<?> payloads);
 

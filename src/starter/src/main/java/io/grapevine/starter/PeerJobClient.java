@@ -6,8 +6,8 @@ import io.grapevine.client.BatchItemResult;
 import io.grapevine.client.JobBuilder;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
-import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobRejectedException.Reason;
+import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobResult;
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobRequest;
@@ -15,13 +15,13 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.ItemResult;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,6 +41,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The {@link JobClient} that calls the peer of this process directly. */
@@ -170,15 +172,21 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
         service.get().batches().results(batch, 0).orElseThrow(() -> unknown(batch));
     List<BatchItemResult> items = new ArrayList<>();
     do {
-      for (String line : new String(reader.next().orElse(new byte[0]), UTF_8).lines().toList()) {
-        ItemResult item = ItemResult.parse(line.getBytes(UTF_8));
-        items.add(
-            new BatchItemResult(
-                item.item(), item.json().orElse(null), item.failure().orElse(null)));
-      }
+      String lines = new String(reader.next().orElse(new byte[0]), UTF_8);
+      lines.lines().map(PeerJobClient::item).forEach(items::add);
     } while (!reader.isCaughtUp());
     items.sort(Comparator.comparingInt(BatchItemResult::index));
     return items;
+  }
+
+  /** Reads a line of a batch's results, in which the items are numbered from 1. */
+  private static BatchItemResult item(String line) {
+    JsonMapper json = JsonMapper.shared();
+    JsonNode item = json.reader(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS).readTree(line);
+    return new BatchItemResult(
+        item.get("item").asInt() - 1,
+        item.has("result") ? item.get("result").toString() : null,
+        item.has("failure") ? json.treeToValue(item.get("failure"), Failure.class) : null);
   }
 
   @Override
