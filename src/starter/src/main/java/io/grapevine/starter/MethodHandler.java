@@ -128,9 +128,14 @@ final class MethodHandler implements WorkHandler {
   }
 
   private static @Nullable Cron cron(String expression, String zone) {
-    return expression.isEmpty()
-        ? null
-        : new Cron(expression, zone.isEmpty() ? ZoneId.systemDefault() : ZoneId.of(zone));
+    try {
+      return expression.isEmpty()
+          ? null
+          : new Cron(expression, zone.isEmpty() ? ZoneId.systemDefault() : ZoneId.of(zone));
+    } catch (IllegalArgumentException wrong) {
+      throw new IllegalArgumentException(
+          "its cron expression '%s' is wrong: %s".formatted(expression, wrong.getMessage()), wrong);
+    }
   }
 
   private static void require(boolean condition, String reason) {

@@ -1,0 +1,279 @@
+package io.grapevine.starter;
+
+import static io.grapevine.starter.TestApplications.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import io.grapevine.client.BatchItemResult;
+import io.grapevine.client.JobClient;
+import io.grapevine.client.JobFailedException;
+import io.grapevine.client.JobHandler;
+import io.grapevine.client.JobResult;
+import io.grapevine.client.TestJobs;
+import io.grapevine.coordination.Cron;
+import io.grapevine.coordination.peer.Schedules;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobStatus;
+import io.grapevine.starter.TestApplications.WithDatabase;
+import io.grapevine.testing.DocumentedCode;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.transaction.annotation.Transactional;
+
+/** Annotated methods in one application that has {@code grapevine.test=true}. */
+@Tag("slow")
+class JobHandlerTest {
+  private static final TestApplications APPLICATIONS = new TestApplications();
+  private static ConfigurableApplicationContext context;
+  private static JobClient jobs;
+
+  record Pet(String name, int age) {}
+
+  abstract static class Describer<T> {
+    @JobHandler("inherited")
+    String describe(T payload) {
+      return payload.getClass().getSimpleName();
+    }
+  }
+
+  static class Handlers extends Describer<Pet> {
+    private final AtomicInteger attempts = new AtomicInteger();
+    private final JdbcClient sql;
+
+    Handlers(JdbcClient sql) {
+      this.sql = sql;
+      sql.sql("CREATE TABLE pets (name VARCHAR(20))").update();
+    }
+
+    @JobHandler("payload")
+    Pet birthday(Pet pet) {
+      if (pet.age() < 0) {
+        throw WorkException.badInput("the age is negative");
+      }
+      return new Pet(pet.name(), pet.age() + 1);
+    }
+
+    @JobHandler("both")
+    String both(JobContext job, Pet pet) {
+      return pet.name() + job.attempt().job();
+    }
+
+    @JobHandler("context")
+    String context(JobContext job) {
+      return job.payloadAs(Pet.class).name();
+    }
+
+    @JobHandler(value = "none", cron = "${none.cron}", zone = "Europe/Berlin")
+    void none() {}
+
+    @JobHandler("generic")
+    String generic(Map<String, List<Pet>> pets) {
+      return pets.get("cats").getFirst().name();
+    }
+
+    @JobHandler("insert")
+    @Transactional
+    void insert(Pet pet) {
+      sql.sql("INSERT INTO pets VALUES (?)").param(pet.name()).update();
+      var _ = birthday(pet);
+    }
+
+    @JobHandler("flaky")
+    int flaky() throws IOException {
+      if (attempts.incrementAndGet() == 1) {
+        throw new IOException("the printer is off");
+      }
+      return attempts.get();
+    }
+  }
+
+  @BeforeAll
+  static void start() {
+    List<String> settings =
+        List.of(
+            "grapevine.test=true",
+            "grapevine.storage.url=jdbc:postgresql://production.invalid/shop",
+            "grapevine.network.listen=/ip4/192.0.2.1/tcp/4001",
+            "none.cron=0 3 29 2 *",
+            "database.url=" + TestApplications.freshH2Url());
+    context = APPLICATIONS.start(settings, WithDatabase.class, Handlers.class);
+    jobs = context.getBean(JobClient.class);
+  }
+
+  @AfterAll
+  static void stop() {
+    APPLICATIONS.close();
+  }
+
+  @Test
+  void handlerTakesPayloadContextBothOrNeither() throws Exception {
+    Pet leo = new Pet("Leo", 3);
+    JobId both = jobs.submit("both", leo);
+
+    assertThat(run("payload", leo).as(Pet.class)).isEqualTo(new Pet("Leo", 4));
+    assertThat(jobs.await(both, PATIENCE).as(String.class)).isEqualTo("Leo" + both);
+    assertThat(run("context", leo).as(String.class)).isEqualTo("Leo");
+    assertThat(run("none", null).bytes()).asString().isEqualTo("null");
+  }
+
+  @Test
+  void payloadHasItsGenericType() throws Exception {
+    Pet leo = new Pet("Leo", 3);
+
+    assertThat(run("generic", Map.of("cats", List.of(leo))).as(String.class)).isEqualTo("Leo");
+    assertThat(run("inherited", leo).as(String.class)).isEqualTo("Pet");
+  }
+
+  @Test
+  void transactionOfAHandlerIsRolledBackByAWorkException() throws Exception {
+    run("insert", new Pet("Leo", 3));
+
+    assertThatExceptionOfType(JobFailedException.class)
+        .isThrownBy(() -> run("insert", new Pet("Max", -1)))
+        .withMessageContaining("the age is negative");
+    assertThat(context.getBean(JdbcClient.class).sql("SELECT * FROM pets").query().singleColumn())
+        .containsExactly("Leo");
+  }
+
+  @Test
+  void cronPlaceholderIsResolved() {
+    Cron cron = context.getBean(Schedules.class).find("none").orElseThrow().cron();
+
+    assertThat(cron.expression()).isEqualTo("0 3 29 2 *");
+    assertThat(cron.zone()).isEqualTo(ZoneId.of("Europe/Berlin"));
+  }
+
+  @Test
+  void makeDueEndsADelayAndABackoff() throws Exception {
+    Duration hour = Duration.ofHours(1);
+    JobId id = jobs.job("flaky", null).delay(hour).backoff(hour, hour).submit();
+    assertThat(jobs.find(id).orElseThrow().status()).isEqualTo(JobStatus.SCHEDULED);
+
+    context.getBean(TestJobs.class).makeDue();
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () -> jobs.find(id).orElseThrow(),
+            job -> job.status() == JobStatus.SCHEDULED && job.attempts().size() == 1);
+    context.getBean(TestJobs.class).makeDue();
+
+    assertThat(jobs.await(id, PATIENCE).as(Integer.class)).isEqualTo(2);
+  }
+
+  @Test
+  void batchHasTheResultOrFailureOfEachItem() throws Exception {
+    JobId id = jobs.batch("payload", List.of(new Pet("Leo", 3), new Pet("Max", -1))).submit();
+
+    assertThatExceptionOfType(JobFailedException.class).isThrownBy(() -> jobs.await(id, PATIENCE));
+
+    List<BatchItemResult> items = jobs.items(id);
+    assertThat(items).extracting(BatchItemResult::index).containsExactly(0, 1);
+    assertThat(items.getFirst().as(Pet.class)).isEqualTo(new Pet("Leo", 4));
+    assertThatIllegalStateException()
+        .isThrownBy(() -> items.getLast().as(Pet.class))
+        .withMessageContaining("the age is negative");
+  }
+
+  static class TwoPayloads {
+    @JobHandler("a")
+    void handle(String one, String other) {}
+  }
+
+  static class Static {
+    @JobHandler("a")
+    static void handle() {}
+  }
+
+  static class CronWithPayload {
+    @JobHandler(value = "a", cron = "* * * * *")
+    void handle(String payload) {}
+  }
+
+  static class WrongCron {
+    @JobHandler(value = "a", cron = "nightly")
+    void handle() {}
+  }
+
+  static class Asynchronous {
+    @JobHandler("a")
+    CompletableFuture<String> handle() {
+      return new CompletableFuture<>();
+    }
+  }
+
+  static class Twice {
+    @JobHandler("a")
+    void handle() {}
+
+    @JobHandler("a")
+    void handleAgain() {}
+  }
+
+  static Stream<Arguments> mistakes() {
+    return Stream.of(
+        arguments(TwoPayloads.class, "one payload and a JobContext"),
+        arguments(Static.class, "private, static or final"),
+        arguments(CronWithPayload.class, "it gets no payload"),
+        arguments(WrongCron.class, "cron expression 'nightly'"),
+        arguments(Asynchronous.class, "not a future"),
+        arguments(Twice.class, "two handlers do the work type a"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("mistakes")
+  void wrongHandlerStopsTheStartAndIsNamed(Class<?> bean, String reason) {
+    assertThatThrownBy(() -> APPLICATIONS.start(List.of("grapevine.test=true"), bean))
+        .hasMessageContainingAll(bean.getName() + ".handle", reason);
+  }
+
+  private static JobResult run(String type, @Nullable Object payload) throws Exception {
+    return jobs.await(jobs.submit(type, payload), PATIENCE);
+  }
+
+  @Test
+  void handlersHaveTheClassLoaderOfTheirCode(@TempDir Path folder) throws Exception {
+    String source =
+        """
+        import io.grapevine.work.*;
+        public class Plugin implements WorkHandler {
+          public io.grapevine.job.WorkType type() { return new io.grapevine.job.WorkType("plugin"); }
+          public WorkResult run(JobContext job) { return WorkResult.json(hasOwnLoader()); }
+          @io.grapevine.client.JobHandler("method")
+          boolean hasOwnLoader() {
+            return Thread.currentThread().getContextClassLoader() == Plugin.class.getClassLoader();
+          }
+        }
+        """;
+    Class<?> plugin = DocumentedCode.compile("Plugin", source, folder);
+    JobClient client =
+        APPLICATIONS.start(List.of("grapevine.test=true"), plugin).getBean(JobClient.class);
+
+    for (String type : List.of("plugin", "method")) {
+      assertThat(client.await(client.submit(type, 1), PATIENCE).as(Boolean.class)).isTrue();
+    }
+  }
+}
