@@ -1,0 +1,187 @@
+package io.grapevine.starter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.annotation.JsonValue;
+import io.grapevine.coordination.PayloadError;
+import io.grapevine.work.runner.JsonSchema;
+import java.math.BigDecimal;
+import java.net.URI;
+import java.time.DayOfWeek;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.Month;
+import java.time.Year;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.annotation.JsonSerialize;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.ser.std.ToStringSerializer;
+
+class PayloadSchemasTest {
+  enum Plain {
+    CAT
+  }
+
+  enum Worded {
+    CAT;
+
+    @Override
+    public String toString() {
+      return "a cat";
+    }
+  }
+
+  enum Numbered {
+    CAT;
+
+    @JsonValue
+    int number() {
+      return 7;
+    }
+  }
+
+  record Pet(String name, int age, Plain kind, List<String> tags) {}
+
+  record Enums(Worded worded, Numbered numbered, DayOfWeek day, Month month) {}
+
+  record Times(Instant at, LocalDate day, ZonedDateTime zoned, Duration length, Year year) {}
+
+  record Values(byte[] bytes, UUID id, BigDecimal price, URI link, char letter, char[] letters) {}
+
+  record Numbers(double ratio, Float share, long count) {}
+
+  record Containers(Map<Plain, Pet> map, Optional<Pet> maybe, Set<Pet> set, Object any) {}
+
+  record Email(@JsonValue String text) {}
+
+  record Tree(String name, List<Tree> children, Tree parent) {}
+
+  record Grid(List<List<Integer>> rows, List<Plain> kinds) {}
+
+  record Box<T>(T content) {}
+
+  record Annotated(
+      @JsonProperty("pet_name") String name,
+      @JsonFormat(shape = JsonFormat.Shape.STRING) int age,
+      @JsonSerialize(using = ToStringSerializer.class) long id,
+      @JsonUnwrapped Pet pet) {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+  @JsonSubTypes(@JsonSubTypes.Type(Dog.class))
+  sealed interface Animal {}
+
+  record Dog(String name) implements Animal {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, include = JsonTypeInfo.As.WRAPPER_ARRAY)
+  @JsonSubTypes(@JsonSubTypes.Type(Truck.class))
+  static class Car {
+    public int wheels = 4;
+  }
+
+  static class Truck extends Car {
+    public int load = 7;
+  }
+
+  record Owner(Animal animal, List<Animal> animals, Car car, Email email, Box<Pet> box) {}
+
+  /** The field has another type than the property. */
+  static class Visit {
+    private long day;
+    private String note = "";
+
+    public LocalDate getDay() {
+      return LocalDate.ofEpochDay(day);
+    }
+
+    public void setDay(LocalDate day) {
+      this.day = day.toEpochDay();
+    }
+
+    public String getNote() {
+      return note;
+    }
+
+    public void setNote(String note) {
+      this.note = note;
+    }
+  }
+
+  static Stream<Object> payloads() {
+    Pet leo = new Pet("Leo", 3, Plain.CAT, Arrays.asList("old", null));
+    Dog rex = new Dog("Rex");
+    return Stream.of(
+        "text",
+        7,
+        Plain.CAT,
+        leo,
+        new Pet(null, 0, null, null),
+        new Enums(Worded.CAT, Numbered.CAT, DayOfWeek.MONDAY, Month.MAY),
+        new Enums(null, null, null, null),
+        new Times(
+            Instant.EPOCH,
+            LocalDate.EPOCH,
+            Instant.EPOCH.atZone(ZoneId.of("Europe/Berlin")),
+            Duration.ofDays(1),
+            Year.of(2000)),
+        new Values(
+            new byte[] {1},
+            new UUID(1, 2),
+            BigDecimal.TEN,
+            URI.create("a:b"),
+            'a',
+            new char[] {'a'}),
+        new Numbers(0.5, 1f, Long.MAX_VALUE),
+        new Numbers(Double.NaN, Float.POSITIVE_INFINITY, 0),
+        new Containers(Map.of(Plain.CAT, leo), Optional.of(leo), Set.of(leo), 1),
+        new Containers(Map.of(), Optional.empty(), Set.of(), null),
+        new Email("ada@example.org"),
+        new Tree("root", List.of(new Tree("leaf", List.of(), null)), null),
+        new Box<>(leo),
+        new Annotated("Leo", 3, 4, leo),
+        rex,
+        new Truck(),
+        new Owner(rex, List.of(rex), new Truck(), new Email("a"), new Box<>(leo)),
+        new Owner(null, Arrays.asList(rex, null), new Car(), null, null),
+        new Grid(List.of(Arrays.asList(1, null)), Arrays.asList(Plain.CAT, null)),
+        new Visit(),
+        arguments((Object) new Pet[] {leo, null}));
+  }
+
+  @ParameterizedTest
+  @MethodSource("payloads")
+  void schemaAcceptsWhatJacksonWrites(Object payload) {
+    String json = JsonMapper.shared().writeValueAsString(payload);
+
+    assertThat(errors(payload.getClass(), json))
+        .as("%s for %s", PayloadSchemas.of(payload.getClass()), json)
+        .isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"7", "[]", "{\"age\":\"old\"}", "{\"kind\":\"DOG\"}", "{\"tags\":[{}]}"})
+  void schemaRefusesAPlainlyWrongPayload(String json) {
+    assertThat(errors(Pet.class, json)).isNotEmpty();
+  }
+
+  private static List<PayloadError> errors(Class<?> type, String json) {
+    return JsonSchema.compile(PayloadSchemas.of(type)).check(JsonMapper.shared().readTree(json));
+  }
+}
