@@ -26,6 +26,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
+import org.springframework.jdbc.core.JdbcOperations;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -83,6 +84,7 @@ class EmbeddedConfiguration {
   @Bean
   @Nullable TransactionalOutbox grapevineOutbox(
       ObjectProvider<DataSource> dataSources,
+      ObjectProvider<JdbcOperations> templates,
       EmbeddedDefaults defaults,
       OutboxProperties properties,
       Store store,
@@ -91,6 +93,9 @@ class EmbeddedConfiguration {
     if (dataSource == null) {
       return null;
     }
+    // Spring Boot runs the application's migrations before it makes a JdbcTemplate, even with lazy
+    // initialization. They must come first, since Flyway refuses a schema that has a foreign table.
+    templates.forEach(_ -> {});
     String storeId = store.network().storeId();
     var table = new OutboxTable(dataSource, defaults.isStoreInApplicationDatabase(), storeId);
     return new TransactionalOutbox(dataSource, table, properties, peer.coordination());

@@ -1,0 +1,89 @@
+package io.grapevine.starter;
+
+import static io.grapevine.starter.TestApplications.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import io.grapevine.client.JobClient;
+import io.grapevine.client.JobRejectedException;
+import io.grapevine.job.JobId;
+import io.grapevine.starter.TestApplications.WithDatabase;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+@Tag("slow")
+class H2OutboxTest extends OutboxContract {
+  @Override
+  String freshUrl() {
+    return TestApplications.freshH2Url();
+  }
+
+  @Override
+  boolean isStoreInDatabase() {
+    return false;
+  }
+
+  @Test
+  void missingTableRefusesOnlyJobsInTransactions() throws Exception {
+    var other = start("grapevine.outbox.initialize-schema=never");
+    JobClient client = other.getBean(JobClient.class);
+    var transaction = new TransactionTemplate(other.getBean(PlatformTransactionManager.class));
+
+    assertThatIllegalStateException()
+        .isThrownBy(() -> transaction.execute(_ -> client.submit("echo", 1)))
+        .withMessageContainingAll("initialize-schema=always", "CREATE TABLE grapevine_outbox");
+    assertThat(client.await(client.submit("echo", 1), PATIENCE).as(Integer.class)).isEqualTo(1);
+  }
+
+  @Test
+  void jobWaitsInTheOutboxWhileTheQueueIsFull() throws Exception {
+    var other = start("grapevine.jobs.active-max=4", "grapevine.jobs.queue-max=0");
+    JobClient client = other.getBean(JobClient.class);
+    var transaction = new TransactionTemplate(other.getBean(PlatformTransactionManager.class));
+    List<JobId> blockers = new ArrayList<>();
+    assertThatExceptionOfType(JobRejectedException.class)
+        .isThrownBy(
+            () -> IntStream.range(0, 5).forEach(n -> blockers.add(client.submit("unserved", n))));
+
+    JobId id = transaction.execute(_ -> client.submit("echo", 7));
+
+    assertThat(client.find(id)).isEmpty();
+    blockers.forEach(client::cancel);
+    assertThat(client.await(id, PATIENCE).as(Integer.class)).isEqualTo(7);
+  }
+
+  static class LazyMigration {
+    @Bean
+    @Lazy
+    JdbcTemplate migrated(DataSource dataSource) {
+      JdbcTemplate template = new JdbcTemplate(dataSource);
+      assertThat(template.queryForList("SHOW TABLES")).isEmpty();
+      return template;
+    }
+  }
+
+  @Test
+  void tableIsCreatedAfterTheLazyMigrationsOfTheApplication() {
+    List<String> settings = List.of("grapevine.test=true", "database.url=" + freshUrl());
+    var other = applications.start(settings, WithDatabase.class, LazyMigration.class);
+
+    assertThat(other.getBean(JdbcTemplate.class).queryForList("SHOW TABLES")).hasSize(1);
+  }
+
+  private ConfigurableApplicationContext start(String... settings) {
+    List<String> all = new ArrayList<>(List.of(settings));
+    all.addAll(List.of("grapevine.test=true", "database.url=" + freshUrl()));
+    return applications.start(all, WithDatabase.class);
+  }
+}
