@@ -1,0 +1,38 @@
+package io.grapevine.starter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.client.JobClient;
+import io.grapevine.job.JobId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.util.FileSystemUtils;
+
+@Tag("slow")
+class EmbeddedDefaultsTest {
+  @Test
+  void applicationsWithoutSettingsStayOnLoopbackAndHaveADirectoryEach() throws IOException {
+    Path data = Path.of("grapevine-data");
+    try (var applications = new TestApplications()) {
+      var first = applications.start(List.of());
+      var second = applications.start(List.of());
+      NetworkProperties network = first.getBean(NetworkProperties.class);
+      Peer peer = first.getBean(Peer.class);
+
+      assertThat(network.mdns()).isFalse();
+      assertThat(network.portMapping()).isFalse();
+      assertThat(peer.addresses()).singleElement().asString().startsWith("/ip4/127.0.0.1/");
+      assertThat(second.getBean(Peer.class).peerId()).isNotEqualTo(peer.peerId());
+      assertThat(data.resolve("2/grapevine.db")).exists();
+
+      JobId id = first.getBean(JobClient.class).submit("unserved", 1);
+      first.close();
+      assertThat(applications.start(List.of()).getBean(JobClient.class).find(id)).isPresent();
+    } finally {
+      FileSystemUtils.deleteRecursively(data);
+    }
+  }
+}
