@@ -10,11 +10,12 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.message.DeclineReason;
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -114,11 +115,16 @@ class AttemptRecoveryTest {
 
   @Test
   void clockThatWasSetBackAddsNoTime() {
-    JobFixture fixture = JobFixture.of(3, Delivery.AT_LEAST_ONCE).restarted(Duration.ofDays(-1));
-    Instant restartedAt = fixture.now;
-    fixture.whenDue();
-    assertThat(fixture.attempts.isOver()).isTrue();
-    assertThat(Duration.between(restartedAt, fixture.now)).isEqualTo(fixture.spec.timeout());
+    SchedulerFixture fixture = new SchedulerFixture();
+    JobSpec spec = JobSamples.spec(1, 3, Delivery.AT_LEAST_ONCE);
+    JobEvent tomorrow =
+        new JobEvent.Submitted(
+            spec.id(), START.plus(Duration.ofDays(1)), spec, SchedulerFixture.SELF);
+    fixture.handle(new SchedulerEvent.Recovered(List.of(tomorrow)));
+    fixture.run(spec.timeout().minusMillis(1));
+    assertThat(fixture.outcome(1)).isEmpty();
+    fixture.run(Duration.ofMillis(1));
+    assertThat(fixture.outcome(1)).isPresent();
   }
 
   // The worker is gone, or has forgotten the job
