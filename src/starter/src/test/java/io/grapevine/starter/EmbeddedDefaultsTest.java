@@ -1,10 +1,12 @@
 package io.grapevine.starter;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.job.JobId;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -16,6 +18,7 @@ class EmbeddedDefaultsTest {
   @Test
   void applicationsWithoutSettingsStayOnLoopbackAndHaveADirectoryEach() throws IOException {
     Path data = Path.of("grapevine-data");
+    assumeTrue(Files.notExists(data), "The test must not delete the data of a real application.");
     try (var applications = new TestApplications()) {
       var first = applications.start(List.of());
       var second = applications.start(List.of());
