@@ -1,7 +1,6 @@
 package io.grapevine.scheduler;
 
 import static io.grapevine.limits.Comparables.min;
-import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;

@@ -2,15 +2,14 @@ package io.grapevine.storage.jobs;
 
 import io.grapevine.coordination.JobJournal.Ownership;
 import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.ScheduledJobs;
 import io.grapevine.coordination.ScheduledJobs.Hold;
+import io.grapevine.coordination.ScheduledJobs;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.Comparables;
-import io.grapevine.run.folder.Conflict.Reason;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
