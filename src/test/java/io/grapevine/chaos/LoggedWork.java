@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.WorkType;
 import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.io.FileOutputStream;
@@ -76,7 +75,7 @@ final class LoggedWork implements WorkHandler {
   }
 
   @Override
-  public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+  public WorkResult run(JobContext job) throws InterruptedException {
     Order order = job.payloadAs(Order.class);
     write("start " + job.attempt() + " " + Instant.now());
     Path hold = Path.of(System.getProperty(DIRECTORY)).resolveSibling(HOLD);

@@ -115,7 +115,7 @@ public interface JobContext {
    * @param time in a batch a minute at most; the handler may have to wait again
    * @throws WorkException for the handler to pass on
    */
-  default void pause(Duration time) throws WorkException, InterruptedException {
+  default void pause(Duration time) throws InterruptedException {
     Thread.sleep(time);
   }
 
@@ -145,7 +145,7 @@ public interface JobContext {
    *
    * @throws WorkException (permanent) if it is not JSON
    */
-  default JsonNode payloadTree() throws WorkException {
+  default JsonNode payloadTree() {
     try {
       return JsonMapper.shared().readTree(payload().bytes().stream());
     } catch (JacksonException notJson) {
@@ -158,7 +158,7 @@ public interface JobContext {
    *
    * @throws WorkException (permanent) if it does not fit
    */
-  default <T> T payloadAs(Class<T> form) throws WorkException {
+  default <T> T payloadAs(Class<T> form) {
     try {
       return JsonMapper.shared().readValue(payload().bytes().stream(), form);
     } catch (JacksonException unfit) {

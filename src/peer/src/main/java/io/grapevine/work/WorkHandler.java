@@ -64,5 +64,5 @@ public interface WorkHandler {
    * @throws WorkException if the work cannot be done; it says whether another worker might succeed
    * @throws InterruptedException if the run was interrupted; do not catch it
    */
-  WorkResult run(JobContext job) throws WorkException, InterruptedException;
+  WorkResult run(JobContext job) throws InterruptedException;
 }

@@ -61,7 +61,7 @@ class GrowingBatchTest {
     }
 
     @Override
-    public WorkResult run(JobContext job) throws WorkException {
+    public WorkResult run(JobContext job) {
       int number = job.payloadAs(Integer.class);
       if (number == 13) {
         throw WorkException.permanent("bad luck");

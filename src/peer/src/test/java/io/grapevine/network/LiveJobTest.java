@@ -264,7 +264,7 @@ class LiveJobTest {
     }
 
     @Override
-    public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+    public WorkResult run(JobContext job) throws InterruptedException {
       try {
         return script.run(job);
       } catch (InterruptedException | RuntimeException asItIs) {

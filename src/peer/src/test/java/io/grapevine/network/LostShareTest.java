@@ -20,7 +20,6 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.echo.EchoHandler;
@@ -122,13 +121,13 @@ class LostShareTest {
     }
   }
 
-  private WorkResult count(JobContext item) throws WorkException {
+  private WorkResult count(JobContext item) {
     runs.merge(item.payloadTree().asInt(), 1, Integer::sum);
     return new WorkResult(item.payload());
   }
 
   /** The third item of a share hangs, and so does every later one. */
-  private WorkResult countOrHang(JobContext item) throws WorkException, InterruptedException {
+  private WorkResult countOrHang(JobContext item) throws InterruptedException {
     JobId share = item.share().orElseThrow();
     if (stuck == null && begun.merge(share, 1, Integer::sum) == 3) {
       stuck = share;

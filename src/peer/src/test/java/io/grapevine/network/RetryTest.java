@@ -122,7 +122,7 @@ class RetryTest {
     }
 
     @Override
-    public WorkResult run(JobContext job) throws WorkException {
+    public WorkResult run(JobContext job) {
       calls.add(System.nanoTime());
       if (calls.size() == 1) {
         throw WorkException.retryable("503, come back later").after(RETRY_AFTER);

@@ -3,7 +3,6 @@ package io.grapevine.network;
 import io.grapevine.job.WorkType;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.LongRunningHandler;
-import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.echo.EchoHandler;
@@ -13,14 +12,14 @@ record ScriptedEcho(EchoHandler echo, Work work) implements WorkHandler {
   /** The same for jobs that may run for hours. */
   record LongRunning(WorkType type, int concurrency, Work work) implements LongRunningHandler {
     @Override
-    public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+    public WorkResult run(JobContext job) throws InterruptedException {
       return work.run(job);
     }
   }
 
   /** Runs one job or item. */
   interface Work {
-    WorkResult run(JobContext job) throws WorkException, InterruptedException;
+    WorkResult run(JobContext job) throws InterruptedException;
   }
 
   @Override
@@ -49,7 +48,7 @@ record ScriptedEcho(EchoHandler echo, Work work) implements WorkHandler {
   }
 
   @Override
-  public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+  public WorkResult run(JobContext job) throws InterruptedException {
     return work.run(job);
   }
 }

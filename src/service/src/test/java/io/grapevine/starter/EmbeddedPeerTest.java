@@ -92,7 +92,7 @@ class EmbeddedPeerTest {
     }
 
     @Override
-    public WorkResult run(JobContext job) throws WorkException {
+    public WorkResult run(JobContext job) {
       String name = job.payloadAs(Name.class).first();
       if (name.isEmpty()) {
         throw WorkException.badInput("the name is empty");

@@ -37,7 +37,7 @@ class QuoteHandler implements WorkHandler {
   }
 
   @Override
-  public WorkResult run(JobContext job) throws WorkException {
+  public WorkResult run(JobContext job) {
     Order order = job.payloadAs(Order.class);
     long cents =
         prices

@@ -229,7 +229,7 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
   }
 
   @Override
-  public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+  public WorkResult run(JobContext job) throws InterruptedException {
     ModelRequest request = ModelRequest.of(job.payloadTree());
     if (request.call().kind() == ModelCall.Kind.LOOKUP) {
       return new ServerCall(find(request), request, job, answerSizeMax).answer();
@@ -243,13 +243,13 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
   }
 
   /** Chooses a server for one request after the other, so that each sees those before it. */
-  private synchronized Candidate begin(ModelRequest request) throws WorkException {
+  private synchronized Candidate begin(ModelRequest request) {
     Candidate server = find(request);
     server.server().began();
     return server;
   }
 
-  private Candidate find(ModelRequest request) throws WorkException {
+  private Candidate find(ModelRequest request) {
     return candidates(request.model(), request.conversation())
         .min(Candidate.BEST_FIRST)
         .orElseThrow(() -> WorkException.deferred("no server here has " + request.model()));

@@ -35,7 +35,7 @@ record ModelRequest(String url, ObjectNode body, String model, String conversati
    * @throws WorkException (permanent) if it names no model, or an image or a tool at another
    *     address: the model server would call it, even in a private network
    */
-  static ModelRequest of(JsonNode payload) throws WorkException {
+  static ModelRequest of(JsonNode payload) {
     ObjectNode body = (ObjectNode) payload.path("body");
     // Some clients send /api/show an empty "model" and a "name".
     String model =
@@ -81,7 +81,7 @@ record ModelRequest(String url, ObjectNode body, String model, String conversati
    *
    * @throws WorkException (permanent) if the file of a form is not in Base64
    */
-  HttpEntity bodyFor(Candidate server) throws WorkException {
+  HttpEntity bodyFor(Candidate server) {
     // Ollama reads names in any case, and the last one counts.
     ObjectNode sent = body.objectNode().setAll(body).remove(List.of("model"));
     sent.put("model", server.model().name());
@@ -101,7 +101,7 @@ record ModelRequest(String url, ObjectNode body, String model, String conversati
         JsonMapper.shared().writeValueAsBytes(sent), ContentType.create(Content.JSON));
   }
 
-  private static HttpEntity form(ObjectNode fields) throws WorkException {
+  private static HttpEntity form(ObjectNode fields) {
     MultipartEntityBuilder form = MultipartEntityBuilder.create();
     JsonNode file = fields.path("file");
     for (Map.Entry<String, JsonNode> field : fields.properties()) {

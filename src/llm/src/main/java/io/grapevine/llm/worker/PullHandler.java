@@ -86,7 +86,7 @@ public record PullHandler(
   }
 
   @Override
-  public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+  public WorkResult run(JobContext job) throws InterruptedException {
     ServerClient ollama =
         models.ollama().filter(_ -> isAllowed).orElseThrow(() -> WorkException.retryable(REFUSAL));
     JsonNode request =

@@ -80,7 +80,7 @@ final class ServerCall {
         request.call().isOllama() && !server.state().isOllama() ? new OllamaAnswer(request) : null;
   }
 
-  WorkResult answer() throws WorkException, InterruptedException {
+  WorkResult answer() throws InterruptedException {
     Optional<ObjectNode> known = Optional.ofNullable(translation).flatMap(OllamaAnswer::known);
     if (known.isPresent()) {
       return WorkResult.json(known.get());
@@ -191,7 +191,7 @@ final class ServerCall {
     output.write(JSON_LINES.matcher(mediaType).lookingAt() ? separators.escapeNext(piece) : piece);
   }
 
-  private WorkResult result(EndpointResponse response) throws WorkException {
+  private WorkResult result(EndpointResponse response) {
     if (!response.isSuccess()) {
       if (response.isRetryable() && !response.isLimit()) {
         server.server().watch().failed();

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.grapevine.work.WorkException;
 import io.grapevine.work.http.HttpUrl;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -100,7 +99,7 @@ public final class FakeServer implements AutoCloseable {
     return this;
   }
 
-  public HttpUrl url() throws WorkException {
+  public HttpUrl url() {
     return HttpUrl.parse("http://127.0.0.1:" + server.getAddress().getPort());
   }
 

@@ -64,7 +64,7 @@ class InferenceHandlerTest {
   }
 
   /** A handler that looks at its servers in the thread that asks. */
-  private InferenceHandler handler(FakeServer... servers) throws WorkException {
+  private InferenceHandler handler(FakeServer... servers) {
     List<HttpUrl> urls = new ArrayList<>();
     for (FakeServer each : servers) {
       urls.add(each.url());
@@ -96,7 +96,7 @@ class InferenceHandlerTest {
     return new Requirements(List.of(new Requirement("model", Comparison.EQUALS, model)), List.of());
   }
 
-  private Failure failure(JobContext job) throws WorkException {
+  private Failure failure(JobContext job) {
     InferenceHandler handler = handler(server);
     return catchThrowableOfType(WorkException.class, () -> handler.run(job)).failure();
   }

@@ -150,7 +150,7 @@ class OllamaAnswerTest {
   }
 
   @Test
-  void emptyRequestLoadsTheModel() throws WorkException {
+  void emptyRequestLoadsTheModel() {
     OllamaAnswer load = new OllamaAnswer(OllamaRequestTest.request("/api/chat", "{'model':'m'}"));
     assertThat(load.known().orElseThrow().path("done_reason").asString()).isEqualTo("load");
     assertThat(chat.known()).isEmpty();

@@ -2,7 +2,6 @@ package io.grapevine.llm.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.work.WorkException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,18 +14,18 @@ public class OllamaRequestTest {
     return JsonMapper.shared().readTree(text.replace('\'', '"'));
   }
 
-  public static ModelRequest request(String url, String body) throws WorkException {
+  public static ModelRequest request(String url, String body) {
     return ModelRequest.of(json("{'url':'%s','body':%s}".formatted(url, body)));
   }
 
-  private static JsonNode translated(String url, String body, String target) throws WorkException {
+  private static JsonNode translated(String url, String body, String target) {
     ModelRequest translated = OllamaRequest.toOpenAi(request(url, body));
     assertThat(translated.url()).isEqualTo(target);
     return translated.body();
   }
 
   @Test
-  void chatKeepsItsMessagesAndOptions() throws WorkException {
+  void chatKeepsItsMessagesAndOptions() {
     assertThat(
             translated(
                 "/api/chat",
@@ -47,7 +46,7 @@ public class OllamaRequestTest {
   }
 
   @Test
-  void streamIsTheDefaultAndAsksForCounts() throws WorkException {
+  void streamIsTheDefaultAndAsksForCounts() {
     assertThat(
             translated(
                 "/api/chat",
@@ -57,7 +56,7 @@ public class OllamaRequestTest {
   }
 
   @Test
-  void toolCallsAndTheirResultsAreLinked() throws WorkException {
+  void toolCallsAndTheirResultsAreLinked() {
     JsonNode messages =
         translated(
                 "/api/chat",
@@ -84,7 +83,7 @@ public class OllamaRequestTest {
 
   @ParameterizedTest
   @CsvSource({"iVBORw0K,png", "/9j/4AAQ,jpeg", "R0lGODlh,gif", "UklGRg,webp"})
-  void imageHasTheMediaTypeOfItsFirstBytes(String data, String type) throws WorkException {
+  void imageHasTheMediaTypeOfItsFirstBytes(String data, String type) {
     assertThat(
             translated(
                     "/api/generate",
@@ -101,7 +100,7 @@ public class OllamaRequestTest {
   }
 
   @Test
-  void formatIsASchema() throws WorkException {
+  void formatIsASchema() {
     String body = "{'model':'m','prompt':'x','format':%s}";
     String schema = "/response_format/json_schema/schema";
     String chat = "/v1/chat/completions";
@@ -114,7 +113,7 @@ public class OllamaRequestTest {
   }
 
   @Test
-  void rawPromptIsACompletion() throws WorkException {
+  void rawPromptIsACompletion() {
     assertThat(
             translated(
                 "/api/generate",
@@ -124,7 +123,7 @@ public class OllamaRequestTest {
   }
 
   @Test
-  void embeddingsHaveAnInput() throws WorkException {
+  void embeddingsHaveAnInput() {
     assertThat(translated("/api/embed", "{'model':'m','input':['a','b']}", "/v1/embeddings"))
         .isEqualTo(json("{'input':['a','b']}"));
     assertThat(translated("/api/embeddings", "{'model':'m','prompt':'a'}", "/v1/embeddings"))

@@ -105,7 +105,7 @@ public final class EchoHandler implements WorkHandler {
   }
 
   @Override
-  public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+  public WorkResult run(JobContext job) throws InterruptedException {
     // Other members are skipped, since a payload may be large.
     Map<String, String> options = JsonText.members(job.payload().bytes(), OPTIONS);
     pause(job, options.get("delay"));
@@ -140,7 +140,7 @@ public final class EchoHandler implements WorkHandler {
     }
   }
 
-  private static void fail(String failure) throws WorkException, InterruptedException {
+  private static void fail(String failure) throws InterruptedException {
     switch (failure) {
       case "permanent" -> throw WorkException.permanent("the payload asks for a final failure");
       case "crash" -> throw new IllegalStateException("the payload asks for a crash");

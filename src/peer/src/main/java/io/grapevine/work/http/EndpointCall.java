@@ -54,7 +54,7 @@ final class EndpointCall {
    *
    * @throws IOException if the endpoint cannot be reached any more
    */
-  EndpointResponse await() throws IOException, WorkException, InterruptedException {
+  EndpointResponse await() throws IOException, InterruptedException {
     try {
       EndpointResponse response = send("POST", endpoint.url(), job.timeLeft());
       HttpUrl url = endpoint.url();
@@ -100,7 +100,7 @@ final class EndpointCall {
   }
 
   /** A {@code Location} at another host is refused: that host would see the job and the headers. */
-  private HttpUrl next(HttpUrl url, EndpointResponse response) throws WorkException {
+  private HttpUrl next(HttpUrl url, EndpointResponse response) {
     if (response.location().isEmpty()) {
       return url;
     }

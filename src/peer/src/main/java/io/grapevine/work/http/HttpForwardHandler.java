@@ -61,7 +61,7 @@ public final class HttpForwardHandler implements ReadinessReporter {
   }
 
   @Override
-  public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+  public WorkResult run(JobContext job) throws InterruptedException {
     EndpointCall call = new EndpointCall(endpoint, client, job);
     EndpointResponse response;
     try {

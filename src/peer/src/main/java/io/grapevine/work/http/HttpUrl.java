@@ -56,7 +56,7 @@ public record HttpUrl(URI uri) {
    *
    * @throws WorkException (permanent) if it is not such a URL
    */
-  public static HttpUrl parse(String text) throws WorkException {
+  public static HttpUrl parse(String text) {
     String trimmed = text.strip();
     Matcher form = FORM.matcher(trimmed);
     if (trimmed.length() > LENGTH_MAX || !form.matches()) {
@@ -134,7 +134,7 @@ public record HttpUrl(URI uri) {
    *
    * @throws WorkException (permanent) if it leads to something that is not such a URL
    */
-  public HttpUrl resolve(String location) throws WorkException {
+  public HttpUrl resolve(String location) {
     String reference = location.strip().replaceAll("[\t\r\n]", "").split("#", 2)[0];
     String scheme = uri.getScheme();
     Matcher absolute = ABSOLUTE.matcher(reference);

@@ -40,7 +40,7 @@ public final class TargetAddresses {
    * @throws WorkException if there is none; another worker may have one
    */
   public List<InetAddress> of(String host, int port, Object target, long deadline)
-      throws WorkException, InterruptedException {
+      throws InterruptedException {
     List<InetAddress> allowed = new ArrayList<>();
     String reason = "no address";
     for (InetAddress address : resolve(host, target, deadline)) {
@@ -85,7 +85,7 @@ public final class TargetAddresses {
    * A look-up cannot be interrupted, so it has a thread of its own, which may outlive the fetch.
    */
   private List<InetAddress> resolve(String host, Object target, long deadline)
-      throws WorkException, InterruptedException {
+      throws InterruptedException {
     FutureTask<List<InetAddress>> lookup = new FutureTask<>(() -> resolver.resolve(host));
     Thread.ofVirtual().name("grapevine-look-up").start(lookup);
     try {

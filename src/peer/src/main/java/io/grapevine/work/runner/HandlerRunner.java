@@ -307,8 +307,7 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
     return guarded(run, share::work);
   }
 
-  private WorkResult result(RunContext job, WorkHandler handler)
-      throws WorkException, InterruptedException {
+  private WorkResult result(RunContext job, WorkHandler handler) throws InterruptedException {
     Thread thread = Thread.currentThread();
     ClassLoader usual = thread.getContextClassLoader();
     try (job) {

@@ -140,7 +140,7 @@ final class RunContext implements JobContext, AutoCloseable {
   }
 
   @Override
-  public void pause(Duration time) throws WorkException, InterruptedException {
+  public void pause(Duration time) throws InterruptedException {
     if (item != null) {
       pause = time;
       throw WorkException.retryable("This item has to wait.").after(time);
@@ -174,18 +174,18 @@ final class RunContext implements JobContext, AutoCloseable {
 
   /** The tree of a large payload counts as memory until the run ends. */
   @Override
-  public JsonNode payloadTree() throws WorkException {
+  public JsonNode payloadTree() {
     reserveForTree();
     return JobContext.super.payloadTree();
   }
 
   @Override
-  public <T> T payloadAs(Class<T> form) throws WorkException {
+  public <T> T payloadAs(Class<T> form) {
     reserveForTree();
     return JobContext.super.payloadAs(form);
   }
 
-  private void reserveForTree() throws WorkException {
+  private void reserveForTree() {
     Bytes text = payload().bytes();
     if (text.isLarge() && memory.isEmpty()) {
       try {
@@ -202,7 +202,7 @@ final class RunContext implements JobContext, AutoCloseable {
    *
    * @throws WorkException if the heap is too small, which is no fault of the job
    */
-  <T> T withMemory(Supplier<T> step) throws WorkException {
+  <T> T withMemory(Supplier<T> step) {
     while (true) {
       try {
         return step.get();

@@ -99,7 +99,7 @@ final class ShareRunner {
    * @throws WorkException if the payload is no share
    * @throws InterruptedException if the run is stopped meanwhile
    */
-  WorkResult work() throws WorkException, InterruptedException, IOException {
+  WorkResult work() throws InterruptedException, IOException {
     List<BatchItem> items = items();
     try {
       BatchItem item = first(items);
@@ -223,7 +223,7 @@ final class ShareRunner {
     return config.spool().of(run.assignment().attempt().job());
   }
 
-  private List<BatchItem> items() throws WorkException {
+  private List<BatchItem> items() {
     try {
       return ShareFormat.decode(run.payload());
     } catch (IllegalArgumentException malformed) {

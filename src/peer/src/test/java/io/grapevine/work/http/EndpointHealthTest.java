@@ -2,7 +2,6 @@ package io.grapevine.work.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.work.WorkException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketException;
@@ -23,7 +22,7 @@ class EndpointHealthTest {
   private EndpointHealth health;
 
   @BeforeEach
-  void knowNothing() throws WorkException {
+  void knowNothing() {
     health =
         new EndpointHealth(
             HttpForwardHandlerTest.endpoint("http://h:9000/", Map.of()),

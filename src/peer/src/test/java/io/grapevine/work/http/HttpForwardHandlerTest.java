@@ -68,11 +68,11 @@ class HttpForwardHandlerTest {
     return URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/work?x=1");
   }
 
-  private HttpForwardHandler handler(String url) throws WorkException {
+  private HttpForwardHandler handler(String url) {
     return new HttpForwardHandler(endpoint(url, Map.of("X-Api-Key", "secret")), client);
   }
 
-  static HttpEndpoint endpoint(String url, Map<String, String> headers) throws WorkException {
+  static HttpEndpoint endpoint(String url, Map<String, String> headers) {
     return new HttpEndpoint(TYPE, HttpUrl.parse(url), headers, "Shortens.", "true", "1", 2);
   }
 
@@ -267,7 +267,7 @@ class HttpForwardHandlerTest {
   }
 
   @Test
-  void textFormHidesTheHeaders() throws WorkException {
+  void textFormHidesTheHeaders() {
     assertThat(endpoint("http://h/?key=secret", Map.of("X", "secret")).toString())
         .doesNotContain("secret");
   }

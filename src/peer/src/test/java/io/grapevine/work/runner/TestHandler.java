@@ -3,7 +3,6 @@ package io.grapevine.work.runner;
 import io.grapevine.job.WorkType;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.LongRunningHandler;
-import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 
@@ -14,7 +13,7 @@ record TestHandler(WorkType type, String payloadSchema, String example, int conc
 
   /** What the handler does. */
   interface Work {
-    WorkResult run(JobContext job) throws WorkException, InterruptedException;
+    WorkResult run(JobContext job) throws InterruptedException;
   }
 
   /** A long-running handler that handles signals, as that of commands. */
@@ -30,7 +29,7 @@ record TestHandler(WorkType type, String payloadSchema, String example, int conc
     }
 
     @Override
-    public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+    public WorkResult run(JobContext job) throws InterruptedException {
       return work.run(job);
     }
   }
@@ -49,7 +48,7 @@ record TestHandler(WorkType type, String payloadSchema, String example, int conc
   }
 
   @Override
-  public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+  public WorkResult run(JobContext job) throws InterruptedException {
     return work.run(job);
   }
 }

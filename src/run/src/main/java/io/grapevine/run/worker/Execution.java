@@ -111,7 +111,7 @@ final class Execution {
       RunPeer peer,
       ProjectTrees trees,
       Object pin)
-      throws IOException, InterruptedException, WorkException {
+      throws IOException, InterruptedException {
     BlockStore store = peer.files().store().chargedTo(job.requester().toString());
     IoAction fetch = () -> trees.fetchAgain(job, payload.own(), pin);
     Workspace space =
@@ -176,7 +176,7 @@ final class Execution {
 
   /** Afterwards no process of the command is left, and the files have its output. */
   private End awaitEnd(JobContext job, RunPayload payload, RunConsole console, Runnable checkpoint)
-      throws IOException, InterruptedException, WorkException {
+      throws IOException, InterruptedException {
     OptionalInt clean = slot.awaitCleanEnd(job, console);
     if (clean.isPresent()) {
       End end = new End(clean.getAsInt(), sinceStart());
@@ -260,7 +260,7 @@ final class Execution {
    * supervisor that is killed reports nothing.
    */
   private int await(JobContext job, RunPayload payload, RunConsole console, Runnable checkpoint)
-      throws IOException, InterruptedException, WorkException {
+      throws IOException, InterruptedException {
     long begun = System.nanoTime();
     long checked = slot.attempt().startNanos();
     long saved = begun;
@@ -384,8 +384,7 @@ final class Execution {
   }
 
   /** Ends the command, and leaves the job to another machine, if it may not stay here. */
-  private void requireWelcome(JobContext job, Runnable checkpoint)
-      throws WorkException, InterruptedException {
+  private void requireWelcome(JobContext job, Runnable checkpoint) throws InterruptedException {
     boolean isPaused = job.isEvicted();
     Duration grace = isPaused ? PAUSE_GRACE : eviction;
     if (grace != null || !machine.lending().allows(job)) {

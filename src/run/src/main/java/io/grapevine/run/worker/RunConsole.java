@@ -57,7 +57,7 @@ final class RunConsole implements AutoCloseable {
   }
 
   /** Continues with a command that an earlier process of the peer has started. */
-  void resume(Supervisor supervisor) throws IOException, WorkException {
+  void resume(Supervisor supervisor) throws IOException {
     output.open();
     if (payload.stdin()) {
       if (!input.resume(supervisor.stdin())) {

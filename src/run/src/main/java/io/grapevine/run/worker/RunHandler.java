@@ -345,7 +345,7 @@ public final class RunHandler
   }
 
   @Override
-  public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+  public WorkResult run(JobContext job) throws InterruptedException {
     JsonNode json = job.payloadTree();
     Optional<Cleanup> cleanup = Cleanup.of(json);
     if (cleanup.isEmpty()) {
@@ -364,8 +364,7 @@ public final class RunHandler
     return machine.folders().removeAll();
   }
 
-  private WorkResult runCommand(JobContext job, RunPayload payload)
-      throws WorkException, InterruptedException {
+  private WorkResult runCommand(JobContext job, RunPayload payload) throws InterruptedException {
     AttemptId attempt = job.attempt();
     String name = WorkFolders.nameOf(job) + "-" + attempt.job() + "-" + attempt.number();
     RunPeer own = peer.join();
@@ -448,7 +447,7 @@ public final class RunHandler
     }
   }
 
-  private static RunPayload read(JsonNode json) throws WorkException {
+  private static RunPayload read(JsonNode json) {
     try {
       return RunPayload.of(json);
     } catch (IllegalArgumentException unfit) {
@@ -462,7 +461,7 @@ public final class RunHandler
    * @param slot that of the resumed attempt, or of an earlier item, which has passed this check
    */
   private void requireFit(JobContext job, RunPayload payload, @Nullable CommandSlot slot)
-      throws WorkException, IOException {
+      throws IOException {
     if (job.isResumed() && (slot == null || !slot.hasSurvived())) {
       throw WorkException.retryable("The command did not survive a restart of this machine.");
     }
@@ -485,7 +484,7 @@ public final class RunHandler
 
   private static long fetchInputs(
       JobContext job, RunPayload payload, ProjectTrees trees, Object pin)
-      throws IOException, InterruptedException, WorkException {
+      throws IOException, InterruptedException {
     try {
       return trees.fetch(job, payload.own(), pin);
     } catch (NoSuchFileException lost) {
@@ -502,8 +501,7 @@ public final class RunHandler
    *
    * @throws WorkException if the cause is another one
    */
-  private String shortageBehind(Exception failed, JobContext job)
-      throws WorkException, InterruptedException {
+  private String shortageBehind(Exception failed, JobContext job) throws InterruptedException {
     if (job.isCancelled() || job.signal().isPresent()) {
       throw new InterruptedException("the run was stopped");
     }

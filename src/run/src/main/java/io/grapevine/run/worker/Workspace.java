@@ -62,7 +62,7 @@ final class Workspace {
       List<String> names,
       BlockStore store,
       IoAction fetch)
-      throws IOException, WorkException {
+      throws IOException {
     this.payload = payload;
     this.folders = folders;
     this.name = names.getFirst();

@@ -106,7 +106,7 @@ final class Browser {
    * @throws WorkException if this worker has no usable browser, or the browser cannot send the
    *     headers
    */
-  void checkFor(PageRequest request) throws WorkException {
+  void checkFor(PageRequest request) {
     if (request.headers() != null && !request.headers().isEmpty()) {
       throw WorkException.badInput("headers: cannot be sent with render");
     }
@@ -121,8 +121,7 @@ final class Browser {
    * @param page as the site sent it
    * @throws WorkException if the browser fails
    */
-  FetchedPage render(FetchedPage page, String userAgent, int sizeMax)
-      throws WorkException, InterruptedException {
+  FetchedPage render(FetchedPage page, String userAgent, int sizeMax) throws InterruptedException {
     processes.acquire();
     try {
       byte[] html = run(page.address().toString(), userAgent, sizeMax);
@@ -141,7 +140,7 @@ final class Browser {
   }
 
   private byte[] run(String url, String userAgent, int sizeMax)
-      throws IOException, WorkException, InterruptedException {
+      throws IOException, InterruptedException {
     Path browser = program.orElseThrow();
     long deadline = System.nanoTime() + LIMIT.toNanos();
     Path profile = Files.createTempDirectory("grapevine-browser");

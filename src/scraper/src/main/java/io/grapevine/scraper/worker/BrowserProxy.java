@@ -89,7 +89,7 @@ final class BrowserProxy implements Closeable {
   }
 
   /** Reads the request of the browser, and connects with an allowed address. */
-  private Socket connect(Socket browser) throws IOException, WorkException, InterruptedException {
+  private Socket connect(Socket browser) throws IOException, InterruptedException {
     DataInputStream in = new DataInputStream(browser.getInputStream());
     OutputStream out = browser.getOutputStream();
     require(in.readUnsignedByte() == VERSION);

@@ -86,7 +86,7 @@ final class PageFetcher implements AutoCloseable {
    * @throws WorkException if that fails
    */
   FetchedPage fetch(PageRequest request, ToIntFunction<FetchedPage> larger, JobContext job)
-      throws WorkException, InterruptedException {
+      throws InterruptedException {
     boolean renders = Boolean.TRUE.equals(request.render());
     if (renders) {
       browser.checkFor(request);
@@ -109,10 +109,10 @@ final class PageFetcher implements AutoCloseable {
   /** Waits until a request may be made. */
   @FunctionalInterface
   private interface Gate {
-    void pass(HttpUrl target) throws WorkException, InterruptedException;
+    void pass(HttpUrl target) throws InterruptedException;
   }
 
-  private FetchedPage robots(HttpUrl address) throws WorkException, InterruptedException {
+  private FetchedPage robots(HttpUrl address) throws InterruptedException {
     return follow(
         new PageRequest(address.toString(), null, SiteManners.RULES_SIZE_MAX, null),
         _ -> 0,
@@ -122,7 +122,7 @@ final class PageFetcher implements AutoCloseable {
 
   private FetchedPage follow(
       PageRequest request, ToIntFunction<FetchedPage> larger, int redirectsMax, Gate gate)
-      throws WorkException, InterruptedException {
+      throws InterruptedException {
     long timeLeft = config.fetchTimeout().toNanos();
     Cookies cookies = new Cookies();
     HttpUrl target = HttpUrl.parse(request.url());
@@ -157,12 +157,12 @@ final class PageFetcher implements AutoCloseable {
    * @param seen what the page says, for people
    * @throws WorkException if it does; another worker may be allowed
    */
-  void checkRefusal(FetchedPage page, String seen) throws WorkException {
+  void checkRefusal(FetchedPage page, String seen) {
     manners.checkRefusal(page, seen);
   }
 
   /** The target of an HTTP redirect; empty for other responses. */
-  private static Optional<HttpUrl> redirect(FetchedPage page) throws WorkException {
+  private static Optional<HttpUrl> redirect(FetchedPage page) {
     Optional<String> location = page.redirect();
     try {
       return location.isEmpty()
@@ -181,7 +181,7 @@ final class PageFetcher implements AutoCloseable {
       ToIntFunction<FetchedPage> larger,
       Cookies cookies,
       long deadline)
-      throws WorkException, InterruptedException {
+      throws InterruptedException {
     List<InetAddress> allowed = addresses.of(target.host(), target.port(), target, deadline);
     HttpUriRequestBase request = target.request("GET");
     request.setHeader(HttpHeaders.USER_AGENT, userAgent);

@@ -69,7 +69,7 @@ record PageRequest(
    *
    * @throws WorkException (permanent) if a header is not the client's to set
    */
-  void setHeaders(HttpUrl target, HttpRequest request) throws WorkException {
+  void setHeaders(HttpUrl target, HttpRequest request) {
     HttpUrl origin = HttpUrl.parse(url);
     boolean isSameSite =
         target.host().equals(origin.host())

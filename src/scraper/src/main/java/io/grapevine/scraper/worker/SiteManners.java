@@ -78,7 +78,7 @@ final class SiteManners {
   /** Fetches a robots.txt. */
   @FunctionalInterface
   interface RobotsFile {
-    FetchedPage fetch(HttpUrl address) throws WorkException, InterruptedException;
+    FetchedPage fetch(HttpUrl address) throws InterruptedException;
   }
 
   SiteManners(ScrapeConfig.Manners config, SharedPace pace, RobotsFile robots) {
@@ -94,8 +94,7 @@ final class SiteManners {
    *     other one
    * @throws WorkException if the site does not allow the request, or not now
    */
-  void awaitTurn(HttpUrl target, Set<String> visited, JobContext job)
-      throws WorkException, InterruptedException {
+  void awaitTurn(HttpUrl target, Set<String> visited, JobContext job) throws InterruptedException {
     checkOpen(target);
     String site = target.uri().getRawAuthority();
     SimpleRobotRules allowed = config.robots() ? rules(target).allowed() : NO_RULES;
@@ -128,7 +127,7 @@ final class SiteManners {
   }
 
   private void awaitTurn(HttpUrl target, Duration interval, JobContext job)
-      throws WorkException, InterruptedException {
+      throws InterruptedException {
     String site = target.uri().getRawAuthority();
     Duration wait = pace.reserve(WebScrapeHandler.TYPE, site, interval);
     if (wait.compareTo(WAIT_TOLD) > 0) {
@@ -147,7 +146,7 @@ final class SiteManners {
    *
    * @throws WorkException if it has asked for a pause that is not over
    */
-  private void checkOpen(HttpUrl target) throws WorkException {
+  private void checkOpen(HttpUrl target) {
     String site = target.uri().getRawAuthority();
     Instant now = clock.instant();
     Instant until;
@@ -170,7 +169,7 @@ final class SiteManners {
    * @param seen what the page says, for people
    * @throws WorkException if it does; another worker may be allowed
    */
-  void checkRefusal(FetchedPage page, String seen) throws WorkException {
+  void checkRefusal(FetchedPage page, String seen) {
     if (!REFUSALS.contains(page.statusCode())) {
       return;
     }
@@ -226,7 +225,7 @@ final class SiteManners {
   }
 
   /** The rules of a site. Jobs that need them at the same time wait for one fetch. */
-  private Rules rules(HttpUrl target) throws WorkException, InterruptedException {
+  private Rules rules(HttpUrl target) throws InterruptedException {
     String origin = target.uri().getScheme() + "://" + target.uri().getRawAuthority();
     CompletableFuture<Rules> found;
     synchronized (rules) {
@@ -294,7 +293,7 @@ final class SiteManners {
         : 0;
   }
 
-  private Rules read(FetchedPage page) throws WorkException {
+  private Rules read(FetchedPage page) {
     SimpleRobotRulesParser parser = new SimpleRobotRulesParser(Long.MAX_VALUE, WARNINGS_MAX);
     if (page.statusCode() / 100 == 2) {
       SimpleRobotRules parsed =

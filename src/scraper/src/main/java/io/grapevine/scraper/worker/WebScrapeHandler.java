@@ -166,7 +166,7 @@ public final class WebScrapeHandler
   }
 
   @Override
-  public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+  public WorkResult run(JobContext job) throws InterruptedException {
     PageRequest request = job.payloadAs(PageRequest.class);
     job.progress(0, "fetching " + request.url());
     PageRequest list = request.forLargestList(config);
@@ -191,7 +191,7 @@ public final class WebScrapeHandler
   }
 
   private WorkResult result(PageRequest request, FetchedPage page, JobContext job)
-      throws WorkException, InterruptedException {
+      throws InterruptedException {
     job.progress(80, "reading " + page.body().size() + " bytes");
     ObjectNode read;
     Bytes body = page.body();

@@ -111,7 +111,7 @@ class CrawlTest {
     }
 
     @Override
-    public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+    public WorkResult run(JobContext job) throws InterruptedException {
       String url = job.payloadAs(Payload.class).url();
       fetched.merge(url, 1, Integer::sum);
       if (fetched.size() > PAGES_BEFORE_GATE) {

@@ -12,7 +12,6 @@ import io.grapevine.scraper.page.DocumentReader;
 import io.grapevine.scraper.page.html.HtmlContent;
 import io.grapevine.scraper.page.html.HtmlContent.Heading;
 import io.grapevine.scraper.page.html.Relation;
-import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.HttpUrl;
 import java.io.ByteArrayOutputStream;
@@ -72,7 +71,7 @@ class ScrapedPageTest {
     return result(page(Map.of("Content-Type", contentType), body), limits);
   }
 
-  private static FetchedPage page(Map<String, String> headers, byte[] body) throws WorkException {
+  private static FetchedPage page(Map<String, String> headers, byte[] body) {
     Map<String, List<String>> values = new HashMap<>();
     headers.forEach((name, value) -> values.put(name, List.of(value)));
     return new FetchedPage(HttpUrl.parse(URL), 200, values, Bytes.wrap(body), false);
