@@ -107,6 +107,7 @@ class ExampleApplicationIT {
         .filteredOn(name -> !name.matches("(io/grapevine/|META-INF/maven/).*|.*[.]proto"))
         .containsExactlyInAnyOrder(
             "META-INF/MANIFEST.MF",
+            "META-INF/spring.factories",
             "META-INF/spring-configuration-metadata.json",
             "META-INF/spring/org.springframework.boot.autoconfigure.AutoConfiguration.imports");
   }
@@ -138,7 +139,8 @@ class ExampleApplicationIT {
     assertThat(order("apples", 3).body()).isEqualTo("{\"total_cents\":120}");
     assertThat(get("/admin").headers().firstValue("WWW-Authenticate").orElseThrow())
         .startsWith("Basic");
-    assertThat(get("/tables").body()).isEqualTo("[\"flyway_schema_history\",\"orders\"]");
+    assertThat(get("/tables").body())
+        .isEqualTo("[\"flyway_schema_history\",\"grapevine_outbox\",\"orders\"]");
     assertThat(get("/").body()).contains("The shop");
     assertThat(get("/actuator/info").body()).isEqualTo("{}");
     assertThat(get("/actuator/health").body()).contains("\"db\"", "\"grapevine\"", "\"store\"");

@@ -8,11 +8,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
-import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobRejectedException.Reason;
+import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobResult;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.service.GrapevineService;
@@ -23,8 +22,8 @@ import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,6 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.boot.test.util.TestPropertyValues;
@@ -48,6 +48,7 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.convert.ConversionService;
 import org.springframework.core.convert.support.DefaultConversionService;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * A peer inside another application. The contexts are made without {@link SpringApplication}, which
@@ -57,7 +58,6 @@ import org.springframework.core.convert.support.DefaultConversionService;
 @Tag("slow")
 class EmbeddedPeerTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
-  private static final JobOptions DEFAULTS = JobOptions.DEFAULTS;
 
   /** No worker has this type, so its jobs wait. */
   private static final String UNSERVED = "unserved";
@@ -256,7 +256,7 @@ class EmbeddedPeerTest {
   }
 
   @Test
-  void clientGetsTheOutcomeFromAnotherInstanceOnTheSameDatabase() {
+  void clientCancelsAJobOfAnotherInstanceOnTheSameDatabaseAndGetsItsOutcome() {
     String store = "grapevine.storage.url=" + TestPostgres.freshUrl();
     JobClient first = client(store);
     JobClient second = client(store, "grapevine.identity.key-file=" + data.resolve("2/peer.key"));
@@ -264,8 +264,7 @@ class EmbeddedPeerTest {
     CompletableFuture<JobResult> result = second.result(id);
 
     assertThat(second.find(id)).isPresent();
-    assertThat(second.cancel(id)).isFalse();
-    assertThat(first.cancel(id)).isTrue();
+    assertThat(second.cancel(id)).isTrue();
 
     assertThat(result)
         .failsWithin(PATIENCE)
@@ -312,6 +311,46 @@ class EmbeddedPeerTest {
     }
   }
 
+  @Test
+  void serviceOnTheSameStoreJoinsItsNetworkAndListsCancelsAndRetries() throws Exception {
+    String store = "grapevine.storage.url=" + TestPostgres.freshUrl();
+    JobClient jobs = client(store);
+    JobId id = jobs.job("greet", new Name("Ada")).delay(Duration.ofDays(1)).submit();
+    JobId queued = jobs.submit(UNSERVED, 1);
+    try (var service =
+        SpringApplication.run(
+            GrapevineService.class,
+            "--" + store,
+            "--server.port=0",
+            "--grapevine.roles=requester",
+            "--grapevine.access.open=true",
+            "--grapevine.access.key-file=" + data.resolve("service/access.key"),
+            "--grapevine.identity.key-file=" + data.resolve("service/peer.key"),
+            "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+            "--grapevine.network.mdns=false",
+            "--grapevine.network.port-mapping=false")) {
+      String port = service.getEnvironment().getProperty("local.server.port");
+      String api = "http://127.0.0.1:" + port + "/api/v1/jobs";
+
+      assertThat(send(HttpRequest.newBuilder(URI.create(api))))
+          .contains(id.toString(), queued.toString());
+      for (JobId each : List.of(id, queued)) {
+        assertThat(post(api + "/" + each + "/cancel")).doesNotContain("\"title\"");
+        assertThatExceptionOfType(JobFailedException.class)
+            .isThrownBy(() -> jobs.await(each, PATIENCE))
+            .withMessageContaining("CANCELLED");
+      }
+      String answer = post(api + "/" + id + "/retry");
+      JobId retry =
+          new JobId(UUID.fromString(JsonMapper.shared().readTree(answer).get("id").asString()));
+      assertThat(jobs.await(retry, PATIENCE).as(Greeting.class).text()).isEqualTo("Hello, Ada");
+    }
+  }
+
+  private static String post(String url) throws Exception {
+    return send(HttpRequest.newBuilder(URI.create(url)).POST(BodyPublishers.noBody()));
+  }
+
   private static String send(HttpRequest.Builder request) throws Exception {
     try (HttpClient http = HttpClient.newHttpClient()) {
       return http.send(request.build(), BodyHandlers.ofString()).body();
@@ -320,9 +359,11 @@ class EmbeddedPeerTest {
 
   @Test
   void settingsCheckRefusesOnlyMistakesBelowGrapevine() {
-    assertThatExceptionOfType(StartupException.class)
+    assertThatExceptionOfType(BeanCreationException.class)
         .isThrownBy(
             () -> start("grapevine.jobs.leese=5s", "grapevine.jobs.active-max=0", "shop.color=red"))
+        .havingRootCause()
+        .isInstanceOf(StartupException.class)
         .withMessageContainingAll("no setting grapevine.jobs.leese", "grapevine.jobs.active-max")
         .withMessageNotContaining("shop");
   }

@@ -62,6 +62,7 @@ abstract class TakeOverContract {
         new JournalConfig(Duration.ofDays(9_999), 9, 1 << 20, Duration.ofHours(1));
     SqlJobJournal owner =
         SqlJobJournal.open(database(), peer(1), longLease, InstantSource.system());
+    owner.callbacks().onAdded(() -> {});
     owner
         .admit(StoredJobs.withCallback(submitted(1), "https://A.example:8/x?y"), null, null)
         .join();
@@ -82,6 +83,19 @@ abstract class TakeOverContract {
     assertThat(other.pending(Set.of(), Set.of(), 9)).containsExactly(attempt);
     one.record(attempt.with(attempt.status().delivered()));
     assertThat(other.pendingByClient()).isEmpty();
+  }
+
+  @Test
+  void callbackOfARequesterThatSendsNoneIsLeftToTheOthersAtOnce() {
+    SqlJobJournal embedded = requester(1);
+    embedded.admit(StoredJobs.withCallback(submitted(1), "https://a.example"), null, null).join();
+    embedded.append(refused(1), null).join();
+
+    CallbackOutbox other = requester(2).callbacks();
+    CallbackOutbox.Entry due = other.pending(Set.of(), Set.of(), 9).getFirst();
+    var attempt = due.with(due.status().attempted(Instant.EPOCH, Instant.EPOCH.plusSeconds(30)));
+
+    assertThat(other.claim(List.of(attempt))).containsExactly(attempt);
   }
 
   @Test
