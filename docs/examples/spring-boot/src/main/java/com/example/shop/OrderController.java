@@ -4,7 +4,6 @@ import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
 import io.grapevine.client.JobRejectedException;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.springframework.http.HttpStatus;
@@ -16,9 +15,6 @@ import org.springframework.web.bind.annotation.RestController;
 
 @RestController
 class OrderController {
-  private static final JobOptions OPTIONS =
-      JobOptions.builder().timeout(Duration.ofSeconds(20)).build();
-
   private final JobClient jobs;
 
   OrderController(JobClient jobs) {
@@ -27,7 +23,7 @@ class OrderController {
 
   @PostMapping("/orders")
   CompletableFuture<Quote> order(@RequestBody Order order) {
-    JobId id = jobs.submit("quote", order, OPTIONS);
+    JobId id = jobs.job("quote", order).timeout(Duration.ofSeconds(20)).submit();
     return jobs.result(id).thenApply(result -> result.as(Quote.class));
   }
 
