@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.zaxxer.hikari.HikariDataSource;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.storage.sql.Database;
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.channels.FileChannel;
@@ -35,7 +36,7 @@ import org.springframework.util.FileSystemUtils;
  * guest claims no fixed port, uses neither multicast nor UPnP, and keeps its jobs in the
  * application's database if that is PostgreSQL.
  */
-final class EmbeddedDefaults implements AutoCloseable {
+final class EmbeddedDefaults implements Closeable {
   private static final String STORE = "grapevine.storage.url";
   private static final String IDENTITY = "grapevine.identity.key-file";
   private static final Path DATA = Path.of("grapevine-data");
@@ -48,7 +49,7 @@ final class EmbeddedDefaults implements AutoCloseable {
   private final boolean isStoreInApplicationDatabase;
 
   /** Gives up the data directory. */
-  private AutoCloseable directory = () -> {};
+  private Closeable directory = () -> {};
 
   /**
    * @param dataSource of the application; absent if it has none, or no primary one
@@ -162,7 +163,7 @@ final class EmbeddedDefaults implements AutoCloseable {
   }
 
   @Override
-  public void close() throws Exception {
+  public void close() throws IOException {
     directory.close();
   }
 }

@@ -1,6 +1,7 @@
 package io.grapevine.starter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.journal.EventCodec;
@@ -27,6 +28,7 @@ import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
@@ -123,16 +125,29 @@ final class OutboxTable {
     }
   }
 
-  /** Whether the statements of this thread are part of a transaction. */
+  /**
+   * Whether the statements of this thread are part of a transaction.
+   *
+   * @throws IllegalStateException if that cannot be told
+   */
   boolean isInTransaction() {
     // After the commit, Spring ends the synchronization before it gives the connection back.
     if (!TransactionSynchronizationManager.isActualTransactionActive()
-        || !TransactionSynchronizationManager.isSynchronizationActive()
-        || !TransactionSynchronizationManager.hasResource(dataSource)) {
+        || !TransactionSynchronizationManager.isSynchronizationActive()) {
       return false;
     }
+    boolean isBound =
+        TransactionSynchronizationManager.hasResource(
+            dataSource instanceof TransactionAwareDataSourceProxy proxy
+                ? requireNonNull(proxy.getTargetDataSource())
+                : dataSource);
     Connection connection = DataSourceUtils.getConnection(dataSource);
     try {
+      if (!isBound && !connection.getAutoCommit()) {
+        throw new IllegalStateException(
+            "This transaction may not include the primary DataSource, so nothing might commit the"
+                + " job. Submit it in a transaction of that DataSource, or outside any.");
+      }
       return !connection.getAutoCommit();
     } catch (SQLException broken) {
       throw new DataAccessResourceFailureException("The connection is broken", broken);

@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.JobQuery.Scope;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobQuery.Scope;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.ScheduledJobs.Reason;
 import io.grapevine.coordination.journal.EventCodec;
@@ -513,7 +513,11 @@ final class JobTables {
   /** SQLite uses a partial index only if the query repeats its condition. */
   private static void restrict(WhereClause where, Set<JobStatus> statuses) {
     if (statuses.stream().noneMatch(JobStatus::isFinal)) {
-      where.and("outcome IS NULL");
+      // Released jobs have an owner, and are few beside a million scheduled ones.
+      where.and(
+          statuses.contains(JobStatus.SCHEDULED)
+              ? "outcome IS NULL"
+              : "id IN (SELECT id FROM jobs WHERE outcome IS NULL AND owner > '')");
     } else if (statuses.stream().allMatch(JobStatus::isDead)) {
       where.and("outcome <> 'SUCCEEDED'");
     }

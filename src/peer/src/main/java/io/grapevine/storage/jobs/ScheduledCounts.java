@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
@@ -22,7 +23,8 @@ final class ScheduledCounts {
 
   private final JdbcClient reads;
   private final AtomicBoolean isStale = new AtomicBoolean(true);
-  private long countAt = System.nanoTime();
+  private final AtomicBoolean isCounting = new AtomicBoolean();
+  private volatile long countAt = System.nanoTime();
 
   // Guarded by this.
   private Map<String, Long> byClient = new HashMap<>();
@@ -43,12 +45,27 @@ final class ScheduledCounts {
     isStale.set(true);
   }
 
-  /** Counts again if that is due. For one thread. */
+  /** Counts again if that is due, in the background, so that no release waits for it. */
   void refresh() {
-    long begin = System.nanoTime();
-    if (begin - countAt < 0 || !isStale.get()) {
-      return;
+    if (System.nanoTime() - countAt >= 0
+        && isStale.get()
+        && isCounting.compareAndSet(false, true)) {
+      Thread.ofPlatform().name("store-counter").daemon().start(this::countOnce);
     }
+  }
+
+  private void countOnce() {
+    try {
+      count();
+    } catch (DataAccessException unavailable) {
+      changed();
+    } finally {
+      isCounting.set(false);
+    }
+  }
+
+  private void count() {
+    long begin = System.nanoTime();
     isStale.set(false);
     Map<String, Long> clients = new HashMap<>();
     Map<WorkType, Long> due = new HashMap<>();
