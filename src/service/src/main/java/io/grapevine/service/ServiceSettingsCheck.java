@@ -2,7 +2,7 @@ package io.grapevine.service;
 
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.AccessProperties;
-import io.grapevine.starter.SettingsCheck;
+import io.grapevine.starter.settings.SettingsCheck;
 import java.util.ArrayList;
 import java.util.List;
 import org.springframework.boot.context.properties.bind.Binder;

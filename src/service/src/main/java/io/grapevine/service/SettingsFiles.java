@@ -1,7 +1,7 @@
 package io.grapevine.service;
 
 import io.grapevine.coordination.machine.PrivateFiles;
-import io.grapevine.starter.StartupException;
+import io.grapevine.starter.settings.StartupException;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.grapevine.service;
 
 import io.grapevine.coordination.machine.UnsafeFileException;
 import io.grapevine.libp2p.identity.KeyFileException;
-import io.grapevine.starter.StartupException;
+import io.grapevine.starter.settings.StartupException;
 import io.grapevine.storage.sql.StoreException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package io.grapevine.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.grapevine.starter.StartupException;
+import io.grapevine.starter.settings.StartupException;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.yaml.snakeyaml.Yaml;

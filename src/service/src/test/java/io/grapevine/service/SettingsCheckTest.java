@@ -2,7 +2,7 @@ package io.grapevine.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.starter.StartupException;
+import io.grapevine.starter.settings.StartupException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;

@@ -1,5 +1,6 @@
 package io.grapevine.starter;
 
+import io.grapevine.starter.settings.StartupException;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;

@@ -1,5 +1,7 @@
 package io.grapevine.starter;
 
+import io.grapevine.starter.settings.AutoConfigurations;
+import io.grapevine.starter.settings.SettingsCheck;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;

@@ -1,6 +1,9 @@
 package io.grapevine.starter;
 
 import io.grapevine.job.WorkType;
+import io.grapevine.starter.settings.HttpProperties;
+import io.grapevine.starter.settings.PeerProperties;
+import io.grapevine.starter.settings.StartupException;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.echo.EchoHandler;

@@ -9,6 +9,8 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
+import io.grapevine.starter.settings.NetworkProperties;
+import io.grapevine.starter.settings.StartupException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

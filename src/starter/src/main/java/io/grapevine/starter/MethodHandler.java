@@ -12,6 +12,7 @@ import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
+import io.grapevine.starter.settings.StartupException;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;

@@ -10,6 +10,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.data.Digest;
+import io.grapevine.starter.settings.OutboxProperties;
 import io.grapevine.storage.sql.Database;
 import java.sql.Connection;
 import java.sql.ResultSet;

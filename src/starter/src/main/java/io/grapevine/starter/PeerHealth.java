@@ -2,6 +2,7 @@ package io.grapevine.starter;
 
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.machine.MonotonicClock;
+import io.grapevine.starter.settings.NetworkProperties;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 

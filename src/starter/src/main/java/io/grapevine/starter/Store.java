@@ -5,6 +5,8 @@ import io.grapevine.coordination.ResultStore;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.OutcomeCodec;
+import io.grapevine.starter.settings.JobProperties;
+import io.grapevine.starter.settings.StorageProperties;
 import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.jobs.SqlPeerNames;

@@ -11,6 +11,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.starter.OutboxTable.Row;
+import io.grapevine.starter.settings.OutboxProperties;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,5 +1,6 @@
 package io.grapevine.starter;
 
+import io.grapevine.starter.settings.StartupException;
 import io.grapevine.work.WorkHandler;
 import java.io.IOException;
 import java.net.URL;

@@ -1,10 +1,10 @@
 /**
  * Builds a peer from the settings.
  *
- * <p>The {@code *Properties} records are the settings. {@link io.grapevine.starter.SettingsCheck}
- * validates them before anything starts, so the rest of the code can trust them. {@link
- * io.grapevine.starter.PeerAutoConfiguration} declares the beans of a peer, and {@link
- * io.grapevine.starter.PeerFactory} assembles and starts it.
+ * <p>The {@code *Properties} records are the settings. {@link
+ * io.grapevine.starter.settings.SettingsCheck} validates them before anything starts, so the rest
+ * of the code can trust them. {@link io.grapevine.starter.PeerAutoConfiguration} declares the beans
+ * of a peer, and {@link io.grapevine.starter.PeerFactory} assembles and starts it.
  *
  * <p>These beans share their context with an application, so they must leave its behaviour alone.
  * {@link io.grapevine.starter.EmbeddedConfiguration} applies in every application but Grapevine's

@@ -6,6 +6,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.network.membership.Membership;
+import io.grapevine.starter.settings.NetworkProperties;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;

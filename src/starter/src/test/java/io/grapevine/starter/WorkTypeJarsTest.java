@@ -3,6 +3,7 @@ package io.grapevine.starter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.grapevine.starter.settings.StartupException;
 import io.grapevine.testing.DocumentedCode;
 import java.nio.file.Files;
 import java.nio.file.Path;

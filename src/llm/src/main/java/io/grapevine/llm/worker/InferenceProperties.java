@@ -1,7 +1,7 @@
 package io.grapevine.llm.worker;
 
 import io.grapevine.job.message.Variant;
-import io.grapevine.starter.StartupException;
+import io.grapevine.starter.settings.StartupException;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.HttpUrl;
 import jakarta.validation.constraints.Min;

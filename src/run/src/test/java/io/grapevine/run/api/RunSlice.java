@@ -7,7 +7,7 @@ import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Gpus;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.RunHandler;
-import io.grapevine.starter.IdentityProperties;
+import io.grapevine.starter.settings.IdentityProperties;
 import io.grapevine.testing.FakeChannels;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.settings;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 

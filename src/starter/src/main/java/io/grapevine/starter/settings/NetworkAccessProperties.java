@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.settings;
 
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.AccessList;
@@ -25,7 +25,7 @@ public record NetworkAccessProperties(
     @DefaultValue List<NetworkRange> allowedNetworks,
     @DefaultValue List<NetworkRange> deniedNetworks) {
 
-  AccessList toAccessList() {
+  public AccessList toAccessList() {
     return new AccessList(allowedPeers, deniedPeers, allowedNetworks, deniedNetworks);
   }
 }

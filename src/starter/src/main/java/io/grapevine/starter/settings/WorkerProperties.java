@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.settings;
 
 import io.grapevine.coordination.Pause;
 import io.grapevine.job.WorkType;
@@ -66,7 +66,7 @@ public record WorkerProperties(
    *
    * @param loadByOthers share of the processors that other processes use now, 0 to 1
    */
-  Availability availability(Pause pause, DoubleSupplier loadByOthers) {
+  public Availability availability(Pause pause, DoubleSupplier loadByOthers) {
     return new Availability(
         pause,
         hours == null || hours.isEmpty() ? null : Availability.Hours.of(hours),
@@ -80,7 +80,7 @@ public record WorkerProperties(
    * @param known work types with their concurrency; empty if the peer is no worker
    * @throws StartupException if a work type is unknown, or an attribute is malformed
    */
-  WorkerConfig toConfig(
+  public WorkerConfig toConfig(
       String name, SortedMap<WorkType, Integer> known, Set<WorkType> longRunning) {
     int used = processors == 0 ? Runtime.getRuntime().availableProcessors() : processors;
     return new WorkerConfig(

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.settings;
 
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.job.selection.SelectionPolicy;
@@ -66,7 +66,7 @@ public record JobProperties(
   /**
    * @param requests whether the peer accepts jobs
    */
-  CoordinationConfig toConfig(boolean requests) {
+  public CoordinationConfig toConfig(boolean requests) {
     return new CoordinationConfig(
         defaultTimeout,
         maxTimeout,

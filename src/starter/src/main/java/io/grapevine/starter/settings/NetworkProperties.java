@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.settings;
 
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import jakarta.validation.constraints.AssertTrue;

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.settings;
 
 /** What a peer does for others. */
 public enum Role {

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.settings;
 
 import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.sql.DatabaseConfig;
@@ -34,11 +34,11 @@ public record StorageProperties(
     @Min(1) @DefaultValue("100000") long keptMax,
     @Positive @DefaultValue("2GB") DataSize keptSizeMax) {
 
-  DatabaseConfig toDatabase() {
+  public DatabaseConfig toDatabase() {
     return DatabaseConfig.of(url, user, password);
   }
 
-  JournalConfig toJournal() {
+  public JournalConfig toJournal() {
     return new JournalConfig(keptFor, keptMax, keptSizeMax.toBytes(), lease);
   }
 

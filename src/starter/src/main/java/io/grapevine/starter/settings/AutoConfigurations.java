@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.settings;
 
 import java.util.List;
 import java.util.stream.Stream;
@@ -11,13 +11,13 @@ import org.springframework.util.ClassUtils;
  * Grapevine's own auto-configurations: that of the peer, and those of the features on the class
  * path.
  */
-final class AutoConfigurations {
+public final class AutoConfigurations {
   private static final ClassLoader LOADER = AutoConfigurations.class.getClassLoader();
 
   private AutoConfigurations() {}
 
   /** The records of settings that they declare, including those of features that are off. */
-  static List<Class<?>> settings() {
+  public static List<Class<?>> settings() {
     return ImportCandidates.load(AutoConfiguration.class, LOADER).getCandidates().stream()
         .filter(AutoConfigurations::isOwn)
         .map(name -> ClassUtils.resolveClassName(name, LOADER))

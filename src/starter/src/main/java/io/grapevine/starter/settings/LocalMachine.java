@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.settings;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.grapevine.coordination.machine.LocalHostName;
@@ -30,7 +30,7 @@ public final class LocalMachine {
    * Returns the name given to {@code join}, or else the host name, adjusted to be a valid peer
    * name.
    */
-  static String name(Path keyFile) throws IOException {
+  public static String name(Path keyFile) throws IOException {
     Path given = LocalHostName.givenBeside(keyFile);
     if (Files.exists(given)) {
       return peerName(Files.readString(given));

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.settings;
 
 import io.grapevine.job.WorkType;
 import jakarta.validation.constraints.Min;

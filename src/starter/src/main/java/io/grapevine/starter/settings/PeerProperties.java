@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.settings;
 
 import jakarta.validation.constraints.NotEmpty;
 import jakarta.validation.constraints.Pattern;

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.settings;
 
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
@@ -105,7 +105,7 @@ public final class SettingsCheck implements BindHandler {
    *
    * @return the records of settings by their types
    */
-  Map<Class<?>, Object> bindEmbedded(
+  public Map<Class<?>, Object> bindEmbedded(
       ConfigurableEnvironment environment, List<ConfigurationPropertySource> sources) {
     var converters = new ApplicationConversionService();
     addConverters(converters);
@@ -271,7 +271,7 @@ public final class SettingsCheck implements BindHandler {
   }
 
   /** Teaches a conversion service the types of Grapevine's settings. */
-  static void addConverters(ConverterRegistry registry) {
+  public static void addConverters(ConverterRegistry registry) {
     addConverter(registry, Multiaddr.class, Multiaddr::parse);
     addConverter(registry, PeerId.class, PeerId::parse);
     addConverter(registry, AllowedRequester.class, AllowedRequester::parse);
