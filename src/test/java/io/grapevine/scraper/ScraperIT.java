@@ -150,9 +150,10 @@ class ScraperIT {
 
   @Test
   void payloadWithAHiddenHeaderIsRefused() throws Exception {
-    String job = "{'type':'web-scrape','payload':{'url':'%s','headers':{'Cookie':'***'}}}";
+    String job =
+        "{'type':'web-scrape','payload':{'url':'%s','headers':{'Cookie':'***'}}}".formatted(root());
 
-    assertThat(post("jobs", job.formatted(root())).path("errors").toString())
+    assertThat(post("jobs", job).path("errors").toString())
         .contains("/payload/headers/Cookie", "hidden");
   }
 

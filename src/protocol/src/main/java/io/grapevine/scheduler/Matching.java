@@ -131,7 +131,7 @@ final class Matching {
     PeerId preferred = job.spec().options().preferredWorker();
     Option best =
         open.stream()
-            .filter(one -> one.worker.id().equals(preferred))
+            .filter(one -> Objects.equals(preferred, one.worker.id()))
             .findAny()
             .orElseGet(() -> best(job.spec(), open));
     if (!best.isFree) {
@@ -143,7 +143,7 @@ final class Matching {
       return choose(job, pool, waiting, askedAt, now);
     }
     boolean isTried = job.hasTried(best.worker.id());
-    if (!isTried && best.worker.id().equals(preferred)) {
+    if (!isTried && Objects.equals(preferred, best.worker.id())) {
       return Optional.of(best.worker);
     }
     boolean isWorthAnswers =

@@ -14,6 +14,7 @@ import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Map;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,7 +76,7 @@ class EmbeddedConfiguration {
       Environment environment) {
     return new PeerJobClient(
         SingletonSupplier.of(() -> peer.getObject().coordination()),
-        SingletonSupplier.ofNullable(outbox::getIfAvailable)::get,
+        SingletonSupplier.of(() -> Optional.ofNullable(outbox.getIfAvailable())),
         () -> lifecycle.getObject().startWorking(),
         clientName(environment));
   }
@@ -138,7 +139,11 @@ class EmbeddedConfiguration {
   @Bean
   SmartInitializingSingleton grapevineReadyMessage(Peer peer, PeerNames names) {
     return () ->
-        LOG.info("{} is ready as peer {} at {}", names.own(), peer.peerId(), peer.addresses());
+        LOG.info(
+            "Grapevine on {} is ready as peer {} at {}",
+            names.own(),
+            peer.peerId(),
+            peer.addresses());
   }
 
   /** A duplicate leaves the network. The application goes on, and can still read its jobs. */

@@ -203,7 +203,7 @@ final class MethodHandler implements WorkHandler {
       Object result = invocable.invoke(bean, arguments);
       return result instanceof WorkResult asItIs ? asItIs : WorkResult.json(result);
     } catch (InvocationTargetException thrown) {
-      switch (thrown.getCause()) {
+      switch (requireNonNullElse(thrown.getCause(), thrown)) {
         case RuntimeException unchecked -> throw unchecked;
         case Error error -> throw error;
         case InterruptedException stopped -> throw stopped;

@@ -44,10 +44,6 @@ final class OutboxTable {
   /** Most rows in one answer, and most ids in one statement. */
   static final int PAGE = 200;
 
-  private static final String CREATE =
-      "CREATE TABLE %s (id CHAR(36) NOT NULL PRIMARY KEY, store_id CHAR(36) NOT NULL,"
-          + " job_key CHAR(64) NOT NULL UNIQUE, job %s NOT NULL, payload %<s NOT NULL)";
-
   private static final Map<String, String> BYTES_TYPES =
       Map.of(
           "PostgreSQL", "BYTEA",
@@ -92,7 +88,10 @@ final class OutboxTable {
     try (Connection connection = dataSource.getConnection()) {
       connection.setAutoCommit(true);
       String product = connection.getMetaData().getDatabaseProductName();
-      String create = CREATE.formatted(name, BYTES_TYPES.getOrDefault(product, "BLOB"));
+      String create =
+          ("CREATE TABLE %s (id CHAR(36) NOT NULL PRIMARY KEY, store_id CHAR(36) NOT NULL,"
+                  + " job_key CHAR(64) NOT NULL UNIQUE, job %s NOT NULL, payload %<s NOT NULL)")
+              .formatted(name, BYTES_TYPES.getOrDefault(product, "BLOB"));
       String probe = "SELECT id FROM " + name + " WHERE 1 = 0";
       boolean mayCreate =
           switch (mode) {

@@ -6,8 +6,8 @@ import io.grapevine.client.BatchItemResult;
 import io.grapevine.client.JobBuilder;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
-import io.grapevine.client.JobRejectedException.Reason;
 import io.grapevine.client.JobRejectedException;
+import io.grapevine.client.JobRejectedException.Reason;
 import io.grapevine.client.JobResult;
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobRequest;
@@ -56,7 +56,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, VIRTUAL);
 
   private final Supplier<PeerCoordination> service;
-  private final Supplier<@Nullable TransactionalOutbox> outbox;
+  private final Supplier<Optional<TransactionalOutbox>> outbox;
   private final Runnable beforeWaiting;
   private final String name;
 
@@ -68,13 +68,13 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   /**
    * @param service is resolved at the first call. The peer depends on its handlers, so a handler
    *     that submits jobs would otherwise be part of a dependency cycle
-   * @param outbox gives null if the application has no database
+   * @param outbox is empty if the application has no database
    * @param beforeWaiting runs when the application asks for a result
    * @param name the submitter of the jobs
    */
   PeerJobClient(
       Supplier<PeerCoordination> service,
-      Supplier<@Nullable TransactionalOutbox> outbox,
+      Supplier<Optional<TransactionalOutbox>> outbox,
       Runnable beforeWaiting,
       String name) {
     this.service = service;
@@ -107,8 +107,11 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   private JobId submit(JobRequest request) {
-    TransactionalOutbox box = outbox.get();
-    return accepted(box == null ? service.get().submit(request) : box.submit(request));
+    return accepted(
+        outbox
+            .get()
+            .map(box -> box.submit(request))
+            .orElseGet(() -> service.get().submit(request)));
   }
 
   private static byte[] json(@Nullable Object payload) {
@@ -239,8 +242,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   private boolean isInOutbox(JobId id) {
-    TransactionalOutbox box = outbox.get();
-    return box != null && box.has(id);
+    return outbox.get().filter(box -> box.has(id)).isPresent();
   }
 
   private JobResult resultOf(Outcome outcome) {
@@ -264,8 +266,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public JobResult await(JobId id, Duration limit) throws InterruptedException, TimeoutException {
-    TransactionalOutbox box = outbox.get();
-    if (box != null && box.awaitsCommitOfCaller(id)) {
+    if (outbox.get().filter(box -> box.awaitsCommitOfCaller(id)).isPresent()) {
       throw new IllegalStateException(
           "Job %s starts when this transaction has committed. Wait for it afterwards."
               .formatted(id));
@@ -277,7 +278,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       // With a short limit, the first check of a finished job may not have run yet.
       completeIfOver(id, future);
       if (!future.isDone()) {
-        throw new TimeoutException("Job %s has not ended within %s.".formatted(id, limit));
+        throw new TimeoutException(
+            "Job %s has not ended within %s.%s".formatted(id, limit, hint(id)));
       }
       return completed(future);
     } catch (ExecutionException failed) {
@@ -285,6 +287,18 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     } finally {
       future.cancel(false);
     }
+  }
+
+  /** The usual cause of a long wait is a misspelt type. */
+  private String hint(JobId id) {
+    return find(id)
+        .map(job -> job.spec().type())
+        .filter(
+            type ->
+                service.get().workers().stream()
+                    .noneMatch(one -> one.announcement().workTypes().contains(type)))
+        .map(type -> " No worker offers the type " + type + ".")
+        .orElse("");
   }
 
   private static JobResult completed(CompletableFuture<JobResult> future) {

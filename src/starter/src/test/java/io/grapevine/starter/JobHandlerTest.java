@@ -92,7 +92,7 @@ class JobHandlerTest {
 
     @JobHandler("generic")
     String generic(Map<String, List<Pet>> pets) {
-      return pets.get("cats").getFirst().name();
+      return pets.getOrDefault("cats", List.of()).getFirst().name();
     }
 
     @JobHandler("insert")

@@ -35,6 +35,10 @@ import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.ser.std.ToStringSerializer;
 
+@SuppressWarnings({
+  "NullAway",
+  "ArrayRecordComponent"
+}) // Payloads are the classes of any application.
 class PayloadSchemasTest {
   enum Plain {
     CAT

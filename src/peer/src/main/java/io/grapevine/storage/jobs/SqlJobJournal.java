@@ -154,7 +154,7 @@ public final class SqlJobJournal implements JobJournal {
    * @throws StoreException if a peer with a current lease has none of them
    */
   public void requireOneNetwork(List<String> networkKeys) {
-    if (shared != SharedStore.NONE) {
+    if (isShared()) {
       lease.requireOneNetwork(networkKeys);
     }
   }
@@ -438,7 +438,11 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public List<JobId> open() {
-    return read(() -> tables.open(shared == SharedStore.NONE));
+    return read(() -> tables.open(!isShared()));
+  }
+
+  private boolean isShared() {
+    return shared instanceof SqlSharedStore;
   }
 
   @Override

@@ -213,7 +213,7 @@ public final class FairQueue {
       size++;
     }
 
-    public void remove(Entry entry) {
+    void remove(Entry entry) {
       SortedSet<Entry> queue = queues.get(entry.queue());
       if (queue == null || !queue.contains(entry)) {
         throw new IllegalStateException("a waiting job is in its queue");
@@ -239,12 +239,12 @@ public final class FairQueue {
       }
     }
 
-    public void hold(KindQueue queue) {
+    void hold(KindQueue queue) {
       held.add(queue);
       close(queues.getOrDefault(queue, Collections.emptySortedSet()));
     }
 
-    public void release() {
+    void release() {
       List<KindQueue> closed = List.copyOf(held);
       held.clear();
       closed.forEach(queue -> open(queues.getOrDefault(queue, Collections.emptySortedSet())));

@@ -35,7 +35,6 @@ final class JobWatch implements AutoCloseable {
 
   private record Guarded(AttemptId attempt, JobChannel channel) {}
 
-  private final CoordinationService service;
   private final JournalReader journal;
   private final JobId id;
   private final Consumer<JobWatch> onClose;
@@ -49,7 +48,6 @@ final class JobWatch implements AutoCloseable {
   JobWatch(
       CoordinationService service, JournalReader journal, JobId id, Consumer<JobWatch> onClose) {
     this.onClose = onClose;
-    this.service = service;
     this.journal = journal;
     this.id = id;
     this.watch = service.watch(id, _ -> onChange());

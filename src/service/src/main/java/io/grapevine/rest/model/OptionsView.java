@@ -31,7 +31,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonPointer;
 
@@ -106,7 +105,9 @@ public record OptionsView(
             : new BackoffView(pauses.initial().toString(), pauses.max().toString()),
         concurrency == null ? null : concurrency.key(),
         concurrency == null ? null : concurrency.limit(),
-        Stream.ofNullable(options.after()).flatMap(List::stream).map(JobId::toString).toList());
+        requireNonNullElse(options.after(), List.<JobId>of()).stream()
+            .map(JobId::toString)
+            .toList());
   }
 
   /**

@@ -26,6 +26,8 @@ public record ScheduleView(
       String type, @Nullable RawJson payload, @JsonUnwrapped OptionsView options) {}
 
   /**
+   * The view of a schedule.
+   *
    * @param catalog hides the secrets of the payload
    */
   public static ScheduleView of(Schedule schedule, WorkCatalog catalog) {

@@ -64,6 +64,8 @@ public record JobProperties(
   private static final int CLIENTS_MAX = 10_000;
 
   /**
+   * The configuration of the coordination service.
+   *
    * @param requests whether the peer accepts jobs
    */
   public CoordinationConfig toConfig(boolean requests) {

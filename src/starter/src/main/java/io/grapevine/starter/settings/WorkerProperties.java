@@ -76,6 +76,8 @@ public record WorkerProperties(
   }
 
   /**
+   * The configuration of the worker.
+   *
    * @param name of the peer
    * @param known work types with their concurrency; empty if the peer is no worker
    * @throws StartupException if a work type is unknown, or an attribute is malformed
