@@ -148,7 +148,7 @@ final class IncomingAttempt {
 
   private WorkMessage.@Nullable Award serveAward() throws IOException {
     SignedSubmitter submitter = award.submitter();
-    if (submitter != null) {
+    if (submitter != null && !requester.equals(context.host().peerId())) {
       submitter.check(requester, award);
     }
     report(

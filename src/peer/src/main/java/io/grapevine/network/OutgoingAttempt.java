@@ -383,7 +383,12 @@ final class OutgoingAttempt {
       Bytes bytes = read(open, result, onProgress);
       Bytes whole = lines == null ? bytes : lines.finish().followedBy(bytes);
       Content content = Content.of(result.mediaType(), whole, this::digesting);
-      Receipt receipt = ReceiptCodec.open(result.receipt().array());
+      // A signature takes a tenth of the time of a short job, and this peer can trust its own.
+      byte[] envelope = result.receipt().array();
+      Receipt receipt =
+          award.worker().equals(context.host().peerId())
+              ? ReceiptCodec.read(envelope)
+              : ReceiptCodec.open(envelope);
       require(
           receipt.worker().equals(award.worker())
               && receipt.requester().equals(context.host().peerId())

@@ -120,7 +120,7 @@ public final class ReceiptCodec {
    *
    * @throws MalformedException if it cannot be read or has another key
    */
-  static Receipt read(byte[] envelope) throws MalformedException {
+  public static Receipt read(byte[] envelope) throws MalformedException {
     return decode(SignedEnvelope.read(envelope, SignedEnvelope.MAX_BYTES));
   }
 
