@@ -131,6 +131,7 @@ class PackageArrows {
           "libp2p.identity",
           "org.slf4j",
           "com.sun.management",
+          "org.springframework.scheduling.support",
           "tools.jackson",
           "com.fasterxml.jackson.annotation");
 
@@ -232,6 +233,7 @@ class PackageArrows {
       only(
           "storage",
           "coordination",
+          "scheduler",
           "worker",
           "ledger",
           "job",
@@ -260,6 +262,8 @@ class PackageArrows {
               named("service"))
           .and()
           .resideOutsideOfPackages(FEATURES)
+          .and()
+          .doNotHaveSimpleName("Cron") // It uses Spring's parser as a library.
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("org.springframework..");

@@ -13,7 +13,7 @@ import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.Pace;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -37,7 +37,7 @@ final class Throttle {
   private final Map<PeerId, Report> reports = new BoundedMap<>(WorkerRegistry.WORKERS_MAX);
 
   /** The unfinished jobs and batches that a limit has refused. */
-  private final Set<JobId> refused = new HashSet<>();
+  private final Set<JobId> refused = new LinkedHashSet<>();
 
   private Pace<Attempt> pace = new Pace<>(Duration.ZERO);
 

@@ -77,7 +77,7 @@ final class MembershipLoader {
       return Optional.empty();
     }
     if (mayCreate) {
-      store.network().createNetworkKey();
+      store.network().offerNetworkKey(PreSharedKey.generate(new SecureRandom()).toFileText());
     }
     Optional<String> key = store.network().networkKey();
     try {

@@ -7,8 +7,8 @@ import io.grapevine.client.JobHandler;
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
@@ -149,7 +149,7 @@ final class MethodHandler implements WorkHandler {
    * Stores the schedule of this method under the name of its work type. If the method has lost its
    * cron expression, this deletes the schedule.
    */
-  void declareSchedule(Schedules schedules, String client) {
+  void declareSchedule(ScheduleService schedules, String client) {
     String name = type.name();
     if (cron == null) {
       schedules
@@ -161,13 +161,13 @@ final class MethodHandler implements WorkHandler {
     Content nothing = Content.of(Content.JSON, "null".getBytes(UTF_8));
     JobRequest job = new JobRequest(type, nothing, JobOptions.DEFAULTS, client, null);
     switch (schedules.put(name, cron, job, false)) {
-      case Schedules.Stored _ -> {}
-      case Schedules.NameTaken _ ->
+      case ScheduleService.Stored _ -> {}
+      case ScheduleService.NameTaken _ ->
           LOG.warn(
               "The cron expression of {} is ignored, because another client has the schedule {}",
               this,
               name);
-      case Schedules.Refused(Submission reason) ->
+      case ScheduleService.Refused(Submission reason) ->
           throw new StartupException("The schedule of %s was refused: %s".formatted(this, reason));
     }
   }

@@ -5,6 +5,7 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.LoginStore;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.UsageStore;
 import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.coordination.channel.PeerHttp;
@@ -12,7 +13,6 @@ import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.peer.PeerCoordination;
-import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.doctor.BootstrapCheck;
 import io.grapevine.doctor.EndpointCheck;
 import io.grapevine.doctor.EndpointCheck.Server;
@@ -198,7 +198,7 @@ public class PeerAutoConfiguration {
   }
 
   @Bean(destroyMethod = "")
-  Schedules grapevineSchedules(Peer peer) {
+  ScheduleService grapevineSchedules(Peer peer) {
     return peer.schedules();
   }
 

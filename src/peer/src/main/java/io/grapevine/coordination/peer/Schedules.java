@@ -4,6 +4,7 @@ import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.ScheduleStore;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.JobEvent;
@@ -35,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * the time that it has planned, unless the step is so large that the clock must have been wrong
  * before. Safe for use by many threads.
  */
-public final class Schedules implements AutoCloseable {
+public final class Schedules implements ScheduleService, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Schedules.class);
   private static final int PER_CLIENT_MAX = 1_000;
   private static final int COUNT_MAX = 10_000;
@@ -54,18 +55,6 @@ public final class Schedules implements AutoCloseable {
   private final Semaphore wakeUps = new Semaphore(0);
   private volatile boolean isClosed;
 
-  /** The answer to {@link #put}. */
-  public sealed interface PutResult {}
-
-  /** The schedule is durable. */
-  public record Stored(Schedule schedule, boolean isNew) implements PutResult {}
-
-  /** Another client has a schedule with this name. */
-  public record NameTaken() implements PutResult {}
-
-  /** The peer would not accept the job, or has too many schedules. */
-  public record Refused(Submission reason) implements PutResult {}
-
   /** Creates the service. It makes no jobs before {@link #start}. */
   public Schedules(ScheduleStore store, PeerCoordination peer, InstantSource wallClock) {
     this.store = store;
@@ -78,13 +67,7 @@ public final class Schedules implements AutoCloseable {
     Thread.ofVirtual().name("grapevine-schedules").start(this::run);
   }
 
-  /**
-   * Adds or replaces a schedule. It belongs to the client of the job.
-   *
-   * @param name for which {@link Schedule#isName} holds
-   * @param isAdministrator whether the client may replace the schedules of others
-   * @throws JournalException if the store does not work
-   */
+  @Override
   public PutResult put(String name, Cron cron, JobRequest job, boolean isAdministrator) {
     Instant now = wallClock.instant();
     boolean isNew = store.find(name).isEmpty();
@@ -138,17 +121,17 @@ public final class Schedules implements AutoCloseable {
                 Duration.ofMinutes(1)));
   }
 
-  /** Finds a schedule of any client. */
+  @Override
   public Optional<Schedule> find(String name) {
     return Schedule.isName(name) ? store.find(name) : Optional.empty();
   }
 
-  /** See {@link ScheduleStore#list}. */
+  @Override
   public List<Schedule> list(@Nullable String client, String after, int limit) {
     return store.list(client, after, limit);
   }
 
-  /** Deletes a schedule. The jobs that it has made stay. */
+  @Override
   public void delete(String name) {
     store.delete(name);
   }

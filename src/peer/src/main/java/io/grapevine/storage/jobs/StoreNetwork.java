@@ -3,10 +3,8 @@ package io.grapevine.storage.jobs;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
-import java.security.SecureRandom;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,8 +42,8 @@ public final class StoreNetwork {
   }
 
   /** Gives the store a network key, unless another peer was first. */
-  public void createNetworkKey() {
-    var _ = putIfAbsent(NETWORK_KEY, PreSharedKey.generate(new SecureRandom()).toFileText());
+  public void offerNetworkKey(String key) {
+    var _ = putIfAbsent(NETWORK_KEY, key);
   }
 
   /**

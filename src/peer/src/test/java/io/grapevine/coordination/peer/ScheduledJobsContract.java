@@ -13,6 +13,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.ScheduledJobs.Hold;
 import io.grapevine.coordination.ScheduledJobs.Reason;
 import io.grapevine.coordination.Submission;
@@ -381,7 +382,7 @@ abstract class ScheduledJobsContract {
   private void putSchedule(String expression) {
     JobRequest job = request("ada", JobOptions.builder().timeout(YEAR));
     assertThat(requester.schedules.put(SCHEDULE, new Cron(expression, ZoneOffset.UTC), job, false))
-        .isInstanceOf(Schedules.Stored.class);
+        .isInstanceOf(ScheduleService.Stored.class);
   }
 
   private List<JobId> tickAfter(Duration jump) {

@@ -8,9 +8,9 @@ import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
-import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.PageView;
@@ -58,13 +58,16 @@ final class ScheduleController {
           .map(RecordComponent::getName)
           .collect(Collectors.toUnmodifiableSet());
 
-  private final Schedules schedules;
+  private final ScheduleService schedules;
   private final SubmissionReader reader;
   private final Submissions submissions;
   private final WorkCatalog catalog;
 
   ScheduleController(
-      Schedules schedules, SubmissionReader reader, Submissions submissions, WorkCatalog catalog) {
+      ScheduleService schedules,
+      SubmissionReader reader,
+      Submissions submissions,
+      WorkCatalog catalog) {
     this.schedules = schedules;
     this.reader = reader;
     this.submissions = submissions;
@@ -94,13 +97,14 @@ final class ScheduleController {
     JobRequest job =
         submissions.admitted(reader.jobAt("/job", json, submissions.client(request), null));
     return switch (schedules.put(name, cron, job, caller.isAdministrator())) {
-      case Schedules.Stored(Schedule schedule, boolean isNew) ->
+      case ScheduleService.Stored(Schedule schedule, boolean isNew) ->
           ResponseEntity.status(isNew ? HttpStatus.CREATED : HttpStatus.OK).body(view(schedule));
-      case Schedules.NameTaken() ->
+      case ScheduleService.NameTaken() ->
           throw ProblemException.of(
               ProblemType.SCHEDULE_TAKEN,
               "Another client has a schedule with this name. Use another name.");
-      case Schedules.Refused(Submission reason) -> throw submissions.refusal(reason, job, "/job");
+      case ScheduleService.Refused(Submission reason) ->
+          throw submissions.refusal(reason, job, "/job");
     };
   }
 
