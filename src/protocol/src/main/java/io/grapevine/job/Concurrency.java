@@ -1,6 +1,7 @@
 package io.grapevine.job;
 
 import io.grapevine.job.data.WellFormedText;
+
 /**
  * Limits how many jobs of one client with the same key are released at once, for example to one for
  * each customer. A job has its key from its release to its outcome, also during a backoff.

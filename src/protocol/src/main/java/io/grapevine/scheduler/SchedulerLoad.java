@@ -1,6 +1,5 @@
 package io.grapevine.scheduler;
 
-
 /**
  * The numbers of jobs and writes of a scheduler.
  *

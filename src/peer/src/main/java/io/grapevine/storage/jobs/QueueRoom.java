@@ -1,12 +1,12 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.job.data.Bytes;
-import io.grapevine.job.data.Digest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

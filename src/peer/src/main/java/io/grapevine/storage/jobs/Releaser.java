@@ -2,8 +2,8 @@ package io.grapevine.storage.jobs;
 
 import io.grapevine.coordination.JobJournal.Ownership;
 import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.ScheduledJobs.Hold;
 import io.grapevine.coordination.ScheduledJobs;
+import io.grapevine.coordination.ScheduledJobs.Hold;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;

@@ -110,5 +110,4 @@ public final class ProblemException extends RuntimeException {
   long retryAfterSeconds() {
     return retryAfter == null ? 0 : Math.max(1, retryAfter.plusNanos(999_999_999).toSeconds());
   }
-
 }
