@@ -197,8 +197,11 @@ final class Execution {
         slot.endProcesses(slot.isOutOfMemory() ? Duration.ZERO : machine.times().grace());
     machine.folders().disk().probe();
     requireRoom();
-    // A supervisor that was killed cannot confirm its copies.
-    if (isOrderly && supervisor.status().isPresent() && !supervisor.hasWholeOutput()) {
+    // A supervisor that was killed, as for lack of memory, cannot confirm its copies.
+    if (isOrderly
+        && !slot.isOutOfMemory()
+        && supervisor.status().isPresent()
+        && !supervisor.hasWholeOutput()) {
       throw new DiskShortageException(OUTPUT_LOST);
     }
     slot.removeMarkers();
