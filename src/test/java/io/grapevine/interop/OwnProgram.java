@@ -55,6 +55,7 @@ final class OwnProgram {
         Stream.of(
                 OwnProgram.class,
                 Host.class,
+                ReceivedMessage.class,
                 JsonMapper.class,
                 JsonFactory.class,
                 JsonInclude.class,
