@@ -37,6 +37,12 @@ class Submit {
                 null,
                 null,
                 null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
                 null);
     System.out.println(job.getStatus() + " " + job.getResult().getJson());
     System.out.println(batch.getStatus() + " " + batch.getSucceeded());

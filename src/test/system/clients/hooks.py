@@ -18,6 +18,9 @@ BEYOND_SCHEMAS = re.compile("|".join([
     r"must not differ from the type in the body",
     r'"parameter":"type","detail":"is required',
     r"must name each label once",
+    r"must be left out if the job has runAt",
+    r"since the schedule decides when the job runs",
+    r"is required: the first pause",
     # Each work type has its own schema for payloads.
     r'"pointer":"/(payload|items/[0-9]+|page)[/"]',
     # No pattern says which URLs can be parsed, or which addresses callbacks may reach.
