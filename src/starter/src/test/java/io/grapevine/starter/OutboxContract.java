@@ -231,12 +231,19 @@ abstract class OutboxContract {
 
   /** Inserts the row that an instance leaves if it is killed right after the commit. */
   JobId leaveRow(OutboxTable table, String name) {
+    return leaveRow(table, jobForLetter(name));
+  }
+
+  JobId leaveRow(OutboxTable table, JobSpec job) {
     Peer peer = context.getBean(Peer.class);
-    Content payload = WorkResult.json(name).content();
-    var request = new JobRequest(new WorkType("letter"), payload, JobOptions.DEFAULTS, "a", null);
-    JobSpec job = peer.coordination().jobFor(request);
     table.insert(new JobEvent.Submitted(job.id(), Instant.now(), job, peer.peerId()), null);
     return job.id();
+  }
+
+  JobSpec jobForLetter(String name) {
+    Content payload = WorkResult.json(name).content();
+    var request = new JobRequest(new WorkType("letter"), payload, JobOptions.DEFAULTS, "a", null);
+    return context.getBean(Peer.class).coordination().jobFor(request);
   }
 
   OutboxTable ownTable() {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobHandler;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.work.JobContext;
@@ -53,18 +54,20 @@ class PostgresOutboxTest extends OutboxContract {
       assertThat(withoutHandler.await(remote, PATIENCE).as(String.class)).isEqualTo("Dear remote");
 
       List<String> names = IntStream.range(0, 20).mapToObj(n -> "crash " + n).toList();
-      List<JobId> ids = names.stream().map(name -> leaveRow(ownTable(), name)).toList();
-      // Two sweeps seldom meet, so the test relays each row at both instances at once.
-      for (OutboxTable.Row row : ownTable().find(ids)) {
+      List<JobSpec> jobs = names.stream().map(this::jobForLetter).toList();
+      // Two sweeps seldom meet, so the test submits each job at both instances at once. The row is
+      // written afterwards, or an instance's own sweep could submit it there a second time.
+      for (JobSpec job : jobs) {
         Stream.of(context, second)
             .map(instance -> instance.getBean(Peer.class).coordination())
-            .map(peer -> CompletableFuture.supplyAsync(() -> peer.submitNew(row.job(), null)))
+            .map(peer -> CompletableFuture.supplyAsync(() -> peer.submitNew(job, null)))
             .toList()
             .forEach(CompletableFuture::join);
+        leaveRow(ownTable(), job);
       }
 
-      for (JobId id : ids) {
-        assertThat(letter(id)).startsWith("Dear crash");
+      for (JobSpec job : jobs) {
+        assertThat(letter(job.id())).startsWith("Dear crash");
       }
       awaitEmptyOutbox();
       assertThat(context.getBean(Letters.class).written).containsOnlyOnceElementsOf(names);
