@@ -20,7 +20,11 @@ BEYOND_SCHEMAS = re.compile("|".join([
     r"must name each label once",
     r"must be left out if the job has runAt",
     r"since the schedule decides when the job runs",
+    r"needs a concurrencyKey",
+    # A pattern sets no bound on a duration or a time, and says nothing of the JSON in a parameter.
+    r"must be at most ten years ahead",
     r"is required: the first pause",
+    r'"parameter":"backoff',
     # Each work type has its own schema for payloads.
     r'"pointer":"/(payload|items/[0-9]+|page)[/"]',
     # No pattern says which URLs can be parsed, or which addresses callbacks may reach.
