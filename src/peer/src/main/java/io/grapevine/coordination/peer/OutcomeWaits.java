@@ -71,17 +71,10 @@ final class OutcomeWaits {
       cancelElsewhere(request);
       return job.map(found -> new Cancellation(found, false));
     }
-    StoreTrouble trouble = journal.health().trouble();
-    if (isOpen && cancelling.add(request)) {
-      loop.post(
-          EventPriority.COMMANDS,
-          () -> {
-            cancelling.remove(request);
-            scheduler.handle(request);
-          });
-    }
-    if (isOpen && !job.orElseThrow().spec().isLive()) {
-      awaitCancellation(id, signal, trouble);
+    if (isOpen && job.orElseThrow().spec().isLive()) {
+      tellScheduler(request);
+    } else if (isOpen) {
+      cancelHere(request);
       // The job may have left the scheduler for its backoff just before the request arrived.
       if (journal.find(id).filter(OutcomeWaits::isScheduled).isPresent()) {
         cancelElsewhere(request);
@@ -109,27 +102,42 @@ final class OutcomeWaits {
   }
 
   /**
-   * Until the outcome or the signal is durable, a restart would run the job that its client has
-   * cancelled.
-   *
-   * @param trouble of the store when the client asked. It is the cause of a delay also if it has
-   *     passed since
+   * Waits until the outcome or the signal is durable, since a restart would otherwise run the job
+   * that its client has cancelled. The request is repeated meanwhile: a job that this peer has just
+   * taken over is its own in the store before the scheduler knows it.
    */
-  private void awaitCancellation(
-      JobId id, @Nullable StopSignal signal, @Nullable StoreTrouble trouble) {
-    Predicate<Job> isStored = isStored(id, signal).or(OutcomeWaits::isScheduled);
+  private void cancelHere(CancelRequested request) {
+    // A trouble that the store had when the client asked explains a delay even if it has passed.
+    StoreTrouble trouble = journal.health().trouble();
+    Predicate<Job> isStored =
+        isStored(request.job(), request.signal()).or(OutcomeWaits::isScheduled);
     try {
-      Duration limit = trouble == null ? CANCEL_LIMIT : RECHECK_INTERVAL;
-      if (await(id, limit, isStored).filter(isStored.negate()).isEmpty()) {
-        return;
+      for (long left = trouble == null ? CANCEL_LIMIT.dividedBy(RECHECK_INTERVAL) : 1;
+          left > 0;
+          left--) {
+        tellScheduler(request);
+        if (await(request.job(), RECHECK_INTERVAL, isStored).filter(isStored.negate()).isEmpty()) {
+          return;
+        }
       }
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
     }
     throw new JournalException(
         trouble == null ? scheduler.trouble() : trouble,
-        "the cancellation of job " + id + " is not stored yet",
+        "the cancellation of job " + request.job() + " is not stored yet",
         null);
+  }
+
+  private void tellScheduler(CancelRequested request) {
+    if (cancelling.add(request)) {
+      loop.post(
+          EventPriority.COMMANDS,
+          () -> {
+            cancelling.remove(request);
+            scheduler.handle(request);
+          });
+    }
   }
 
   private boolean hasHad(JobId id, StopSignal signal) {
