@@ -194,8 +194,11 @@ function showList(view) {
   const drawChanges = paced(() => (scrollY > 200 || !waiting.length ? draw() : showWaiting()), 100, signal);
   live.addEventListener('reload', refresh, { signal });
   live.addEventListener('job', event => {
-    changed(event.detail);
-    drawChanges();
+    // Before the first answer, a change would look like the whole list.
+    if (isRead) {
+      changed(event.detail);
+      drawChanges();
+    }
   }, { signal });
   draw();
   list.drawNow();
