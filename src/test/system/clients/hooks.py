@@ -12,7 +12,6 @@ BEYOND_SCHEMAS = re.compile("|".join([
     r"the grapevine\.jobs\.max-",
     r"names an unknown machine",
     r"is not on this machine",
-    r'"/callback","detail":"cannot be used',
     # They relate two parameters, or a parameter and the body.
     r"since so many start",
     r"must not differ from the type in the body",
@@ -24,12 +23,12 @@ BEYOND_SCHEMAS = re.compile("|".join([
     # A pattern sets no bound on a duration or a time, and says nothing of the JSON in a parameter.
     r"must be at most ten years ahead",
     r"is required: the first pause",
-    r'"parameter":"backoff',
+    r'"parameter":"(backoff|requirements)',
     # Each work type has its own schema for payloads.
-    r'"pointer":"/(payload|items/[0-9]+|page)[/"]',
+    r'"pointer":"(/job)?/(payload|items/[0-9]+|page)[/"]',
     # No pattern says which URLs can be parsed, or which addresses callbacks may reach.
     r"must be an absolute http or https URL",
-    r'"(pointer|parameter)":"/?callback"',
+    r'"(pointer|parameter)":"(/job)?/?callback"',
     # An empty string of lines is sent as no body at all.
     r"The batch has no items",
     # The body has the digests of its own bytes.
