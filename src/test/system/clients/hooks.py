@@ -24,6 +24,8 @@ BEYOND_SCHEMAS = re.compile("|".join([
     r"must be at most ten years ahead",
     r"is required: the first pause",
     r'"parameter":"(backoff|requirements)',
+    # No pattern says which cron expressions ever come due, or which time zones Java knows.
+    r'"pointer":"/(cron|zone)"',
     # Each work type has its own schema for payloads.
     r'"pointer":"(/job)?/(payload|items/[0-9]+|page)[/"]',
     # No pattern says which URLs can be parsed, or which addresses callbacks may reach.
