@@ -1340,88 +1340,6 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
         "507": {$ref: "#/components/responses/DiskFull"}
 
-  /api/v1/blocks:
-    post:
-      operationId: putBlocks
-      tags: [files]
-      summary: Upload blocks
-      description: >-
-        For clients that make trees themselves. For each block the body has its id, a line feed, and its bytes. An id is
-        the SHA-256 in hexadecimal, a dash, and the size of at most 4 MiB.
-      security: [{key: [run]}]
-      requestBody:
-        content:
-          application/octet-stream:
-            schema: {type: string, format: binary}
-      responses:
-        "204":
-          description: The blocks are stored.
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-        "507": {$ref: "#/components/responses/DiskFull"}
-
-  /api/v1/blocks/missing:
-    post:
-      operationId: findMissingBlocks
-      tags: [files]
-      summary: Ask which blocks the peer lacks
-      description: >-
-        The body has up to 10 000 lines. A line is the id of a block or of a blob with an index, or `tree:` or `folder:`
-        and the id of such a block. It counts as missing if any block below it is. So a client asks for its tree from the
-        top down, and skips each directory that the peer has whole.
-      security: [{key: [run]}]
-      requestBody:
-        content:
-          text/plain:
-            schema: {type: string, minLength: 1}
-        required: true
-      responses:
-        "200":
-          description: The lines of which a block is missing.
-          content:
-            text/plain:
-              schema: {type: string}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "413": {$ref: "#/components/responses/ContentTooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
-  /api/v1/blocks/read:
-    post:
-      operationId: readBlocks
-      tags: [files]
-      summary: Download blocks
-      description: >-
-        The body has up to 10 000 ids, one per line.
-      security: [{key: [run]}]
-      requestBody:
-        content:
-          text/plain:
-            schema: {$ref: "#/components/schemas/BlockIds"}
-        required: true
-      responses:
-        "200":
-          description: The bytes of the blocks, one after the other.
-          content:
-            application/octet-stream:
-              schema: {type: string, format: binary}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/NotFound"}
-        "413": {$ref: "#/components/responses/ContentTooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
   /api/v1/session:
     get:
       operationId: getSession
@@ -1867,9 +1785,10 @@ paths:
       tags: [batches]
       summary: Run the failed items of a sweep again
       description: >-
-        The peer runs `grapevine retry` as its own user, so the items get the files as they are now, and their files come
-        back into the project. The new batch has the same label `sweep`. The answer comes when that batch is submitted, or
-        after 20 seconds if files are still being sent.
+        Does what `grapevine retry` does, for a run of this peer's own user. The items get the files as they are now, and
+        their files come back into the project. The peer uses the directory, the locale and the umask of the run's last
+        start. The new batch has the same label `sweep`. The answer comes when that batch is submitted, or after 20 seconds
+        if files are still being sent.
       security: [{key: [admin]}]
       parameters:
         - name: number
@@ -1892,7 +1811,9 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
         "409":
-          description: "`not-retried`: the user of this peer has no such run, or the command has failed."
+          description: >-
+            `not-retried`: this peer has no such run with that batch, the run is still open, it needs values of --env that
+            were erased, or it could not start.
           content:
             application/problem+json:
               schema: {$ref: "#/components/schemas/Problem"}
@@ -2912,11 +2833,6 @@ components:
           description: Slots that the worker held for such jobs.
         load: {$ref: "#/components/schemas/Load"}
       required: [attempt, freeSlots, load, score, verdict, worker, workerName]
-
-    BlockIds:
-      type: string
-      description: Ids of blocks, one per line. An id is the SHA-256, a dash, and the size of at most 4194304 bytes.
-      pattern: ^([0-9a-f]{64}-(0|[1-9][0-9]{0,5}|([1-3][0-9]|40)[0-9]{5}|41[0-8][0-9]{4}|419[0-3][0-9]{3}|4194([0-2][0-9]{2}|30[0-4]))(\n|$))+$
 
     CallbackMessage:
       type: object

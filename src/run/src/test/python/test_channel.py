@@ -11,8 +11,9 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
+from grapevine import Executor, GrapevineError
 from grapevine._channel import Channel, listen
-from grapevine._peer import Peer, PeerError
+from grapevine._peer import Peer, PeerError, _Endpoint
 
 PATIENCE = 60
 
@@ -99,8 +100,16 @@ class PeerTest(unittest.TestCase):
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
-        with mock.patch.dict(os.environ, GRAPEVINE_URL=f"http://127.0.0.1:{server.server_port}"):
+        with mock.patch.dict(os.environ, GRAPEVINE_URL=""):
             self.peer = Peer()
+        endpoint = _Endpoint(f"http://127.0.0.1:{server.server_port}", None)
+        located = mock.patch.object(Peer, "_locate", return_value=endpoint)
+        located.start()
+        self.addCleanup(located.stop)
+
+    def test_executor_refuses_a_peer_that_a_url_names(self) -> None:
+        with mock.patch.dict(os.environ, GRAPEVINE_URL="http://nas:8080"):
+            self.assertRaisesRegex(GrapevineError, "Unset GRAPEVINE_URL, and start your own", Executor, 1)
 
     def test_peer_keeps_its_connection_and_replaces_one_that_was_closed(self) -> None:
         counts = [self.peer.json("GET", path, patience=0) for path in ("keep", "keep", "close", "keep")]

@@ -235,10 +235,6 @@ class ExecutorTest(unittest.TestCase):
         with mock.patch.dict(os.environ, HOME=os.getcwd()), executor(files=["data.txt"]) as pool:
             self.assertCountEqual(pool.submit(os.listdir).result(PATIENCE), [".grapevine", "data.txt"])
 
-    def test_named_file_goes_without_the_command(self) -> None:
-        with mock.patch("shutil.which", return_value=None), executor(files=["data.txt"]) as pool:
-            self.assertCountEqual(pool.submit(os.listdir).result(PATIENCE), [".grapevine", "data.txt"])
-
     def test_worker_gets_the_code_again_after_a_crash(self) -> None:
         with executor() as pool:
             self.assertIsInstance(pool.submit(lambda: os._exit(int(divide(1)))).exception(PATIENCE), GrapevineError)

@@ -1,4 +1,4 @@
-"""The HTTP API of this user's peer."""
+"""The user's own peer: its HTTP API for jobs and channels, and its socket for what concerns this process."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import json
 import os
 import socket
 import sys
+import threading
 import time
 import urllib.parse
 import weakref
@@ -18,6 +19,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from . import _client
 from ._channel import Channel
 
 _PATIENCE_SECONDS = 120
@@ -49,16 +51,33 @@ class Peer:
     """The peer that the command `grapevine` would use. Safe for several threads."""
 
     def __init__(self) -> None:
-        self._url = os.environ.get("GRAPEVINE_URL")
-        self._key = os.environ.get("GRAPEVINE_KEY")
-        self._key_file = _find_key_file()
+        if os.environ.get("GRAPEVINE_URL", "").strip():
+            advice = "Unset GRAPEVINE_URL, and start your own, also in a container: grapevine join"
+            raise GrapevineError(f"A peer runs calls only for its own user on its own machine. {advice}")
+        folders = [Path(it) for it in _client.data_folders()]
+        self.data = next(filter(_address, folders), folders[0])
         self._idle: collections.deque[_Connection] = collections.deque()
         weakref.finalize(self, _close_all, self._idle)
 
-    def variables(self) -> dict[str, str]:
-        """Returns the environment variables that lead another process to the same peer."""
-        named = {"GRAPEVINE_URL": self._url, "GRAPEVINE_KEY": self._key, "GRAPEVINE_ACCESS_KEYFILE": self._key_file}
-        return {name: str(value) for name, value in named.items() if value}
+    def command(self, arguments: list[str], folder: Path) -> Any:
+        """Lets the peer carry out a command in a folder, and returns its last line of JSON.
+
+        At a terminal the command shows its progress, and may ask whether to trust a new machine.
+
+        Raises:
+            GrapevineError: The command has failed, or the peer does not answer.
+        """
+        call = _ShownCall(str(self.data), [*arguments, "--json"], str(folder), _client.user_environment())
+        try:
+            code = call.run()
+        except OSError:
+            self._locate()
+            raise PeerError("Your peer does not answer. Look at its log: grapevine logs --peer") from None
+        lines = call.output[1].splitlines()
+        answer = json.loads(lines[-1]) if lines else {"message": call.output[2].decode(errors="replace").strip()}
+        if code:
+            raise GrapevineError(answer["message"])
+        return answer
 
     def json(
         self,
@@ -159,22 +178,60 @@ class Peer:
             connection.close()
 
     def _refusal(self, status: int, answer: bytes) -> PeerError:
-        if status == 401 and self._url:
-            text = f"The peer at {self._url} needs one of its keys. Put it into GRAPEVINE_KEY."
-        else:
-            text = _problem(answer) or f"The peer answers with status {status}."
-        return PeerError(text, status)
+        return PeerError(_problem(answer) or f"The peer answers with status {status}.", status)
 
     def _locate(self) -> _Endpoint:
         """Looks anew each time: while the peer is off, another user's program can have its port."""
-        if self._url:
-            return _Endpoint(self._url, self._key)
-        url = _address(self._key_file)
+        url = _address(self.data)
         if url:
             # Not the key: the token dies with the peer, which may end before the request arrives.
             with contextlib.suppress(FileNotFoundError):
-                return _Endpoint(url, self._key_file.with_name("address.token").read_text())
+                return _Endpoint(url, (self.data / "address.token").read_text())
         raise PeerError("Your peer is not running. Start it: grapevine start")
+
+
+class _ShownCall(_client.Call):
+    """A call whose progress and questions reach a person at a terminal."""
+
+    def __init__(self, data: str, arguments: list[str], directory: str, environment: dict[str, str]) -> None:
+        super().__init__(data, arguments, directory, environment)
+        self._is_shown = getattr(sys.stderr, "isatty", bool)()
+        self.describe(INTERACTIVE=self._is_shown)
+
+    def write(self, descriptor: int, output: bytes) -> None:
+        super().write(descriptor, output)
+        if descriptor == 2 and self._is_shown:
+            print(output.decode(errors="replace"), end="", file=sys.stderr, flush=True)
+
+
+class PoolConnection:
+    """Ties the jobs of a pool to this process: the peer cancels them when the connection ends.
+
+    A worker cannot tell a dead client from a gap in the network, so by itself it would hold its slot for its whole
+    lease. But the system closes this connection when a notebook is killed. It outlasts a restart of the peer.
+    """
+
+    def __init__(self, peer: Peer, pool: str) -> None:
+        self._call = _client.Call(str(peer.data), ["--pool", pool], "", {})
+        _pools.add(self._call)
+        threading.Thread(target=self._hold, name="grapevine-connection", daemon=True).start()
+
+    def _hold(self) -> None:
+        with contextlib.suppress(OSError):
+            self._call.run()
+
+    def close(self) -> None:
+        self._call.hang_up()
+
+
+def _forget_pools() -> None:
+    for call in list(_pools):
+        call.forget_connection()
+
+
+_pools: weakref.WeakSet[_client.Call] = weakref.WeakSet()
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_forget_pools)
 
 
 class _Endpoint(NamedTuple):
@@ -249,19 +306,10 @@ def base_directory(variable: str, standard: str) -> Path:
     return folder if folder.is_absolute() else Path.home() / standard
 
 
-def _find_key_file() -> Path:
-    if os.environ.get("GRAPEVINE_ACCESS_KEYFILE"):
-        return Path(os.environ["GRAPEVINE_ACCESS_KEYFILE"]).absolute()
-    known = base_directory("XDG_STATE_HOME", ".local/state") / "grapevine/peers"
-    folders = [os.getcwd(), *(known.read_text("utf-8").splitlines() if known.exists() else [])]
-    files = [Path(folder, "data/access.key") for folder in folders]
-    return next(filter(_address, files), files[0])
-
-
-def _address(key_file: Path) -> str | None:
+def _address(data: Path) -> str | None:
     """The URL in the file that a peer of this user locks while it listens."""
     try:
-        with open(key_file.with_name("address"), "rb", buffering=0) as file:
+        with open(data / "address", "rb", buffering=0) as file:
             if not _is_held_by_own_peer(file):
                 return None
             file.seek(0)

@@ -1,19 +1,15 @@
 """The files that the workers of a pool get: the project by the rules of `grapevine run`, and this package.
 
-The command `grapevine` has the one implementation of those rules, so it does the upload (see `_upload`).
-Without the command the project stays here, and only single files can be named. The user's modules do not depend on
-this, since they travel with the calls (see `_code`).
+The peer has the one implementation of those rules, so it scans the files itself; see UploadCommand.java.
 """
 
 from __future__ import annotations
 
 import itertools
-import json
 import os
 import sys
 import time
 import types
-import urllib.parse
 import warnings
 from collections.abc import Container, Iterable, Mapping
 from importlib.machinery import ModuleSpec
@@ -22,11 +18,11 @@ from typing import Any
 
 import cloudpickle
 
-from . import _upload
 from ._mirror import Module
 from ._modules import stamp
 from ._peer import GrapevineError, Peer
 from ._sources import is_users
+from ._staging import stage
 
 #: The folder with this package and the files of the environment, relative to where a worker starts.
 OWN = ".grapevine"
@@ -79,30 +75,24 @@ class Project:
         self._folders: dict[str, set[str]] = {}
         self._has_warned = False
         self._next_look = 0.0
-        self.upload(may_remember=True)
+        self.upload()
 
     def payload(self) -> dict[str, Any]:
         """Returns the fields of a job's payload that bring the files along."""
         return self._payload
 
-    def upload(self, *, may_remember: bool = False) -> None:
+    def upload(self) -> None:
         """Uploads the files again. The peer refuses a job with status 422 if no job has named them for an hour."""
-        command = _upload.find_command()
-        if command:
-            self._upload_project(command, may_remember)
-        else:
-            self._upload_single_files()
-
-    def _upload_project(self, command: str, may_remember: bool) -> None:
         packages = _packages_outside(self._here)
-        words = [command, "--upload", "--json", *(f"--with={path}" for path in self._named)]
-        own = _upload.stage(self._own) / OWN
+        words = ["--upload", *(f"--with={path}" for path in self._named)]
+        own = stage(self._own) / OWN
         if any(self._here.is_relative_to(path) for path in self._named):
             words.append("--yes")
         words += [f"{OWN}={own}", *(f"{place}={folder}" for folder, place in packages.items())]
-        # A named symlink may lead elsewhere by now.
-        context = self._peer._locate(), [path.resolve() for path in self._named]
-        answer = _upload.upload(words, self._here, context, may_remember=may_remember)
+        try:
+            answer = self._peer.command(words, self._here)
+        except GrapevineError as failed:
+            raise GrapevineError("The files were not sent: " + str(failed).replace("--with ", "")) from None
         self._payload = answer["payload"]
         root = Path(self._payload["path"])
         self.places = (*packages.items(), (str(root), Path(os.path.relpath(root, self._here)).as_posix()))
@@ -111,23 +101,8 @@ class Project:
         self._watch(file for file in map(os.path.normpath, answer["files"]) if not file.startswith(str(own)))
         self._folders = {it: _names(it) for it in answer["folders"] if not it.startswith(str(own))}
         if answer["omitted"] and not self._named:
-            _warn_without_project(f"The files of {root} stay here, since {answer['omitted']}.")
-
-    def _upload_single_files(self) -> None:
-        if not self._named:
-            _warn_without_project("The files of the project stay here, since the command grapevine is not installed.")
-        files = dict(self._own)
-        for path in self._named:
-            if path.is_symlink() or not path.is_file():
-                raise GrapevineError(f"To send the folder or symlink {path}, install the command grapevine here.")
-            files[path.relative_to(self._here).as_posix() if path.is_relative_to(self._here) else path.name] = path
-        tree: dict[str, str] = {}
-        for place, content in files.items():
-            body = content if isinstance(content, bytes) else content.read_bytes()
-            address = "trees?" + urllib.parse.urlencode({"path": place, **tree})
-            tree = {"base": json.loads(self._peer.request("POST", address, body, "application/octet-stream")[0])["id"]}
-        self._payload = {"files": tree["base"]}
-        self._watch(map(str, self._named))
+            reason = f"The files of {root} stay here, since {answer['omitted']}. Your modules go along."
+            warnings.warn(f"{reason} Name the data that calls need: Executor(files=[…])", stacklevel=4)
 
     def _watch(self, files: Iterable[str]) -> None:
         """After a second upload the first stamps still count, since some workers may have those files."""
@@ -173,10 +148,6 @@ def _names(folder: str) -> set[str]:
         }
     except OSError:
         return set()
-
-
-def _warn_without_project(reason: str) -> None:
-    warnings.warn(f"{reason} Your modules go along. Name the data that calls need: Executor(files=[…])", stacklevel=6)
 
 
 def _packages_outside(here: Path) -> dict[str, str]:

@@ -11,9 +11,8 @@ import uuid
 from collections.abc import Collection, Mapping
 from typing import Any
 
-from ._peer import GrapevineError, Peer, PeerError
+from ._peer import GrapevineError, Peer, PeerError, PoolConnection
 from ._project import Project
-from ._watchdog import Watchdog
 
 _OPEN = {"SCHEDULED", "QUEUED", "SOLICITING", "DIALING", "RUNNING"}
 _OTHER_PYTHON = "Calls need the same version of Python there. Install it, or choose one with python= or image=."
@@ -42,7 +41,6 @@ class Launcher:
     def __init__(self, peer: Peer, project: Project, payload: Mapping[str, object], on: Collection[str]) -> None:
         self.peer = peer
         self.project = project
-        self.watchdog = Watchdog(peer)
         pool = "py-" + uuid.uuid4().hex[:8]
         # A worker needs fork, flock and a Unix socket. On macOS, such a socket does not reach into a container.
         systems = "linux" if "image" in payload else "linux,macos"
@@ -50,6 +48,7 @@ class Launcher:
         # `grapevine jobs` and `grapevine cancel` find the pool by these labels.
         self._labels = {"from": "python", "pool": pool, "name": _program_name()}
         self._chosen = self._resolve(on) if on else []
+        self._connection = PoolConnection(peer, pool)
 
     def submit(self, avoided: Collection[str], key: str) -> Run:
         """Submits a job for any machine but those with these peer ids. A repetition needs the same key."""
@@ -64,12 +63,12 @@ class Launcher:
         return self._post(workers, uuid.uuid4().hex)
 
     def close(self) -> None:
-        self.watchdog.close()
+        self._connection.close()
 
     def _post(self, workers: list[str], key: str) -> Run:
         payload = {**self._payload, **self.project.payload()}
         request = {"type": "run", "payload": payload, "labels": self._labels, "workers": workers}
-        return Run(self.peer, self.watchdog, self.peer.json("POST", "jobs", request, key=key, patience=0))
+        return Run(self.peer, self.peer.json("POST", "jobs", request, key=key, patience=0))
 
     def _resolve(self, names: Collection[str]) -> list[str]:
         members = self.peer.json("GET", "network/members")["items"]
@@ -100,10 +99,9 @@ def _program_name() -> str:
 class Run:
     """A job that was submitted. For one thread. Requests are tried once, and raise `PeerError`."""
 
-    def __init__(self, peer: Peer, watchdog: Watchdog, job: dict[str, Any]) -> None:
+    def __init__(self, peer: Peer, job: dict[str, Any]) -> None:
         self.id: str = job["id"]
         self._peer = peer
-        self._watchdog = watchdog
         self._job = job
         self._path = "jobs/" + self.id
         self._explained_at = time.monotonic()
@@ -111,7 +109,6 @@ class Run:
         self._errors_read = 0
         self._errors_tail = ""
         self._decoder = codecs.getincrementaldecoder("utf-8")("replace")
-        watchdog.watch(self.id)
 
     @property
     def is_open(self) -> bool:
@@ -204,6 +201,6 @@ class Run:
         return True
 
     def close(self) -> None:
-        """Cancels the job unless it is over. If the peer is off, the watchdog tries again when the pool closes."""
-        if not self.is_open or self.cancel():
-            self._watchdog.forget(self.id)
+        """Cancels the job unless it is over. If that fails, the peer does it when the pool's connection ends."""
+        if self.is_open:
+            self.cancel()

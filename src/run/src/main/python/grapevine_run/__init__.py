@@ -1,9 +1,11 @@
 """The command `grapevine` of the wheel grapevine-run.
 
-It does not know how Java is started. After an installation or an upgrade it lets the jar set itself up outside this
-Python environment (see WheelSetup.java), and from then on it runs the words that the jar has left there.
+The commands for runs go straight to the user's peer, through `_client`. All others need the Java program.
 
-Each command passes through this module, so its usual path imports only what Python has loaded anyway.
+This module does not know how Java is started. After an installation or an upgrade it lets the jar set itself up outside
+this Python environment (see WheelSetup.java), and from then on it runs the words that the jar has left there.
+
+Each command passes through this module, so it imports as little as it can.
 """
 
 import os
@@ -11,15 +13,26 @@ import sys
 
 _HERE = os.path.dirname(os.path.abspath(__file__))
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from grapevine import _client
+else:
+    # Importing the package grapevine would take longer than a run. It is in lib/, or beside this one in the sources.
+    __path__ += [os.path.join(_HERE, "lib", "grapevine"), os.path.join(_HERE, "..", "grapevine")]  # noqa: F821
+    from . import _client
+
 
 def main() -> None:
     """Runs the command with the arguments of this process, and does not return."""
     try:
+        code = _client.main(sys.argv[1:], "".join(_lines(os.path.join(_HERE, "build"))).partition("-")[0])
+        if code != _client.IN_JAVA:
+            os._exit(code)
         words = _launcher()
         if sys.platform == "win32":
             sys.exit(_run_on_windows(words))
         else:
-            os.execve(words[0], [*words, *sys.argv[1:]], _user_environment())
+            os.execve(words[0], [*words, *sys.argv[1:]], _client.user_environment())
     except OSError as failed:
         sys.exit(f"grapevine: Java could not be started ({failed}). Delete {_folder()} and try again.")
     except KeyboardInterrupt:
@@ -74,18 +87,6 @@ def _set_up(runtime: str, stamp: str) -> None:
     words.append("io.grapevine.cli.launcher.WheelSetup")
     if subprocess.call(words, env=variables, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL):
         sys.exit(1)
-
-
-def _user_environment() -> dict[str, str]:
-    """In the locale C, Python sets LC_CTYPE for itself (PEP 538). A run must get the locale that the user has."""
-    variables = dict(os.environ)
-    if "LC_CTYPE" in variables and os.path.exists("/proc/self/environ"):
-        del variables["LC_CTYPE"]
-        with open("/proc/self/environ", "rb") as file:
-            for entry in file.read().split(b"\0"):
-                if entry.startswith(b"LC_CTYPE="):
-                    variables["LC_CTYPE"] = os.fsdecode(entry.partition(b"=")[2])
-    return variables
 
 
 def _after_words(line: str, count: int) -> str:

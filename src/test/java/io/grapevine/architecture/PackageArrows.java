@@ -279,12 +279,18 @@ class PackageArrows {
           .dependOnClassesThat()
           .resideInAnyPackage("io.micrometer..");
 
-  /** Commands answer at once only as long as they do not load Spring. */
+  /**
+   * Commands answer at once only as long as they do not load Spring. Those in {@code run.command}
+   * are carried out by the peer, which has loaded it already.
+   */
   @ArchTest
   static final ArchRule commandsOfFeaturesRunWithoutSpring =
       noClasses()
           .that()
-          .resideInAnyPackage(BASE + "*.command..", BASE + "*.folder..")
+          .resideInAnyPackage(
+              BASE + "*.command..", BASE + "*.folder..", BASE + "run.cli..", BASE + "run.socket..")
+          .and()
+          .resideOutsideOfPackage(BASE + "run.command..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(

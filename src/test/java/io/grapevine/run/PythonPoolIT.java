@@ -176,6 +176,24 @@ class PythonPoolIT {
         .isEqualTo("0\n");
   }
 
+  /** The child, as one of multiprocessing, would keep the connection to the peer open. */
+  @Test
+  void killedNotebookEndsItsWorkerAlthoughItsForkedChildLives() throws Exception {
+    Notebook notebook = new Notebook("laptop");
+    notebook.execute("pool = Executor(1); call = pool.submit(ask, port)");
+    Socket call = nextCall();
+    notebook.execute("import os, time; child = os.fork() or time.sleep(600) or os._exit(0)");
+    ProcessHandle child = ProcessHandle.of(Long.parseLong(notebook.run("child"))).orElseThrow();
+    try {
+      notebook.process.destroyForcibly().waitFor();
+
+      assertThat(call.getInputStream().read()).as("the end of the worker").isNegative();
+      assertThat(child.isAlive()).isTrue();
+    } finally {
+      child.destroyForcibly();
+    }
+  }
+
   @Test
   void ctrlCEndsTheCallsOfABlockButNotThoseOfAnOpenPool() throws Exception {
     Notebook notebook = new Notebook("laptop");

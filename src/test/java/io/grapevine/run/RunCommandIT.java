@@ -3,7 +3,6 @@ package io.grapevine.run;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -25,7 +24,6 @@ import io.grapevine.membership.NetworkMembers;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
-import io.grapevine.run.command.BackgroundRetry;
 import io.grapevine.run.consent.Consent;
 import io.grapevine.run.folder.Folder;
 import io.grapevine.run.git.Shell;
@@ -40,10 +38,17 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,9 +58,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
@@ -70,7 +73,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
@@ -85,14 +88,22 @@ import tools.jackson.databind.JsonNode;
 class RunCommandIT {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
+  /** A script that creates the file {@code $0} in its home, and waits until the test deletes it. */
+  private static final String HOLD = "touch $HOME/$0; while test -e $HOME/$0; do sleep 0.1; done";
+
   @TempDir private static Path home;
   @TempDir private Path folder;
 
   private final Map<String, ConfigurableApplicationContext> peers = new HashMap<>();
   private final List<Process> commands = new ArrayList<>();
 
-  /** Stands between the commands and the laptop's peer, in tests that lose messages. */
-  private @Nullable LossyRelay relay;
+  /** The client that the further commands of this test use. */
+  private Client client = Client.PYTHON;
+
+  private enum Client {
+    PYTHON,
+    JAVA
+  }
 
   private record Ended(int exitCode, String out, String errors) {}
 
@@ -125,19 +136,12 @@ class RunCommandIT {
   /** The first test lends the box, unless a selection of tests leaves that one out. */
   @BeforeEach
   void lendTheBox(TestInfo test) throws Exception {
+    client = Client.PYTHON;
     boolean isFirst = test.getTestMethod().orElseThrow().isAnnotationPresent(Order.class);
     Lending lending = Objects.requireNonNull(peers.get("box")).getBean(Lending.class);
     if (!isFirst && lending.terms().to().isEmpty()) {
       assertThat(end(launch("box", "lend", "--to", "laptop")).exitCode()).isZero();
       awaitThatOnlyTheBoxAnnouncesRuns();
-    }
-  }
-
-  @AfterEach
-  void closeRelay() throws IOException {
-    if (relay != null) {
-      relay.close();
-      relay = null;
     }
   }
 
@@ -188,9 +192,11 @@ class RunCommandIT {
                     .containsExactly("box"));
   }
 
-  @Test
+  @ParameterizedTest
+  @EnumSource
   @Tag("quick")
-  void commandRunsAsIfItRanHere() throws Exception {
+  void commandRunsAsIfItRanHere(Client chosen) throws Exception {
+    client = chosen;
     Files.writeString(folder.resolve("data.txt"), "file ");
     Files.writeString(folder.resolve(".env"), "TOKEN=1");
     String script = "cat data.txt -; echo \"$1\" >&2; echo made >new.txt; exit 3";
@@ -261,8 +267,10 @@ class RunCommandIT {
     awaitThatOnlyTheBoxAnnouncesRuns();
   }
 
-  @Test
-  void bytesThatAreNotUtf8AndTheUmaskArrive() throws Exception {
+  @ParameterizedTest
+  @EnumSource
+  void bytesThatAreNotUtf8AndTheUmaskArrive(Client chosen) throws Exception {
+    client = chosen;
     String caller = "umask 027; export V=$(printf 'v\\374'); exec \"$@\" \"$(printf 'a\\374')\" ''";
     String script = "printf '%s|' \"$V\" \"$@\" $(umask) >bytes";
     List<String> shell = List.of("sh", "-c", caller, "sh");
@@ -474,8 +482,10 @@ class RunCommandIT {
     assertThat(end(owner).exitCode()).isEqualTo(7);
   }
 
-  @Test
-  void interruptLetsTheCommandSaveAndBringsItsFilesBack() throws Exception {
+  @ParameterizedTest
+  @EnumSource
+  void interruptLetsTheCommandSaveAndBringsItsFilesBack(Client chosen) throws Exception {
+    client = chosen;
     String script = "trap 'echo saved >last; exit 3' INT; echo begun; while :; do sleep 1; done";
     Process command = launch("laptop", "run", "--retries", "2", "sh", "-c", script);
     assertThat(command.inputReader().readLine()).isEqualTo("begun");
@@ -663,62 +673,242 @@ class RunCommandIT {
   }
 
   @Test
-  void retryForThePageUsesTheRecordAndTheFilesAsTheyAreNow() throws Exception {
-    String out = run("run", "--json", "--each", "a", "sh", "-c", "cp fixed {}").out();
-    JsonNode failed = Json.read(out.lines().toList().getLast().getBytes(UTF_8));
-    int number = failed.path("number").asInt();
+  void retryForThePageUsesTheStoredUmaskAndTheFilesAsTheyAreNow() throws Exception {
+    JsonNode failed =
+        lastLine(
+            end(
+                launch(
+                    withUmask("027"),
+                    "laptop",
+                    "run",
+                    "--json",
+                    "--each",
+                    "a",
+                    "sh",
+                    "-c",
+                    "cat fixed >{} && umask >mask")));
+    String number = failed.path("number").asString();
     Files.writeString(folder.resolve("fixed"), "now");
-    Map<String, String> user = Map.of("HOME", home.toString(), "PATH", System.getenv("PATH"));
-    BackgroundRetry page = new BackgroundRetry(user, data("laptop").resolve("access.key"));
 
-    assertThatIOException().isThrownBy(() -> page.retry(number, "another batch"));
-    page.retry(number, failed.path("job").asString());
+    assertThat(retryFromThePage(number, UUID.randomUUID().toString()).body())
+        .contains("another machine");
+    assertThat(retryFromThePage(number, failed.path("job").asString()).statusCode()).isEqualTo(202);
 
-    Ended ended = run("wait", "" + number);
+    Ended ended = run("wait", number);
     assertThat(ended.exitCode()).as(ended.errors()).isZero();
+    assertThat(folder.resolve("a")).hasContent("now");
+    assertThat(folder.resolve("mask")).hasContent("0027");
+  }
+
+  /** The peer has a variable of that name, and must not put it in the place of the erased one. */
+  @Test
+  void retryForThePageRefusesARunWhoseVariablesWereErased() throws Exception {
+    String name = variableOfThePeer();
+    JsonNode failed =
+        lastLine(
+            end(
+                launch(
+                    List.of("env", name + "=secret"),
+                    "laptop",
+                    "run",
+                    "--json",
+                    "--env",
+                    name,
+                    "--each",
+                    "a",
+                    "false",
+                    "{}")));
+
+    HttpResponse<String> answer =
+        retryFromThePage(failed.path("number").asString(), failed.path("job").asString());
+
+    assertThat(answer.body()).contains("--env were erased", "grapevine retry");
+    assertThat(answer.statusCode()).isEqualTo(409);
+  }
+
+  private HttpResponse<String> retryFromThePage(String number, String batch) throws Exception {
+    String port =
+        Objects.requireNonNull(peers.get("laptop"))
+            .getEnvironment()
+            .getRequiredProperty("local.server.port");
+    HttpRequest request =
+        HttpRequest.newBuilder(
+                URI.create(
+                    "http://127.0.0.1:%s/api/v1/runs/%s/retry?batch=%s"
+                        .formatted(port, number, batch)))
+            .header(
+                "Authorization",
+                "Bearer " + Files.readString(data("laptop").resolve("access.key")).strip())
+            .POST(HttpRequest.BodyPublishers.noBody())
+            .build();
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      return http.send(request, HttpResponse.BodyHandlers.ofString());
+    }
+  }
+
+  private static JsonNode lastLine(Ended ended) {
+    return Json.read(ended.out().lines().toList().getLast().getBytes(UTF_8));
+  }
+
+  private static List<String> withUmask(String umask) {
+    return List.of("sh", "-c", "umask " + umask + "; exec \"$@\"", "sh");
+  }
+
+  /** A variable of this JVM, in which the peers run, that no command of a test has. */
+  private static String variableOfThePeer() {
+    return System.getenv().keySet().stream()
+        .filter(
+            name ->
+                name.matches("[A-Z][A-Z0-9_]+")
+                    && !name.matches(
+                        "HOME|PATH|TZ|(OLD)?PWD|SHLVL|(LANG|LC_|XDG_|GIT_|GRAPEVINE_|JAVA_|JDK_|PYTHON|LD_).*"))
+        .sorted()
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
+  void variableThatOnlyThePeerHasDoesNotReachARun() throws Exception {
+    String name = variableOfThePeer();
+
+    Ended ended = run("run", "--env", name, "printenv", name);
+
+    assertThat(ended.errors()).contains(name + " is not set here");
+    assertThat(ended.exitCode()).isEqualTo(125);
+  }
+
+  /** No peer has this umask. The client has long exited when the peer submits the sweep. */
+  @Test
+  void sweepThatStartsLaterHasTheUmaskOfItsClient() throws Exception {
+    String latch = UUID.randomUUID().toString();
+    String gate = run("run", "-d", "sh", "-c", HOLD, latch).out().strip();
+    String number =
+        end(launch(
+                withUmask("037"),
+                "laptop",
+                "run",
+                "-d",
+                "--after",
+                gate,
+                "--each",
+                "a",
+                "sh",
+                "-c",
+                "mkdir out; umask | tee out/{}"))
+            .out()
+            .strip();
+
+    Files.delete(awaitFile(latch));
+
+    assertThat(run("wait", number).exitCode()).isZero();
+    Path results = folder.resolve("run-" + number);
+    assertThat(folder.resolve("out/a")).hasContent("0037");
+    for (Path path :
+        List.of(
+            results,
+            results.resolve("table.csv"),
+            results.resolve("logs"),
+            results.resolve("logs/a.out"),
+            folder.resolve("out"),
+            folder.resolve("out/a"))) {
+      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
+          .as("%s", path)
+          .isEqualTo(Files.isDirectory(path) ? "rwxr-----" : "rw-r-----");
+    }
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"--cpus=1", "--each=1", "--once=lost"})
-  void runWhoseAnswerIsLostIsFollowedAndRunsOnce(String option) throws Exception {
-    LossyRelay lossy = startRelay();
-    lossy.loseAnswers(2);
-    String count = "$HOME/" + UUID.randomUUID();
+  @EnumSource
+  void restartOfThePeerLosesAndRepeatsNoOutputAndNoInput(Client chosen) throws Exception {
+    client = chosen;
+    List<String> lines = IntStream.range(0, 3000).mapToObj(i -> "line " + i).toList();
+    Process command = launch("laptop", "run", "tee", "copy");
+    type(command, String.join("\n", lines.subList(0, 1000)) + "\n", "");
+    List<String> shown = new ArrayList<>(List.of(lines.getFirst()));
+    // Some input is on its way while the peer stops, and some is written while it is off.
+    command
+        .outputWriter()
+        .append(String.join("\n", lines.subList(1000, 2000)))
+        .append('\n')
+        .flush();
 
-    Ended ended = run("run", option, "sh", "-c", ": {}; echo x >>" + count);
+    Objects.requireNonNull(peers.get("laptop")).close();
+    try {
+      command
+          .outputWriter()
+          .append(String.join("\n", lines.subList(2000, 3000)))
+          .append('\n')
+          .flush();
+    } finally {
+      // It has a new port, so it has to find the box.
+      Peer box = Objects.requireNonNull(peers.get("box")).getBean(Peer.class);
+      start(
+          "laptop",
+          "--grapevine.network.bootstrap="
+              + box.addresses().getFirst().withPeer(box.peerId().toMultihash()));
+    }
 
-    assertThat(ended.exitCode()).as(ended.errors()).isZero();
-    assertThat(lossy.submissions()).isEqualTo(3);
-    assertThat(run("run", "sh", "-c", "cat " + count).out()).isEqualTo("x\n");
+    Ended ended = end(command);
+    shown.addAll(ended.out().lines().toList());
+    assertThat(ended.errors())
+        .contains("is not lost")
+        .doesNotContain("starts again")
+        .containsOnlyOnce(" on box; ");
+    assertThat(shown).isEqualTo(lines);
+    assertThat(Files.readAllLines(folder.resolve("copy"))).isEqualTo(lines);
+    assertThat(ended.exitCode()).isZero();
   }
 
   @Test
-  void filesComeBackWhenTheCommandIsKilledBeforeItHasAnAnswer() throws Exception {
-    LossyRelay lossy = startRelay();
-    lossy.loseAnswers(Integer.MAX_VALUE);
-    Process command = launch("laptop", "run", "sh", "-c", "echo x >>$HOME/k; cp $HOME/k out");
-    await().atMost(PATIENCE).until(() -> lossy.submissions() > 1);
+  void filesComeBackAfterTheClientWasKilled() throws Exception {
+    String latch = UUID.randomUUID().toString();
+    Process command = launch("laptop", "run", "sh", "-c", HOLD + "; echo made >out", latch);
+    Path held = awaitFile(latch);
 
     command.destroyForcibly().waitFor();
-    lossy.loseAnswers(0);
+    Files.delete(held);
 
-    await().atMost(PATIENCE).until(() -> Files.exists(folder.resolve("out")));
-    assertThat(run("fetch").exitCode()).isZero();
-    assertThat(folder.resolve("out")).hasContent("x");
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() -> assertThat(folder.resolve("out")).hasContent("made"));
+    assertThat(run("wait").exitCode()).isZero();
   }
 
   @Test
-  void requestThatArrivesAfterTheRunWasCancelledStartsNothing() throws Exception {
-    LossyRelay lossy = startRelay();
-    lossy.holdRequestsWith("never.txt");
-    Process command = launch("laptop", "run", "touch", "never.txt");
-    await().atMost(PATIENCE).until(() -> lossy.submissions() > 0);
+  void clientThatStopsReadingHoldsUpNeitherItsFilesNorAnotherRun() throws Exception {
+    int size = 20 << 20;
+    Process stuck =
+        launch("laptop", "run", "sh", "-c", "head -c " + size + " /dev/zero; echo made >out");
 
-    command.toHandle().destroy();
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() -> assertThat(folder.resolve("out")).hasContent("made"));
+    assertThat(run("run", "cat", "out").out()).isEqualTo("made\n");
 
-    assertThat(end(command).errors()).contains("cancelled");
-    assertThat(run("fetch").exitCode()).isEqualTo(130);
-    assertThat(lossy.deliverHeldRequest()).contains(" 409");
+    assertThat(stuck.isAlive()).isTrue();
+    assertThat(stuck.getInputStream().readAllBytes().length).isEqualTo(size);
+    assertThat(end(stuck).exitCode()).isZero();
+  }
+
+  /** A cache is not sent, so only its time tells that the user has edited it meanwhile. */
+  @Test
+  void outDoesNotOverwriteAFileThatWasEditedAfterTheScanBegan() throws Exception {
+    Path build = Files.createDirectory(folder.resolve("build"));
+    Files.createFile(build.resolve("CMakeCache.txt"));
+    for (String name : List.of("edited", "stale")) {
+      Files.setLastModifiedTime(
+          Files.writeString(build.resolve(name), "old"), FileTime.fromMillis(0));
+    }
+    String script = "echo begun; cat; mkdir -p build; echo theirs | tee build/edited >build/stale";
+    Process command = launch("laptop", "run", "--out", "build", "sh", "-c", script);
+    assertThat(command.inputReader().readLine()).isEqualTo("begun");
+
+    Files.writeString(build.resolve("edited"), "mine");
+
+    assertThat(end(command).errors())
+        .contains("changed here meanwhile, and not touched: build/edited");
+    assertThat(build.resolve("edited")).hasContent("mine");
+    assertThat(build.resolve("stale")).hasContent("theirs");
   }
 
   @Test
@@ -733,8 +923,7 @@ class RunCommandIT {
   void errorOnThisMachineEndsNoSweepAndRepeatsNoItem() throws Exception {
     String count = "$HOME/" + UUID.randomUUID();
     String latch = UUID.randomUUID().toString();
-    String hold = "touch $HOME/$0; while test -e $HOME/$0; do sleep 0.1; done";
-    String gate = run("run", "-d", "sh", "-c", hold, latch).out().strip();
+    String gate = run("run", "-d", "sh", "-c", HOLD, latch).out().strip();
     String name = "run-" + (Integer.parseInt(gate) + 1);
     String script = "echo {} >>" + count + "; test {} = a || exec sleep 600";
     String number = run("run", "-d", "--after", gate, "--each", "a,b", "sh", "-c", script).out();
@@ -753,15 +942,6 @@ class RunCommandIT {
     assertThat(run("run", "sh", "-c", "grep -c a " + count).out()).isEqualTo("1\n");
   }
 
-  private LossyRelay startRelay() throws IOException {
-    String port =
-        Objects.requireNonNull(peers.get("laptop"))
-            .getEnvironment()
-            .getRequiredProperty("local.server.port");
-    relay = new LossyRelay(Integer.parseInt(port));
-    return relay;
-  }
-
   @Test
   void pythonPackagePassesItsTests() throws Exception {
     assumeTrue(
@@ -773,19 +953,6 @@ class RunCommandIT {
     assertThat(tests.exitCode()).as(tests.errors()).isZero();
   }
 
-  /** Returns a folder with the command, through which the Python package uploads a project. */
-  private Path installCommand() throws IOException {
-    Path bin = Files.createDirectories(home.resolve("python-bin"));
-    String quoted =
-        command(List.of(), "laptop").command().stream()
-            .map(Installer::quoted)
-            .collect(Collectors.joining(" "));
-    Path script =
-        Files.writeString(bin.resolve("grapevine"), "#!/bin/sh\nexec " + quoted + " \"$@\"\n");
-    assertThat(script.toFile().setExecutable(true)).isTrue();
-    return bin;
-  }
-
   /** Its output goes to a file, since a pipe would fill. */
   private Ended python(String... words) throws Exception {
     Path log = folder.resolve("python.log");
@@ -794,7 +961,7 @@ class RunCommandIT {
     process.redirectErrorStream(true).redirectOutput(log.toFile());
     Map<String, String> variables = process.environment();
     variables.remove("GRAPEVINE_URL");
-    variables.put("PATH", installCommand() + ":" + variables.get("PATH"));
+
     variables.put("XDG_CACHE_HOME", home.resolve(".cache").toString());
     variables.put("XDG_STATE_HOME", home.resolve(".local/state").toString());
     variables.put("GRAPEVINE_ACCESS_KEYFILE", data("laptop") + "/access.key");
@@ -911,6 +1078,9 @@ class RunCommandIT {
       throws IOException {
     List<String> command = Programs.java("-cp", System.getProperty("java.class.path"));
     command.add(GrapevineApplication.class.getName());
+    if (client == Client.PYTHON) {
+      command = PythonClient.orElse(command);
+    }
     command.addAll(List.of(words));
     // A build in the background of a shell would pass SIGINT on as ignored.
     command.addAll(0, List.of("/usr/bin/env", "--default-signal=INT"));
@@ -920,11 +1090,7 @@ class RunCommandIT {
     process.environment().put("HOME", home.toString());
     process.environment().put("PATH", System.getenv("PATH"));
     process.environment().put("GRAPEVINE_ACCESS_KEYFILE", data(machine) + "/access.key");
-    if (relay != null) {
-      process.environment().put("GRAPEVINE_URL", relay.url());
-      String key = Files.readString(data(machine).resolve("access.key"));
-      process.environment().put("GRAPEVINE_KEY", key);
-    }
+
     return process;
   }
 
@@ -945,7 +1111,17 @@ class RunCommandIT {
     return Lendings.ofNormalUser(data(machine).resolve("lending.json"));
   }
 
-  private ConfigurableApplicationContext start(String name) throws IOException {
+  private ConfigurableApplicationContext start(String name, String... more) throws IOException {
+    List<String> settings = new ArrayList<>(List.of(more));
+    Collections.addAll(
+        settings,
+        "--server.port=0",
+        "--grapevine.name=" + name,
+        "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+        "--grapevine.network.mdns=false",
+        "--grapevine.identity.key-file=" + data(name).resolve("peer.key"),
+        "--grapevine.access.key-file=" + data(name).resolve("access.key"),
+        "--grapevine.storage.url=jdbc:sqlite:" + data(name).resolve("store.db"));
     Lending lending = lending(name);
     ConfigurableApplicationContext peer =
         new SpringApplicationBuilder(GrapevineService.class)
@@ -954,14 +1130,7 @@ class RunCommandIT {
                     ((GenericApplicationContext) context)
                         .registerBean(
                             "testLending", Lending.class, () -> lending, it -> it.setPrimary(true)))
-            .run(
-                "--server.port=0",
-                "--grapevine.name=" + name,
-                "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
-                "--grapevine.network.mdns=false",
-                "--grapevine.identity.key-file=" + data(name).resolve("peer.key"),
-                "--grapevine.access.key-file=" + data(name).resolve("access.key"),
-                "--grapevine.storage.url=jdbc:sqlite:" + data(name).resolve("store.db"));
+            .run(settings.toArray(String[]::new));
     peers.put(name, peer);
     return peer;
   }

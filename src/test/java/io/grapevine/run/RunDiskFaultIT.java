@@ -74,7 +74,7 @@ class RunDiskFaultIT implements DiskFaults.Workload {
   @AfterAll
   static void stop() throws IOException {
     if (faults != null) {
-      killCollectors();
+
       faults.close();
     }
   }
@@ -140,17 +140,7 @@ class RunDiskFaultIT implements DiskFaults.Workload {
   public void kill(Machine machine) {
     if (machine == faults.requester()) {
       commands.forEach(Process::destroyForcibly);
-      killCollectors();
     }
-  }
-
-  /** They outlive the commands that started them, and are known by the key file that they use. */
-  private static void killCollectors() {
-    String data = faults.requester().data().toString();
-    ProcessHandle.allProcesses()
-        .filter(
-            it -> it.info().arguments().map(List::of).orElse(List.of()).toString().contains(data))
-        .forEach(ProcessHandle::destroyForcibly);
   }
 
   private static Path home() {

@@ -10,7 +10,6 @@ import io.grapevine.cli.client.ThisProcess;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Command;
-import io.grapevine.cli.commands.CommandSet;
 import io.grapevine.cli.commands.CommandTable;
 import io.grapevine.cli.commands.Completion;
 import io.grapevine.cli.commands.ServiceCommand;
@@ -18,7 +17,6 @@ import io.grapevine.cli.commands.StartMode;
 import io.grapevine.cli.launcher.ClassArchive;
 import io.grapevine.cli.launcher.Installer;
 import io.grapevine.cli.launcher.JavaOptions;
-import io.grapevine.cli.launcher.QuitSignal;
 import io.grapevine.cli.launcher.Signals;
 import io.grapevine.cli.launcher.WindowsLauncher;
 import io.grapevine.cli.service.PeerProcess;
@@ -63,8 +61,6 @@ public final class CommandLine {
     }
     if (startsPeer && !StartMode.isBackground(exact)) {
       JavaOptions.apply();
-    } else {
-      QuitSignal.watch();
     }
     Command command = first(exact).orElse(ServiceCommand.START);
     if (!command.ignoredSignals().isEmpty()) {
@@ -99,11 +95,7 @@ public final class CommandLine {
       Path data = new PeerClient(new Settings(settings, terminal.environment())).data();
       new PeerProcess(data, OperatingSystem.CURRENT).claim();
     }
-    if (Installer.jar().isPresent()) {
-      for (CommandSet set : CommandTable.sets()) {
-        set.beforePeerStarts(settings, terminal);
-      }
-    }
+
     if (Arguments.asksForJson(words)
         && settings.stream().noneMatch(setting -> setting.startsWith(LOG_FORMAT))) {
       settings.add(LOG_FORMAT + "ecs");
@@ -147,7 +139,20 @@ public final class CommandLine {
    * @return the exit code for the process, or {@link Command#START_PEER}
    */
   public int run(String... words) {
-    List<String> all = List.of(words);
+    return run(List.of(words), (arguments, chosen) -> arguments.command().run(arguments, chosen));
+  }
+
+  /** Carries out a command whose arguments are parsed, as {@link Command#run} does. */
+  @FunctionalInterface
+  public interface Action {
+    int run(Arguments arguments, Terminal terminal) throws IOException;
+  }
+
+  /**
+   * Parses the arguments, lets an action do the work, and reports its failure as that of any
+   * command.
+   */
+  public int run(List<String> all, Action action) {
     Terminal chosen = Arguments.asksForJson(all) ? terminal.withJson() : terminal;
     try {
       if (!all.isEmpty() && all.getFirst().equals(Completion.WORD)) {
@@ -165,7 +170,7 @@ public final class CommandLine {
         throw new UsageException(
             "%s takes no arguments. See: grapevine help %<s".formatted(command.word()));
       }
-      return command.run(arguments, chosen);
+      return action.run(arguments, chosen);
     } catch (IOException failed) {
       String message = CommandException.explain(failed);
       int exitCode = first(all).orElse(ServiceCommand.START).exitCode(failed);

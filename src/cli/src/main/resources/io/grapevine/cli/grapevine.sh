@@ -6,8 +6,19 @@ _script=@SCRIPT@
 _java=@JAVA@
 _jar=@JAR@
 _cache=@CACHE@
+_python=@PYTHON@
+_modules=@MODULES@
 [ -x "$_java" ] || _java=java
 [ $# -gt 0 ] || set -- help
+
+# The peer serves the commands for runs, and a client in Python reaches it far sooner than a JVM starts.
+# That client comes back here with --in-java for whatever it cannot do.
+case $1 in
+  --in-java) shift ;;
+  @THIN@)
+    [ -x "$_python" ] && exec "$_python" -I -S -c 'import sys; sys.path.append(sys.argv[1]); import _client; _client.main_of_script()' \
+      "$_modules" "$_script" "$_jar" "$@" ;;
+esac
 
 # Without a locale, as under cron, or with one that is not installed, Java loses each letter that is
 # not ASCII. The user's own setting is passed along, since a run gets that one.
@@ -39,27 +50,17 @@ if _version=$(version); then
   [ -f "$_copy" ] && _jar=$_copy
 fi
 
-# A run ends before C2 has paid for itself, which doubles the processor time for 20 000 files. But
-# only C2 has a fast SHA-256, so it stays where the command cannot use that of OpenSSL.
-_compiler=
-for _library in /usr/lib/*-linux-gnu/libcrypto.so.3 /usr/lib64/libcrypto.so.3; do
-  if [ "$1" = run ] && [ -f "$_library" ]; then _compiler=-XX:TieredStopAtLevel=1; fi
-done
-
-# The classes of a run serve all commands. Before the first run, those of another command do.
-_archive=$_cache/run.jsa
-[ "$1" = run ] || [ -f "$_archive" ] || _archive=$_cache/other.jsa
-_lists=true
-if [ -f "$_archive" ] && { [ "$1" != run ] || [ -f "$_archive.final" ]; }; then _lists=false; fi
+# The first command lists the classes that it loads, and the later ones have an archive of them.
+_archive=$_cache/command.jsa
 set -- -jar "$_jar" "$@"
-[ -f "$_archive" ] && set -- -XX:SharedArchiveFile="$_archive" "$@"
-if $_lists && { [ -d "$_cache" ] || (umask 077 && mkdir -p "$_cache") 2>/dev/null; } && [ -w "$_cache" ]; then
+if [ -f "$_archive" ]; then
+  set -- -XX:SharedArchiveFile="$_archive" "$@"
+elif { [ -d "$_cache" ] || (umask 077 && mkdir -p "$_cache") 2>/dev/null; } && [ -w "$_cache" ]; then
   set -- -XX:DumpLoadedClassList="$_cache/$$.list" -Dio.grapevine.classes="$_cache/$$.list" "$@"
 fi
-# Internal commands can stay in the background for long, and need little memory.
-case " $* " in *" --collect "*) set -- -Xms8m "$@" ;; esac
+
 _terminal=false
 [ -t 2 ] && [ "${TERM:-dumb}" != dumb ] && _terminal=true
-exec "$_java" $_compiler -XX:+UseSerialGC -XX:-UsePerfData -Xlog:disable -Dio.grapevine.archive="$_archive" \
+exec "$_java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -Xlog:disable -Dio.grapevine.archive="$_archive" \
   -XX:+DisplayVMOutputToStderr -Dgrapevine.locale="$_locale" \
   -Dgrapevine.terminal=$_terminal -Dio.grapevine.launcher="$_script" "$@"

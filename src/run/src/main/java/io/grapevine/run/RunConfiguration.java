@@ -1,13 +1,22 @@
 package io.grapevine.run;
 
+import io.grapevine.coordination.BatchService;
+import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.os.BaseDirectory;
+import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.AccessProperties;
+import io.grapevine.rest.files.Trees;
 import io.grapevine.run.api.RunApi;
 import io.grapevine.run.consent.Consent;
+import io.grapevine.run.job.Machines;
+import io.grapevine.run.job.RunJobs;
+import io.grapevine.run.lifecycle.Runs;
+import io.grapevine.run.store.ProjectCache;
+import io.grapevine.run.store.RunStore;
 import io.grapevine.run.worker.Gpus;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.RunHandler;
@@ -78,6 +87,41 @@ class RunConfiguration {
   }
 
   @Bean
+  Machines grapevineMachines(
+      PeerNames names,
+      NetworkMembers members,
+      CoordinationService service,
+      Consent consent,
+      Lending lending) {
+    return new Machines(names, members, service, consent, lending);
+  }
+
+  /** The files of runs are beside the access key, by which the command finds its peer. */
+  @Bean(destroyMethod = "")
+  Runs grapevineRuns(
+      Peer peer, BatchService batches, Trees trees, Machines machines, Access access) {
+    Path data = access.keyFile().resolveSibling("");
+    RunJobs jobs =
+        new RunJobs(
+            peer.coordination(),
+            peer.journal(),
+            batches,
+            peer.channels(),
+            peer.files(),
+            trees,
+            machines);
+    RunStore store =
+        new RunStore(
+            peer.journal().database(), peer.peerId(), data.resolve("own-runs"), jobs.store());
+    return new Runs(store, jobs, new ProjectCache(data));
+  }
+
+  @Bean
+  OwnRunsLifecycle grapevineOwnRuns(Runs runs, Access access) {
+    return new OwnRunsLifecycle(runs, access);
+  }
+
+  @Bean
   Gpus grapevineGpus() {
     return Gpus.ofThisMachine();
   }
@@ -99,9 +143,14 @@ class RunConfiguration {
     Optional.of(Path.of("/etc/default/grapevine"))
         .filter(Files::isReadable)
         .ifPresent(secrets::add);
-    access.ifAvailable(keys -> secrets.add(keys.keyFile()));
+    access.ifAvailable(
+        keys ->
+            Stream.of(keys.keyFile().getFileName().toString(), "commands", "own-runs", "projects")
+                .map(keys.keyFile()::resolveSibling)
+                .filter(path -> !path.toAbsolutePath().startsWith(data))
+                .forEach(secrets::add));
     Optional.ofNullable(network.keyFile()).ifPresent(secrets::add);
-    // The command grapevine: its records of runs, and the peer that it starts.
+    // The command grapevine, and the peer that it starts.
     Path home = Path.of(environment.getProperty("HOME", System.getProperty("user.home")));
     for (var base : List.of(BaseDirectory.STATE, BaseDirectory.CACHE, BaseDirectory.DATA)) {
       secrets.add(base.of(home, environment::getProperty).resolve("grapevine"));

@@ -11,6 +11,7 @@ import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
+import java.net.URL;
 import java.net.URLEncoder;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -73,9 +74,9 @@ public final class PeerClient {
     return hasCalled;
   }
 
-  /** The same text for all clients of one peer. */
-  public String location() {
-    return url().orElse(keyFile.toString());
+  /** Notes that a peer has answered this process in another way than over HTTP. */
+  public static void noteCalled() {
+    hasCalled = true;
   }
 
   /** The directory with the keys of the local peer. */
@@ -235,11 +236,6 @@ public final class PeerClient {
       call.disconnect();
       throw silent(service, broken);
     }
-  }
-
-  /** A header of an answer that {@link #open} gave. */
-  public static @Nullable String header(InputStream answer, String name) {
-    return ((ResponseBody) answer).call.getHeaderField(name);
   }
 
   private PeerException refusal(String service, HttpURLConnection call) throws IOException {

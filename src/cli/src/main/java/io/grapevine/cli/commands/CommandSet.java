@@ -2,6 +2,7 @@ package io.grapevine.cli.commands;
 
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.launcher.ThinClient;
 import io.grapevine.coordination.monitoring.Finding;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -67,6 +68,8 @@ public interface CommandSet {
     return List.of();
   }
 
-  /** Called before a peer starts from the jar. It reports its own failures to the terminal. */
-  default void beforePeerStarts(List<String> settings, Terminal terminal) {}
+  /** The thin client of these commands, if they have one. */
+  default Optional<ThinClient> thinClient() {
+    return Optional.empty();
+  }
 }

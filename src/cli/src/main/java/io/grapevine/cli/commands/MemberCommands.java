@@ -11,6 +11,7 @@ import java.io.PrintStream;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -148,12 +149,16 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
    * form of an id is never read as a name.
    */
   public static String peerId(String wanted, PeerClient peer) throws IOException {
+    Map<String, String> names = new LinkedHashMap<>();
+    members(peer).forEach(member -> names.put(id(member), name(member)));
+    return peerId(wanted, names);
+  }
+
+  /** The same among the members whose names are given by their ids. */
+  public static String peerId(String wanted, Map<String, String> names) throws CommandException {
     boolean isId = PeerId.ofText(wanted).isPresent();
     List<String> found =
-        members(peer).stream()
-            .filter(member -> wanted.equals(isId ? id(member) : name(member)))
-            .map(MemberCommands::id)
-            .toList();
+        names.keySet().stream().filter(id -> wanted.equals(isId ? id : names.get(id))).toList();
     if (found.isEmpty()) {
       throw new CommandException(
           (wanted.isEmpty() ? "Name a member." : "There is no member '%s'.".formatted(wanted))

@@ -120,7 +120,11 @@ public enum ServiceCommand implements Command {
         terminal.out().println(folder);
         terminal.json().line("folder").with("path", folder.toAbsolutePath()).print();
       }
-      case INSTALL -> Installer.install(jar(), terminal);
+      case INSTALL ->
+          Installer.install(
+              jar(),
+              terminal,
+              CommandTable.sets().stream().flatMap(set -> set.thinClient().stream()).findFirst());
       case UNINSTALL -> Uninstalling.ofUser(terminal).run(arguments.has(ServiceOption.DELETE));
       case VERSION -> {
         terminal.out().println("Grapevine " + Version.CURRENT);

@@ -37,7 +37,7 @@ record Uninstalling(Terminal terminal, PeerCommands commands) {
           | settings | service | ports\\.properties | process(\\.stop)? | peer\\.log(\\.1)?
           | blocks/(packs|kept|known|payloads|results)/
           | checkpoints/[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f-]{21}(\\.\\d+)?
-          | runs/attempts/
+          | commands/(address|socket) | own-runs/ | projects/ | runs/attempts/
           | runs/[0-9a-f]{16}/(home | shared | ([0-9a-f]{10}|plain)-\\d+ | removed-[0-9a-f-]{36})/
           """,
           Pattern.COMMENTS);

@@ -17,10 +17,6 @@ import java.util.concurrent.TimeUnit;
  * Lets the installed command start in a third of the time. While there is no CDS archive of its
  * classes, the launcher lets Java list those that it loads. After a command that succeeded, another
  * process makes the archive from that list, so no command waits for it.
- *
- * <p>The first run of a user often brings no files back, and so misses the classes of the merge,
- * which take 0.2 s to load. Listing costs next to nothing, so runs go on with it until one has
- * {@linkplain #noteAllLoaded loaded all}, and the archive is made once more.
  */
 public final class ClassArchive {
   /** Set by the launcher: the archive that the command uses, or that it lists classes for. */
@@ -29,12 +25,6 @@ public final class ClassArchive {
   /** Set by the launcher: the list that Java writes. In its name, %p is the id of the process. */
   private static final String LIST = "io.grapevine.classes";
 
-  /**
-   * Ends the name of the file that tells the launcher to list no more. Windows cannot replace an
-   * archive that is in use, so there this file is the final archive itself.
-   */
-  private static final String FINAL = ".final";
-
   private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 
   /** A command leaves its list behind if it is killed, and always on Windows. */
@@ -42,25 +32,15 @@ public final class ClassArchive {
 
   private static final long DUMP_MINUTES = 5;
 
-  private static volatile boolean hasLoadedAll;
-
   private ClassArchive() {}
-
-  /** Notes that this command has taken the longest of the usual paths. */
-  public static void noteAllLoaded() {
-    hasLoadedAll = true;
-  }
 
   /** The options with which {@link WindowsLauncher} starts a jar, as its archives are now. */
   static List<String> options(Path jar) {
     String archive = jar + ".jsa";
     List<String> options = new ArrayList<>(List.of("-D" + ARCHIVE + "=" + archive));
-    if (Files.exists(Path.of(archive + FINAL))) {
-      options.add("-XX:SharedArchiveFile=" + archive + FINAL);
-      return options;
-    }
     if (Files.exists(Path.of(archive))) {
       options.add("-XX:SharedArchiveFile=" + archive);
+      return options;
     }
     Path list = jar.resolveSibling("%p.list");
     options.addAll(List.of("-XX:DumpLoadedClassList=" + list, "-D" + LIST + "=" + list));
@@ -91,10 +71,7 @@ public final class ClassArchive {
         own = own.resolveSibling("pid" + ProcessHandle.current().pid() + ".list");
       }
       deleteOldLists(own.resolveSibling(""));
-      boolean isBetter = hasLoadedAll || Files.notExists(Path.of(archive));
-      if (isTypical
-          && isBetter
-          && claim(Path.of(archive + (hasLoadedAll ? FINAL : "") + ".begun"))) {
+      if (isTypical && Files.notExists(Path.of(archive)) && claim(Path.of(archive + ".begun"))) {
         startMaker(own, archive);
       } else {
         Files.deleteIfExists(own);
@@ -105,9 +82,8 @@ public final class ClassArchive {
   }
 
   private static void discard(String archive) throws IOException {
-    List<Path> files = List.of(Path.of(archive), Path.of(archive + FINAL));
-    if (files.stream().anyMatch(Files::exists)) {
-      files.forEach(ProgramFiles::delete);
+    if (Files.exists(Path.of(archive))) {
+      ProgramFiles.delete(Path.of(archive));
       if (IS_WINDOWS) {
         WindowsLauncher.refresh(Installer.jar().orElseThrow());
       }
@@ -119,17 +95,16 @@ public final class ClassArchive {
     command.addAll(List.of(Installer.java(), "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
     command.addAll(List.of(ClassArchive.class.getName(), list.toString(), archive));
-    command.add(Boolean.toString(hasLoadedAll));
+
     quiet(command).start();
   }
 
-  /** Makes an archive. The arguments are the list, the archive, and whether it is the final one. */
+  /** Makes an archive. The arguments are the list and the archive. */
   public static void main(String[] arguments) throws IOException {
     Path list = Path.of(arguments[0]);
     Path draft = Path.of(list + ".jsa");
     Path archive = Path.of(arguments[1]);
-    Path mark = Path.of(archive + FINAL);
-    boolean isFinal = Boolean.parseBoolean(arguments[2]);
+
     Path jar = Installer.jar().orElseThrow();
     List<String> java = new ArrayList<>(List.of(Installer.java(), "-cp", jar.toString()));
     java.addAll(List.of("-XX:+UseSerialGC", "-XX:+AOTClassLinking"));
@@ -141,11 +116,9 @@ public final class ClassArchive {
       if (!dump(java)) {
         return;
       }
-      Files.move(draft, IS_WINDOWS && isFinal ? mark : archive, ATOMIC_MOVE);
+      Files.move(draft, archive, ATOMIC_MOVE);
       if (IS_WINDOWS) {
         WindowsLauncher.refresh(jar);
-      } else if (isFinal) {
-        Files.write(mark, new byte[0]);
       }
     } finally {
       ProgramFiles.delete(list);

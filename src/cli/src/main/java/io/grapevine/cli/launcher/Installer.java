@@ -89,7 +89,8 @@ public final class Installer {
   }
 
   /** Installs the command and its completions. The wheel's command adds only the completions. */
-  public static void install(Path source, Terminal terminal) throws IOException {
+  public static void install(Path source, Terminal terminal, Optional<ThinClient> client)
+      throws IOException {
     if (!IS_WINDOWS) {
       for (Map.Entry<String, Path> file : completions(terminal).entrySet()) {
         ProgramFiles.write(file.getValue(), ProgramFiles.resource(file.getKey()).getBytes(UTF_8));
@@ -109,7 +110,7 @@ public final class Installer {
         Path launcher = WindowsLauncher.install(source, program(terminal));
         WindowsLauncher.writeBatchFile(command, command(java(), launcher), terminal.home());
       } else {
-        installScript(source, program(terminal), command, java(), terminal);
+        installScript(source, program(terminal), command, java(), terminal, client);
       }
       out.printf("Installed %s. Begin with: grapevine help%n", command);
       pathAdvice(terminal).ifPresent(out::println);
@@ -120,16 +121,29 @@ public final class Installer {
     }
   }
 
-  /** Copies a jar, and writes the script that starts the copy with this Java. */
-  static void installScript(Path source, Path jar, Path script, String java, Terminal terminal)
+  /**
+   * Copies a jar, and writes the script that starts the copy with this Java, or the thin client.
+   */
+  static void installScript(
+      Path source,
+      Path jar,
+      Path script,
+      String java,
+      Terminal terminal,
+      Optional<ThinClient> client)
       throws IOException {
     ProgramFiles.copy(source, jar);
+    Path modules = jar.resolveSibling("program");
+    String python = client.isPresent() ? client.get().install(modules, terminal) : "";
     ProgramFiles.writeScript(
         script,
         ProgramFiles.resource("grapevine.sh")
             .replace("@SCRIPT@", quoted(script))
             .replace("@JAVA@", quoted(java))
             .replace("@JAR@", quoted(jar))
+            .replace("@PYTHON@", quoted(python))
+            .replace("@MODULES@", quoted(modules))
+            .replace("@THIN@", client.map(it -> String.join(" | ", it.commands())).orElse("--none"))
             .replace("@CACHE@", quoted(terminal.cache()))
             // Older versions of macOS lack C.UTF-8, and each one has this locale.
             .replace("@LOCALE@", OperatingSystem.MACOS.isCurrent() ? "en_US.UTF-8" : "C.UTF-8"));
@@ -154,13 +168,14 @@ public final class Installer {
 
   /**
    * Deletes what {@link #install} and the wheel's command have written, and says what is left for
-   * the user to do. The data of the peer and the records of runs stay.
+   * the user to do. The data of the peer stays.
    *
    * <p>Call it last, after the peer has stopped: it may delete the Java of this process.
    */
   public static void uninstall(Terminal terminal) throws IOException {
     List<Path> paths = new ArrayList<>(completions(terminal).values());
-    paths.addAll(List.of(program(terminal), terminal.cache()));
+    paths.addAll(
+        List.of(program(terminal), terminal.installation().resolve("program"), terminal.cache()));
     // uv and pip put their command in the same place, and remove it themselves.
     Path command = commandFile(terminal);
     if (Files.isRegularFile(command, NOFOLLOW_LINKS)

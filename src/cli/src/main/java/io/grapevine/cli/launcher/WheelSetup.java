@@ -78,7 +78,8 @@ final class WheelSetup {
       if (OperatingSystem.WINDOWS.isCurrent()) {
         launcher = WindowsLauncher.install(jar, folder);
       } else {
-        Installer.installScript(jar, folder.resolve("grapevine.jar"), launcher, java, terminal);
+        Installer.installScript(
+            jar, folder.resolve("grapevine.jar"), launcher, java, terminal, Optional.empty());
       }
       String words = String.join("\n", Installer.command(java, launcher));
       ProgramFiles.write(command, (stamp + "\n" + words).getBytes(UTF_8));

@@ -1,6 +1,7 @@
 package io.grapevine.cli.launcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.cli.client.FakeTerminal;
 import io.grapevine.cli.client.PeerFolders;
@@ -8,19 +9,26 @@ import io.grapevine.coordination.machine.AddressFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class InstallerTest {
+  private static final ThinClient CLIENT = new ThinClient(List.of("run", "jobs"), "fake_client.py");
+
   @TempDir private Path folder;
 
   @Test
   void scriptFindsItsJarInAHomeWithOddLetters() throws Exception {
     Path home = Files.createDirectory(folder.resolve("sam's $home"));
     FakeTerminal user = new FakeTerminal(home);
-    Installer.install(Files.writeString(folder.resolve("download.jar"), "no jar"), user.in(home));
+    Installer.install(
+        Files.writeString(folder.resolve("download.jar"), "no jar"),
+        user.in(home),
+        Optional.empty());
 
     assertThat(jarOfCommand(home)).hasContent("no jar");
     assertThat(user.out()).contains("Your PATH lacks that folder");
@@ -40,7 +48,10 @@ class InstallerTest {
   @Test
   void scriptRunsFromACopyThatANewJarDoesNotChange() throws Exception {
     FakeTerminal user = new FakeTerminal(folder);
-    Installer.install(Files.writeString(folder.resolve("download.jar"), "old"), user.in(folder));
+    Installer.install(
+        Files.writeString(folder.resolve("download.jar"), "old"),
+        user.in(folder),
+        Optional.empty());
     Path running = jarOfCommand(folder);
 
     Files.writeString(folder.resolve(".local/share/grapevine/grapevine.jar"), "newer");
@@ -65,6 +76,18 @@ class InstallerTest {
   }
 
   @Test
+  void scriptPrefersPythonForItsCommandsAndLetsItComeBackToJava() throws Exception {
+    assumeTrue(io.grapevine.testing.Programs.onPath("python3").isPresent(), "needs Python");
+    // A module in the current directory must not replace the installed one.
+    Files.writeString(folder.resolve("_client.py"), "print('planted')");
+    String line =
+        "export PYTHONPATH=.; grapevine jobs 'a b'; grapevine members; grapevine --in-java run";
+
+    assertThat(withJava("for last; do :; done; echo java $last", line, System.getenv("PATH")))
+        .isEqualTo("python ['jobs', 'a b']\njava members\njava run\n");
+  }
+
+  @Test
   void scriptKeepsTheVariablesOfTheUser() throws Exception {
     assertThat(withJava("echo $version $cache", "version=1 cache=2 grapevine run"))
         .isEqualTo("1 2\n");
@@ -80,7 +103,10 @@ class InstallerTest {
   void uninstallLeavesOnlyTheDataOfThePeer() throws IOException {
     Path home = Files.createDirectory(folder.resolve("home"));
     FakeTerminal user = new FakeTerminal(home);
-    Installer.install(Files.writeString(folder.resolve("download.jar"), "jar"), user.in(home));
+    Installer.install(
+        Files.writeString(folder.resolve("download.jar"), "jar"),
+        user.in(home),
+        Optional.of(CLIENT));
     Path data = Files.createDirectory(user.in(home).installation().resolve("data"));
     Path key = Files.createFile(data.resolve("peer.key"));
 
@@ -103,9 +129,17 @@ class InstallerTest {
 
   /** Runs a line of shell, in which the command starts a script in place of Java. */
   private String withJava(String code, String line) throws IOException {
+    return withJava(code, line, "");
+  }
+
+  /** The same for a user with this PATH, on which the installer looks for Python. */
+  private String withJava(String code, String line, String path) throws IOException {
+    FakeTerminal user = new FakeTerminal(folder);
+    user.environment.put("PATH", path);
     Installer.install(
         Files.writeString(folder.resolve("download.jar"), "no jar"),
-        new FakeTerminal(folder).in(folder));
+        user.in(folder),
+        Optional.of(CLIENT));
     assertThat(Files.writeString(folder.resolve("java"), code).toFile().setExecutable(true))
         .isTrue();
     Path script = folder.resolve(".local/bin/grapevine");

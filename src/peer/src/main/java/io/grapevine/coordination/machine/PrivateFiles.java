@@ -77,6 +77,17 @@ public final class PrivateFiles {
   }
 
   /**
+   * Checks that a file is this user's own. Here not even root is trusted.
+   *
+   * @throws UnsafeFileException if it belongs to another user
+   */
+  public static void requireOwn(Path file) throws IOException {
+    if (isPosix(file) && !Files.getOwner(file).equals(ofNewFile().owner())) {
+      throw new UnsafeFileException(file + " belongs to another user.");
+    }
+  }
+
+  /**
    * Checks a file with a key. Its owner may share it with a group.
    *
    * @throws UnsafeFileException if all users may read it

@@ -667,4 +667,9 @@ public final class SqlJobJournal implements JobJournal {
       return tables.isUnfinished(job) ? load(job) : List.of();
     }
   }
+
+  /** The database of this journal, in which features keep their rows too. */
+  public Database database() {
+    return database;
+  }
 }

@@ -12,6 +12,7 @@ import io.grapevine.rest.access.Access;
 import io.grapevine.rest.jobs.JobGate;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.run.job.JobWatch;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.websocket.DeploymentException;

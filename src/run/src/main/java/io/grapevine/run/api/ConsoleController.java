@@ -17,6 +17,7 @@ import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.run.console.OutputCursor;
 import io.grapevine.run.console.RunInput;
 import io.grapevine.run.console.StandardStream;
+import io.grapevine.run.job.JobWatch;
 import io.grapevine.run.worker.Lending;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;

@@ -1,17 +1,16 @@
 package io.grapevine.run.api;
 
-import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.coordination.PeerNames;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.Contract;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.run.consent.Consent;
+import io.grapevine.run.job.Machines;
+import io.grapevine.run.job.Obstacles;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.SandboxStatus;
 import io.grapevine.work.runner.JsonSchema;
@@ -44,24 +43,14 @@ final class LendingController {
   private final JsonSchema schema = Contract.schema("LendingTerms");
   private final Lending lending;
   private final Consent consent;
-  private final CoordinationService service;
   private final JournalReader journal;
-  private final PeerNames names;
-  private final NetworkMembers members;
+  private final Machines machines;
 
-  LendingController(
-      Lending lending,
-      Consent consent,
-      CoordinationService service,
-      JournalReader journal,
-      PeerNames names,
-      NetworkMembers members) {
-    this.service = service;
-    this.journal = journal;
-    this.names = names;
-    this.members = members;
+  LendingController(Lending lending, Consent consent, JournalReader journal, Machines machines) {
     this.lending = lending;
     this.consent = consent;
+    this.journal = journal;
+    this.machines = machines;
   }
 
   @GetMapping("/lending")
@@ -115,7 +104,7 @@ final class LendingController {
   LendersView lenders() {
     return new LendersView(
         consent.trusted().stream().map(PeerId::toString).toList(),
-        consent.undecidedAmong(service.workers()).stream().map(PeerId::toString).toList());
+        machines.undecided().stream().map(PeerId::toString).toList());
   }
 
   @RequestMapping(
@@ -127,26 +116,14 @@ final class LendingController {
     if (method.equals(HttpMethod.DELETE)) {
       consent.distrust(peer);
     } else if (!consent.trust(peer)) {
-      throw invalid(
-          "%d machines are trusted, which is the limit. Take one back: grapevine trust --off NAME"
-              .formatted(Consent.TRUSTED_MAX));
+      throw invalid(Consent.TOO_MANY);
     }
   }
 
   @GetMapping("/jobs/{id}/obstacles")
   Obstacles obstacles(@PathVariable String id) {
     var job = journal.find(Parameters.jobId(id)).orElseThrow(() -> Parameters.jobNotFound(id));
-    var workers = job.spec().options().workers();
-    // Unless the client has named them, these are the requester and the machines that it trusts.
-    boolean areTrusted =
-        workers.contains(job.requester())
-            && (!job.requester().equals(names.self()) || workers.containsAll(consent.trusted()));
-    boolean isNamed = !areTrusted && !workers.isEmpty();
-    return service
-        .waitReason(job.id())
-        .filter(_ -> job.spec().type().equals(Lending.TYPE))
-        .map(reason -> Obstacles.of(job, isNamed, reason, members.members(), service, names))
-        .orElse(Obstacles.NONE);
+    return machines.obstacles(job).orElse(Obstacles.NONE);
   }
 
   private static Path existing(String path) {

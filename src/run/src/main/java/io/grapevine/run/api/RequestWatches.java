@@ -3,6 +3,7 @@ package io.grapevine.run.api;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.job.JobId;
+import io.grapevine.run.job.JobWatch;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.boot.web.server.context.WebServerApplicationContext;

@@ -1,134 +1,106 @@
 package io.grapevine.run.command;
 
 import io.grapevine.cli.client.Json;
-import io.grapevine.cli.client.PeerClient;
-import io.grapevine.cli.client.Terminal;
-import io.grapevine.cli.client.UsageException;
-import io.grapevine.cli.client.Words;
-import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Command;
-import io.grapevine.cli.commands.MemberCommands;
+import io.grapevine.job.Content;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobStatus;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.cli.LendCommand;
 import io.grapevine.run.folder.Project;
+import io.grapevine.run.job.JobWatch;
+import io.grapevine.run.job.RunJobs;
+import io.grapevine.run.receive.KnownWorkspaces;
+import io.grapevine.run.request.RunOption;
+import io.grapevine.run.request.RunRequest;
 import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import tools.jackson.databind.JsonNode;
 
-/**
- * {@code grapevine clean}: removes workspaces with their caches. A borrower sends each machine a
- * job that does it; the owner of a machine asks its own peer.
- */
-record CleanCommand(Terminal terminal, PeerClient peer) {
-  /** A machine that has not begun within this many seconds counts as unreachable. */
-  private static final int START_SECONDS = 15;
+/** {@code grapevine clean}: sends each machine a job that removes the user's workspaces there. */
+record CleanCommand(Call call) {
+  /** A machine that has not begun within this time counts as unreachable. */
+  private static final Duration START_LIMIT = Duration.ofSeconds(15);
 
   /** Returns 0 if each machine that was asked has answered. */
-  int run(Arguments arguments) throws IOException {
-    if (arguments.has(RunOption.LENT)) {
-      if (arguments.has(RunOption.ON) || arguments.has(RunOption.ALL_PROJECTS)) {
-        throw new UsageException("--lent cleans this machine of all borrowers. Use it alone.");
-      }
-      print("this machine", peer.call("DELETE", "/api/v1/lending/workspaces"));
-      return Command.DONE;
-    }
-    Project project = Project.around(terminal.folder(), terminal.home());
-    KnownWorkspaces known = new KnownWorkspaces(terminal, project);
+  int run() throws IOException {
+    Project project = call.project();
     Map<String, Object> payload =
-        arguments.has(RunOption.ALL_PROJECTS)
+        call.arguments().has(RunOption.ALL_PROJECTS)
             ? Map.of("clean", "all")
             : Map.of("clean", "project", "project", project.id());
-    Map<String, String> jobs = new LinkedHashMap<>();
-    for (String machine : machines(arguments, known)) {
-      Map<String, Object> job =
-          Map.of("type", "run", "payload", payload, "workers", List.of(machine), "timeout", "1h");
-      jobs.put(machine, peer.call("POST", "/api/v1/jobs", job).path("id").asString());
+    Map<PeerId, JobId> jobs = new LinkedHashMap<>();
+    for (PeerId machine : machines(project)) {
+      JobOptions options =
+          JobOptions.builder().workers(Set.of(machine)).timeout(Duration.ofHours(1)).build();
+      jobs.put(
+          machine,
+          call.jobs()
+              .submit(
+                  RunJobs.request(Content.of(Content.JSON, Json.write(payload)), options, null)));
     }
     if (jobs.isEmpty()) {
-      terminal
+      call.terminal()
           .out()
           .println("No machine that you trust is lent now, so there is nothing to clean.");
     }
-    int status = Command.DONE;
-    long startBy = System.nanoTime() + START_SECONDS * 1_000_000_000L;
-    for (Map.Entry<String, String> job : jobs.entrySet()) {
-      String name = MemberCommands.names(List.of(job.getKey()), peer);
-      JsonNode ended = await("/api/v1/jobs/" + job.getValue(), startBy);
-      if (ended.path("status").asString("").equals("SUCCEEDED")) {
-        print(name, peer.call("GET", "/api/v1/jobs/" + job.getValue() + "/result"));
-        known.forget(job.getKey());
+    int code = Command.DONE;
+    long startBy = System.nanoTime() + START_LIMIT.toNanos();
+    for (Map.Entry<PeerId, JobId> job : jobs.entrySet()) {
+      String name = call.machines().name(job.getKey());
+      Optional<JsonNode> freed = await(job.getValue(), startBy);
+      if (freed.isPresent()) {
+        LendCommand.printCleaned(call.terminal(), name, freed.get());
+        new KnownWorkspaces(call.runs().cache(), project).forget(job.getKey().toString());
       } else {
-        terminal.say(
-            name
-                + " was not cleaned: it is off, or no longer lends to this machine. Try again"
-                + " later, or ask its owner to run: grapevine clean --lent");
-        terminal.json().line("not-cleaned").with("machine", name).print();
-        status = Command.FAILED;
+        call.terminal()
+            .say(
+                name
+                    + " was not cleaned: it is off, or no longer lends to this machine. Try again"
+                    + " later, or ask its owner to run: grapevine clean --lent");
+        call.terminal().json().line("not-cleaned").with("machine", name).print();
+        code = Command.FAILED;
       }
     }
-    return status;
+    return code;
   }
 
   /** Those that are named; else the trusted ones that are lent now or have had this project. */
-  private Set<String> machines(Arguments arguments, KnownWorkspaces known) throws IOException {
-    Set<String> machines = new LinkedHashSet<>();
-    boolean isOnAll = EveryMachine.isAskedBy(arguments);
-    for (String names : isOnAll ? List.<String>of() : arguments.all(RunOption.ON)) {
-      for (String name : names.split(",", -1)) {
-        machines.add(MemberCommands.peerId(name, peer));
-      }
-    }
+  private Set<PeerId> machines(Project project) throws IOException {
+    Set<PeerId> machines =
+        new LinkedHashSet<>(call.machines().find(RunRequest.namedMachines(call.arguments())));
     if (machines.isEmpty()) {
-      machines.addAll(known.machines());
-      for (JsonNode worker : peer.call("GET", "/api/v1/workers").path("items")) {
-        if (Json.strings(worker.path("workTypes")).contains("run")) {
-          machines.add(worker.path("peerId").asString());
-        }
-      }
-      Set<String> trusted =
-          new LinkedHashSet<>(Json.strings(peer.call("GET", "/api/v1/lenders").path("trusted")));
-      trusted.add(peer.call("GET", "/api/v1/network").path("peerId").asString());
-      machines.retainAll(trusted);
+      new KnownWorkspaces(call.runs().cache(), project)
+          .machines()
+          .forEach(id -> PeerId.ofText(id).ifPresent(machines::add));
+      machines.addAll(call.machines().lenders().keySet());
+      machines.retainAll(call.machines().consent().workers());
     }
     return machines;
   }
 
-  /** Returns the job when it has ended, or when it was cancelled for not starting in time. */
-  private JsonNode await(String path, long startByNanos) throws IOException {
-    while (true) {
-      JsonNode job = PeerClient.json(peer.open("GET", path, Map.of("Prefer", "wait=2"), null));
-      if (RunWatch.isFinal(job)) {
-        return job;
+  /** Returns what the job has freed. It is cancelled if it does not start in time. */
+  private Optional<JsonNode> await(JobId id, long startByNanos) throws IOException {
+    try (JobWatch watch = call.jobs().watch(id)) {
+      for (Job job = watch.get(); ; job = watch.get()) {
+        if (job.status().isFinal()) {
+          return job.status() == JobStatus.SUCCEEDED ? call.jobs().result(job) : Optional.empty();
+        } else if (job.status() != JobStatus.RUNNING && System.nanoTime() - startByNanos > 0) {
+          call.jobs().cancel(id, null);
+        }
+        watch.pause();
       }
-      if (!job.path("status").asString("").equals("RUNNING")
-          && System.nanoTime() - startByNanos > 0) {
-        return peer.call("POST", path + "/cancel");
-      }
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("The peer is stopping.");
     }
-  }
-
-  private void print(String machine, JsonNode freed) {
-    long workspaces = freed.path("workspaces").asLong(0);
-    long bytes = freed.path("bytes").asLong(0);
-    long inUse = freed.path("inUse").asLong(0);
-    terminal
-        .json()
-        .line("cleaned")
-        .with("machine", machine)
-        .with("workspaces", workspaces)
-        .with("bytes", bytes)
-        .with("inUse", inUse)
-        .print();
-    terminal
-        .out()
-        .println(
-            machine
-                + (workspaces == 0 && bytes == 0
-                    ? ": nothing to remove"
-                    : ": removed %s, freed %s"
-                        .formatted(Words.count(workspaces, "workspace"), Words.size(bytes)))
-                + (inUse == 0 ? "" : "; kept " + Words.count(inUse, "workspace") + " in use"));
   }
 }

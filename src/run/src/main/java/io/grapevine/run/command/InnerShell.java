@@ -1,20 +1,19 @@
 package io.grapevine.run.command;
 
-import io.grapevine.cli.client.ChannelClient;
 import io.grapevine.cli.client.CommandException;
-import io.grapevine.cli.client.PeerClient;
-import io.grapevine.cli.client.PeerException;
-import io.grapevine.cli.client.Terminal;
 import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.job.JobId;
 import io.grapevine.job.StopSignal;
+import io.grapevine.run.job.RunJobs;
+import io.grapevine.run.socket.Invocation;
+import io.grapevine.run.store.Run;
 import io.grapevine.run.terminal.ShellMessage;
 import io.grapevine.run.terminal.ShellMessage.Kind;
 import io.grapevine.run.terminal.TerminalMode;
 import io.grapevine.run.terminal.WindowSize;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
+import java.time.Duration;
 import java.util.Arrays;
 
 /**
@@ -23,40 +22,40 @@ import java.util.Arrays;
  */
 final class InnerShell implements KeystrokeFilter.Target {
   private static final byte[] CTRL_D = {4};
-  private static final long END_OF_INPUT_MILLIS = 1000;
-  private static final long RETRY_MILLIS = 500;
+  private static final Duration END_OF_INPUT_PAUSE = Duration.ofSeconds(1);
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
   private static final int TRIES_MAX = 20;
 
-  private final Terminal terminal;
+  private final Call call;
   private final JobChannel channel;
-  private final RawTerminal raw;
   private final TypedKeys keys = new TypedKeys();
   private volatile boolean hasLeft;
 
-  private InnerShell(Terminal terminal, JobChannel channel) {
-    this.terminal = terminal;
+  private InnerShell(Call call, JobChannel channel) {
+    this.call = call;
     this.channel = channel;
-    this.raw = new RawTerminal(terminal);
   }
 
   /** Returns the exit code of the shell. */
-  static int run(Terminal terminal, PeerClient peer, RunRecord run) throws IOException {
-    if (run.items.isSweep()) {
+  static int run(Call call, Run run) throws IOException {
+    JobId job = run.job();
+    if (run.items().isSweep()) {
       throw new CommandException(run + " is a sweep. A shell can enter only a single run.");
     } else if (run.isClosed()) {
       throw new CommandException(run + " is over. For a shell in its workspace: grapevine shell");
-    } else if (run.id.isEmpty()) {
+    } else if (job == null) {
       throw new CommandException(run + " has not begun. See: grapevine jobs");
     }
-    try (JobChannel channel = open(terminal, peer, run)) {
-      InnerShell shell = new InnerShell(terminal, channel);
+    try (JobChannel channel = open(call, run, job)) {
+      InnerShell shell = new InnerShell(call, channel);
+      call.session().onEnd(channel::close);
       try {
         return shell.converse();
       } catch (IOException lost) {
         if (shell.hasLeft) {
-          return RunRecord.CANCELLED;
+          return Run.CANCELLED;
         }
-        terminal.errors().println();
+        call.terminal().errors().println();
         throw new CommandException(
             "The shell in %s is closed. %s".formatted(run, CommandException.explain(lost)));
       }
@@ -64,32 +63,29 @@ final class InnerShell implements KeystrokeFilter.Target {
   }
 
   /** A run that was started a moment ago may not be ready yet. */
-  private static JobChannel open(Terminal terminal, PeerClient peer, RunRecord run)
-      throws IOException {
-    String type = terminal.variable("TERM").filter(ShellMessage::isTerminalType).orElse("dumb");
-    String name = "shell/" + LocalTerminal.get().size().orElse(WindowSize.DEFAULT) + "/" + type;
+  private static JobChannel open(Call call, Run run, JobId job) throws IOException {
+    String type =
+        call.terminal().variable("TERM").filter(ShellMessage::isTerminalType).orElse("dumb");
     for (int tries = 1; ; tries++) {
       try {
-        return new ChannelClient(peer).open(run.id, name);
-      } catch (PeerException refused) {
-        if (!refused.isTemporary() || tries == TRIES_MAX) {
+        return call.jobs().open(job, "shell/" + call.session().invocation().window() + "/" + type);
+      } catch (IOException refused) {
+        if (!RunJobs.isTemporary(refused)
+            || tries == TRIES_MAX
+            || !call.session().pause(RETRY_PAUSE)) {
           throw new CommandException(run + " takes no shell now. " + refused.getMessage());
         }
-        RunFollower.pause(RETRY_MILLIS);
       }
     }
   }
 
   private int converse() throws IOException {
-    try (raw) {
-      boolean hasKeys = LocalTerminal.isTerminal(terminal, LocalTerminal.INPUT);
+    try (RawMode raw = call.raw()) {
+      boolean hasKeys = call.has(Invocation.Trait.STDIN_TERMINAL);
       if (hasKeys) {
-        var listener =
-            new RawTerminal.Listener(new KeystrokeFilter(this), this::resize, this::leave);
-        raw.start(listener, () -> false);
+        raw.start(new KeystrokeFilter(this), this::resize);
       }
-      Thread.ofPlatform().daemon().start(() -> type(hasKeys ? keys : terminal.in()));
-      PrintStream screen = raw.screen();
+      Thread.ofVirtual().start(() -> type(hasKeys ? keys::read : call.session()::read));
       while (true) {
         ShellMessage message =
             ShellMessage.read(channel.input())
@@ -97,22 +93,27 @@ final class InnerShell implements KeystrokeFilter.Target {
         if (message.kind() == Kind.EXIT) {
           return message.text().matches("[0-9]{1,3}")
               ? Integer.parseInt(message.text())
-              : RunRecord.FAILED;
+              : Run.FAILED;
         }
-        screen.write(message.body(), 0, message.body().length);
+        raw.observe(message.body());
+        call.terminalForOutput().out().write(message.body(), 0, message.body().length);
       }
+    } finally {
+      keys.end();
     }
   }
 
   /** After the end of the input it repeats Ctrl+D, since a terminal has no lasting end of file. */
-  private void type(InputStream from) {
-    byte[] buffer = new byte[ShellMessage.BODY_MAX];
+  private void type(InputSender.Source from) {
     try {
-      while (true) {
-        int count = from.read(buffer);
-        RunFollower.pause(count < 0 ? END_OF_INPUT_MILLIS : 0);
-        byte[] typed = count < 0 ? CTRL_D : Arrays.copyOf(buffer, count);
+      long offset = 0;
+      for (byte[] piece; (piece = from.read(offset, offset)).length > 0; ) {
+        byte[] typed = Arrays.copyOf(piece, Math.min(piece.length, ShellMessage.BODY_MAX));
         new ShellMessage(Kind.DATA, typed).writeTo(channel.output());
+        offset += typed.length;
+      }
+      while (call.session().pause(END_OF_INPUT_PAUSE)) {
+        new ShellMessage(Kind.DATA, CTRL_D).writeTo(channel.output());
       }
     } catch (IOException closed) {
       // The reader of the channel reports it.
@@ -150,11 +151,11 @@ final class InnerShell implements KeystrokeFilter.Target {
 
   @Override
   public void suspend() {
-    raw.suspend();
+    call.session().suspend();
   }
 
   @Override
   public void hint() {
-    terminal.say("Ctrl+C goes to the shell. To leave it, type Enter ~ .");
+    call.terminal().say("Ctrl+C goes to the shell. To leave it, type Enter ~ .");
   }
 }

@@ -1,15 +1,13 @@
 package io.grapevine.run.command;
 
-import io.grapevine.cli.client.PeerClient;
-import io.grapevine.cli.client.PeerException;
-import io.grapevine.cli.client.StatusLine;
-import io.grapevine.cli.client.Terminal;
-import io.grapevine.cli.launcher.QuitSignal;
-import io.grapevine.cli.launcher.Signals;
+import io.grapevine.cli.client.CommandException;
 import io.grapevine.job.StopSignal;
-import java.io.Closeable;
+import io.grapevine.run.socket.ClientSignal;
+import io.grapevine.run.store.Run;
 import java.io.IOException;
-import java.util.concurrent.CountDownLatch;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -17,44 +15,68 @@ import org.jspecify.annotations.Nullable;
  * What signals do to the command that has started a run.
  *
  * <p>Ctrl+C goes to the remote command as SIGINT, a second one as SIGTERM, and a third as SIGKILL.
- * Ctrl+\ does the same, but begins with SIGQUIT. This process keeps showing the output and brings
- * the files back. After the third, and after any other signal that ends this process, it waits a
- * few seconds and leaves the rest to the {@link BackgroundCollector}.
+ * Ctrl+\ does the same, but begins with SIGQUIT. The client keeps showing the output until the
+ * files are back. After the third, and after SIGTERM, it waits only a few seconds for that. A
+ * closed terminal ends no run.
  *
- * <p>However this process ends, its caller learns the number of a run that may exist. The number is
+ * <p>However the client ends, its caller learns the number of a run that may exist. The number is
  * printed before any waiting, since a caller's SIGKILL often follows its SIGTERM closely.
  */
-final class Interrupts implements Closeable {
-  /** How long this process waits for the end of the run when it has to exit. */
+final class Interrupts implements AutoCloseable {
+  /** How long a client that has to exit waits for the end of the run. */
   private static final long EXIT_SECONDS = 5;
 
-  private final Terminal terminal;
-  private final PeerClient peer;
-  private final RunRecord run;
-  private final StatusLine status;
-  private final CountDownLatch over = new CountDownLatch(1);
-  private final Thread atExit = new Thread(this::cancelAtExit, "cancel");
-  private final Closeable handler;
-  private final Closeable quitHandler;
-  private @Nullable StopSignal latest;
-  private boolean isAnnounced;
-
-  /** Handles signals until it is closed. */
-  Interrupts(Terminal terminal, PeerClient peer, RunRecord run, StatusLine status) {
-    this.terminal = terminal;
-    this.peer = peer;
-    this.run = run;
-    this.status = status;
-    Runtime.getRuntime().addShutdownHook(atExit);
-    handler = Signals.handle("INT", () -> send(escalate(StopSignal.INTERRUPT)));
-    quitHandler = QuitSignal.handle(() -> send(escalate(StopSignal.QUIT)));
+  /** Starts a run. */
+  @FunctionalInterface
+  interface Start {
+    Run run() throws IOException;
   }
 
-  /** Prints the first JSON line, with the number, unless that is done or there is no run. */
-  synchronized void announce() throws IOException {
-    if (!isAnnounced && (run.isSubmitted() || run.isClosed() || !run.variables.isEmpty())) {
+  private final Call call;
+  private final CompletableFuture<Boolean> over = new CompletableFuture<>();
+  private volatile Runnable onHangUp = () -> {};
+
+  // All guarded by this.
+  private @Nullable Run run;
+  private @Nullable StopSignal latest;
+  private @Nullable Integer exitCode;
+  private boolean isAnnounced;
+
+  Interrupts(Call call) {
+    this.call = call;
+    isAnnounced = call.bookmark().run() > 0;
+    call.session().onSignal(this::handle);
+  }
+
+  /** Starts the run to which the signals go, unless one has come before. */
+  synchronized Run adopt(Start start) throws IOException {
+    if (call.session().isOver()) {
+      throw new CommandException("Nothing was started.");
+    }
+    Run started = start.run();
+    // A run that only has the same name is another command's.
+    run = started.launch().key().equals(call.session().invocation().id()) ? started : null;
+    return started;
+  }
+
+  void onHangUp(Runnable action) {
+    onHangUp = action;
+  }
+
+  /** Prints the first JSON line, with the number, unless that is done. */
+  synchronized void announce() {
+    if (!isAnnounced && run != null) {
       isAnnounced = true;
-      new RunJson(terminal, peer).print(run);
+      call.printJson(run);
+    }
+  }
+
+  private void handle(ClientSignal signal) {
+    switch (signal) {
+      case INT -> send(escalate(StopSignal.INTERRUPT));
+      case QUIT -> send(escalate(StopSignal.QUIT));
+      case TERM -> leave(StopSignal.TERMINATE, signal.exitCode());
+      default -> onHangUp.run();
     }
   }
 
@@ -68,73 +90,57 @@ final class Interrupts implements Closeable {
     return latest;
   }
 
-  /** Sends a signal to the run. Ends this process if there is nothing to wait for. */
+  /** Sends a signal to the run. */
   void send(StopSignal signal) {
-    if (signal == StopSignal.TERMINATE) {
-      status.say("sent SIGTERM; press Ctrl+C again for SIGKILL");
+    if (signal == StopSignal.KILL) {
+      leave(signal, Run.CANCELLED);
+      return;
     }
-    if (!forward(signal) || signal == StopSignal.KILL) {
-      System.exit(RunRecord.CANCELLED);
+    runOrExit(Run.CANCELLED)
+        .ifPresent(
+            started -> {
+              call.runs().stop(started, signal);
+              if (signal == StopSignal.TERMINATE) {
+                call.status().say("sent SIGTERM; press Ctrl+C again for SIGKILL");
+              }
+            });
+  }
+
+  /** Sends a signal to the run, and ends the client within a few seconds. */
+  void leave(StopSignal signal, int code) {
+    Run started = runOrExit(code).orElse(null);
+    if (started == null) {
+      return;
+    }
+    synchronized (this) {
+      exitCode = code;
+    }
+    Thread.ofVirtual().start(() -> call.runs().stop(started, signal));
+    announce();
+    call.status().say("ending " + started + ". For its result: grapevine wait " + started.number());
+    if (!over.copy().completeOnTimeout(false, EXIT_SECONDS, TimeUnit.SECONDS).join()) {
+      call.raw().close();
+      call.status().say(started + " is being cancelled in the background. See: grapevine jobs");
+      call.session().exit(code);
     }
   }
 
-  /** Returns whether the peer has the signal, so that waiting for the end makes sense. */
-  private boolean forward(StopSignal signal) {
-    boolean _ = run.requestCancel(signal);
-    try {
-      if (!run.id.isEmpty()) {
-        peer.call("POST", run.path() + "/cancel?signal=" + signal);
-      }
-      return !run.id.isEmpty();
-    } catch (IOException failed) {
-      // A run that is over already is bringing its files back.
-      return failed instanceof PeerException refused && refused.status() == 409;
+  private synchronized Optional<Run> runOrExit(int code) {
+    if (run == null) {
+      call.status().say("cancelled; nothing was started");
+      call.terminal().json().error("cancelled", "Nothing was started.", Run.CANCELLED);
+      call.session().exit(code);
     }
+    return Optional.ofNullable(run);
   }
 
-  private void cancelAtExit() {
-    try {
-      boolean isNoted;
-      synchronized (RunStarter.SUBMITTING) {
-        isNoted = run.requestCancel(StopSignal.TERMINATE);
-        if (!run.isSubmitted() && run.variables.isEmpty()) {
-          status.say("cancelled; nothing was started");
-          terminal.json().error("cancelled", "Nothing was started.", RunRecord.CANCELLED);
-          run.abandon("It was cancelled.");
-          return;
-        }
-      }
-      announce();
-      status.say("ending " + run + ". For its result: grapevine wait " + run.number);
-      if (over.await(EXIT_SECONDS, TimeUnit.SECONDS)) {
-        return;
-      } else if (isNoted) {
-        new BackgroundCollector(terminal, peer).ensure();
-        status.say(run + " is being cancelled in the background. See: grapevine jobs");
-        return;
-      }
-    } catch (IOException | InterruptedException failed) {
-      // The advice below is all that is left.
-    }
-    terminal.say(run + " may still be running. End it: grapevine cancel " + run.number);
+  /** The code of the signal that is ending the client, or else the given one. */
+  synchronized int exitCode(int ofRun) {
+    return Objects.requireNonNullElse(exitCode, ofRun);
   }
 
   @Override
-  public void close() throws IOException {
-    try (handler;
-        quitHandler) {
-      announce();
-    } finally {
-      over.countDown();
-      removeHook();
-    }
-  }
-
-  private void removeHook() {
-    try {
-      Runtime.getRuntime().removeShutdownHook(atExit);
-    } catch (IllegalStateException endsAlready) {
-      // The exit code is that of the signal.
-    }
+  public void close() {
+    over.complete(true);
   }
 }

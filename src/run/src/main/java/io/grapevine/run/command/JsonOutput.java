@@ -59,10 +59,6 @@ final class JsonOutput implements Closeable {
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
       print(ByteBuffer.wrap(bytes, offset, length), false);
-      PrintStream lines = terminal.json().out();
-      if (lines != null && lines.checkError()) {
-        throw new IOException("The reader of the output has ended.");
-      }
     }
 
     synchronized void print(ByteBuffer bytes, boolean isLast) {

@@ -1,85 +1,54 @@
 package io.grapevine.run.command;
 
 import io.grapevine.cli.client.CommandException;
-import io.grapevine.cli.client.PeerClient;
-import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.client.Words;
+import io.grapevine.cli.commands.Command;
+import io.grapevine.coordination.Caller;
+import io.grapevine.coordination.JobQuery;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobStatus;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.socket.Session;
+import io.grapevine.run.worker.Lending;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
+import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
-import tools.jackson.databind.JsonNode;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 
 /**
- * Shows and ends the pools of the Python package. A pool has no record on the disk: it is the open
- * jobs with the labels {@code from=python} and {@code pool=ID}, one for each worker.
+ * Shows and ends the pools of the Python package. A pool is not stored: it is the open jobs with
+ * the labels {@code from=python} and {@code pool=ID}, one for each worker.
  */
-record Pools(Terminal terminal, PeerClient peer) {
-  /** In the order in which a job passes them, so that none is missed between two calls. */
-  private static final List<String> OPEN = List.of("QUEUED", "SOLICITING", "DIALING", "RUNNING");
-
+record Pools(Call call) {
+  private static final Set<JobStatus> OPEN =
+      EnumSet.of(JobStatus.QUEUED, JobStatus.SOLICITING, JobStatus.DIALING, JobStatus.RUNNING);
+  private static final int JOBS_MAX = 1000;
   private static final int CANCEL_TRIES = 100;
-  private static final long CANCEL_PAUSE_MILLIS = 200;
+  private static final long CANCEL_PAUSE_NANOS = 200_000_000;
 
   /**
    * One pool.
    *
-   * @param jobs its open jobs, the oldest first; never empty
+   * @param name of the script or notebook
+   * @param machines the number of running workers on each machine
+   * @param waiting the number of its jobs that have no slot
    */
-  record Pool(String id, List<JsonNode> jobs) {
-    /** Groups open jobs into pools, the oldest first. */
-    static List<Pool> of(Collection<JsonNode> jobs) {
-      Map<String, List<JsonNode>> byId = new LinkedHashMap<>();
-      for (JsonNode job : jobs.stream().sorted(Comparator.comparing(Pool::submittedAt)).toList()) {
-        job.at("/labels/pool")
-            .stringValueOpt()
-            .ifPresent(id -> byId.computeIfAbsent(id, _ -> new ArrayList<>()).add(job));
-      }
-      return byId.entrySet().stream().map(it -> new Pool(it.getKey(), it.getValue())).toList();
-    }
-
-    private static Instant submittedAt(JsonNode job) {
-      return Instant.parse(job.path("submittedAt").asString());
-    }
-
-    /** The script or notebook. */
-    String name() {
-      return jobs.getFirst().at("/labels/name").asString("python");
-    }
-
-    Instant startedAt() {
-      return submittedAt(jobs.getFirst()).truncatedTo(ChronoUnit.SECONDS);
-    }
-
-    /** The number of running workers on each machine. */
-    Map<String, Integer> machines() {
-      Map<String, Integer> machines = new TreeMap<>();
-      for (JsonNode job : jobs) {
-        if (job.path("status").asString().equals("RUNNING")) {
-          String machine =
-              job.path("workerName").stringValueOpt().orElse(job.path("worker").asString(""));
-          machines.merge(machine, 1, Integer::sum);
-        }
-      }
-      return machines;
-    }
-
+  record Pool(
+      String id, String name, Instant startedAt, Map<String, Integer> machines, int waiting) {
     int workers() {
-      return machines().values().stream().mapToInt(count -> count).sum();
-    }
-
-    int waiting() {
-      return jobs.size() - workers();
+      return machines.values().stream().mapToInt(count -> count).sum();
     }
 
     /** Such as "3 workers on box (2), nas (1); 1 more waiting for a slot". */
@@ -88,9 +57,11 @@ record Pools(Terminal terminal, PeerClient peer) {
         return "waits for a slot";
       }
       List<String> places = new ArrayList<>();
-      machines().forEach((machine, count) -> places.add(machine + " (" + count + ")"));
-      String more = waiting() == 0 ? "" : "; " + waiting() + " more waiting for a slot";
-      return Words.count(workers(), "worker") + " on " + Words.some(places) + more;
+      machines.forEach((machine, count) -> places.add(machine + " (" + count + ")"));
+      return Words.count(workers(), "worker")
+          + " on "
+          + Words.some(places)
+          + (waiting == 0 ? "" : "; " + waiting + " more waiting for a slot");
     }
   }
 
@@ -99,35 +70,79 @@ record Pools(Terminal terminal, PeerClient peer) {
     return word.startsWith("py-");
   }
 
-  /** Prints the open pools, and returns whether there is any. A peer that is off has none. */
+  /** The open jobs with these labels besides {@code from=python}, the youngest first. */
+  private List<Job> jobs(Map<String, String> more) {
+    Map<String, String> labels = new HashMap<>(more);
+    labels.put("from", "python");
+    return call.jobs()
+        .journal()
+        .list(
+            new JobQuery(
+                OPEN,
+                null,
+                Lending.TYPE,
+                labels,
+                null,
+                null,
+                null,
+                null,
+                JOBS_MAX,
+                new JobQuery.Scope.Jobs(),
+                Caller.ADMINISTRATOR))
+        .jobs();
+  }
+
+  private Pool describe(List<Job> youngestFirst) {
+    Job oldest = youngestFirst.getLast();
+    Map<String, String> labels = oldest.spec().options().labels();
+    List<PeerId> workers =
+        youngestFirst.stream()
+            .filter(job -> job.status() == JobStatus.RUNNING)
+            .map(Job::worker)
+            .toList();
+    Map<String, Integer> machines = new TreeMap<>();
+    workers.forEach(worker -> machines.merge(call.machines().name(worker), 1, Integer::sum));
+    return new Pool(
+        labels.getOrDefault("pool", ""),
+        labels.getOrDefault("name", "python"),
+        oldest.submittedAt().truncatedTo(ChronoUnit.SECONDS),
+        machines,
+        youngestFirst.size() - workers.size());
+  }
+
+  /** Prints the open pools, the oldest first, and returns whether there is any. */
   boolean print() {
-    List<Pool> pools = List.of();
-    try {
-      pools = list();
-    } catch (IOException failed) {
-      boolean isOff = failed instanceof PeerException it && it.status() == PeerException.NO_ANSWER;
-      if (!isOff) {
-        terminal.say("Python's pools are not listed. " + CommandException.explain(failed));
-      }
-    }
+    List<Pool> pools =
+        jobs(Map.of()).stream()
+            .collect(
+                Collectors.groupingBy(
+                    job -> job.spec().options().labels().getOrDefault("pool", "")))
+            .values()
+            .stream()
+            .map(this::describe)
+            .filter(pool -> !pool.id().isEmpty())
+            .sorted(Comparator.comparing(Pool::startedAt))
+            .toList();
     if (!pools.isEmpty()) {
-      terminal.out().println(row("POOL", "AGE", "PROGRAM", "STATE"));
+      call.terminal().out().println(row("POOL", "AGE", "PROGRAM", "STATE"));
     }
     for (Pool pool : pools) {
       long age = Math.max(0, Duration.between(pool.startedAt(), Instant.now()).toSeconds());
-      terminal.out().println(row(pool.id(), Words.time((double) age), pool.name(), pool.state()));
+      call.terminal()
+          .out()
+          .println(row(pool.id(), Words.time((double) age), pool.name(), pool.state()));
       printJson(pool, "open");
     }
     return !pools.isEmpty();
   }
 
   private static String row(String id, String age, String name, String state) {
-    String row = "%-11s %-12s %-24s  %s".formatted(id, age, name, state);
-    return Terminal.printable(row.replace('\n', ' '));
+    return Terminal.printable(
+        "%-11s %-12s %-24s  %s".formatted(id, age, name, state).replace('\n', ' '));
   }
 
   private void printJson(Pool pool, String status) {
-    terminal
+    call.terminal()
         .json()
         .line("pool")
         .with("id", pool.id())
@@ -141,58 +156,54 @@ record Pools(Terminal terminal, PeerClient peer) {
   }
 
   /**
-   * Cancels the jobs of a pool until none is left, since it may start a worker before it notices.
+   * Cancels a pool.
    *
    * @throws UsageException if there is no such pool
    * @throws CommandException if it still has a worker after 20 seconds
    */
   void cancel(String id) throws IOException {
-    Optional<Pool> left = find(id);
-    if (left.isEmpty()) {
+    List<Job> jobs = jobs(Map.of("pool", id));
+    if (jobs.isEmpty()) {
       throw new UsageException(
           "There is no pool %s. The pools are listed by: grapevine jobs".formatted(id));
     }
-    Pool pool = left.get();
-    for (int tries = 0; left.isPresent(); tries++) {
-      if (tries == CANCEL_TRIES) {
-        throw new CommandException(
-            "The pool %s still has workers. End %s, or try again.".formatted(id, pool.name()));
-      }
-      // The youngest jobs go first, or one that waits would start in the slot of an older one.
-      for (JsonNode job : left.get().jobs().reversed()) {
-        cancelJob(job.path("id").asString());
-      }
-      RunFollower.pause(CANCEL_PAUSE_MILLIS);
-      left = find(id);
+    Pool pool = describe(jobs);
+    if (!cancelAll(id)) {
+      throw new CommandException(
+          "The pool %s still has workers. End %s, or try again.".formatted(id, pool.name()));
     }
-    terminal.say("the pool %s of %s is cancelled".formatted(id, Terminal.printable(pool.name())));
+    call.terminal().say("the pool %s of %s is cancelled".formatted(id, pool.name()));
     printJson(pool, "cancelled");
   }
 
-  private void cancelJob(String job) throws IOException {
-    try {
-      peer.call("POST", "/api/v1/jobs/" + job + "/cancel?signal=NONE");
-    } catch (PeerException refused) {
-      boolean hasEnded = refused.status() == 409;
-      if (!hasEnded) {
-        throw refused;
+  /** Repeats until no job is left, since a pool may start a worker before it notices. */
+  private boolean cancelAll(String id) {
+    for (int tries = 0; tries < CANCEL_TRIES; tries++) {
+      List<Job> left = jobs(Map.of("pool", id));
+      if (left.isEmpty() && tries > 0) {
+        return true;
       }
+      // The youngest jobs go first, or one that waits would start in the slot of an older one.
+      left.forEach(job -> call.jobs().cancel(job.id(), null));
+      LockSupport.parkNanos(CANCEL_PAUSE_NANOS);
     }
+    return false;
   }
 
-  private Optional<Pool> find(String id) throws IOException {
-    return list().stream().filter(pool -> pool.id().equals(id)).findAny();
-  }
-
-  /** Reads at most 1 000 jobs of each status. */
-  private List<Pool> list() throws IOException {
-    Map<String, JsonNode> jobs = new LinkedHashMap<>();
-    for (String status : OPEN) {
-      String path = "/api/v1/jobs?type=run&label=from%3Dpython&limit=1000&status=" + status;
-      for (JsonNode job : peer.call("GET", path).path("items")) {
-        jobs.put(job.path("id").asString(), job);
-      }
+  /**
+   * The internal command {@code --pool ID}, which lasts as long as the pool's process. A worker
+   * cannot tell a dead client from a gap in the network, but the system closes this socket when a
+   * notebook is killed. If the peer stops first, the client connects again and the pool goes on.
+   */
+  int hold() {
+    Session session = call.session();
+    session.bookmark(Bookmark.START.toString());
+    while (session.pause(Duration.ofDays(1))) {
+      // The pool lives.
     }
-    return Pool.of(jobs.values());
+    if (!session.isCutOff()) {
+      call.arguments().operands().forEach(this::cancelAll);
+    }
+    return Command.DONE;
   }
 }

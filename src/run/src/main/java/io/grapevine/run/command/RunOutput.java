@@ -1,137 +1,248 @@
 package io.grapevine.run.command;
 
-import io.grapevine.cli.client.PeerClient;
-import io.grapevine.cli.client.PeerException;
-import io.grapevine.cli.client.StatusLine;
+import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.os.Platform;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.run.console.OutputCursor;
+import io.grapevine.run.console.OutputRecord;
+import io.grapevine.run.console.RunInput;
+import io.grapevine.run.console.StandardStream;
+import io.grapevine.run.job.JobOutput;
+import io.grapevine.run.job.JobWatch;
+import io.grapevine.run.job.RunJobs;
+import io.grapevine.run.receive.KnownWorkspaces;
+import io.grapevine.run.request.RunOption;
+import io.grapevine.run.socket.Session;
+import io.grapevine.run.store.Run;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InterruptedIOException;
-import java.io.OutputStream;
-import java.io.PrintStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
-/** Copies the output of a run to the terminal, and the terminal's input to the run. */
-final class RunOutput {
-  private static final long RETRY_MILLIS = 500;
+/** Copies the output of a single run to the terminal, and the terminal's input to the run. */
+final class RunOutput implements JobOutput.Sink {
+  /** How long {@code logs} waits for a worker that does not answer. */
+  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  @FunctionalInterface
   private interface Copy {
-    void run() throws IOException;
+    void run() throws IOException, InterruptedException;
   }
 
-  private final Terminal terminal;
-  private final ConsoleClient console;
-  private final StatusLine status;
-  private final boolean hadTerminal = Terminal.isOpen();
-  private final CountDownLatch printed = new CountDownLatch(1);
-  private final Semaphore news = new Semaphore(0);
-
+  private final Call call;
+  private final Run run;
+  private final JobId job;
+  private final Terminal shown;
+  private final boolean isOwner;
+  private final @Nullable RunTerminal remote;
+  private final CompletableFuture<Boolean> printed = new CompletableFuture<>();
+  private volatile boolean isClosed;
   private volatile boolean hasPrinted;
   private volatile boolean isLineOpen;
-  private volatile boolean isUnread;
   private volatile boolean isIncomplete;
 
-  RunOutput(Terminal terminal, PeerClient peer, String job, StatusLine status) {
-    this.terminal = terminal;
-    this.status = status;
-    console = new ConsoleClient(peer, job, news::release);
+  /** The attempt whose output is being copied, and the latest one whose machine was named. */
+  private int attempt;
+
+  private int named;
+
+  /**
+   * @param isOwner whether this terminal has started the run
+   * @param remote the run's terminal, if this one is connected with it
+   */
+  RunOutput(
+      Call call,
+      Run run,
+      JobId job,
+      Terminal shown,
+      boolean isOwner,
+      @Nullable RunTerminal remote) {
+    this.call = call;
+    this.run = run;
+    this.job = job;
+    this.shown = shown;
+    this.isOwner = isOwner;
+    this.remote = remote;
   }
 
   /** Prints what there is so far. */
-  void print() throws IOException {
-    console.copyOutput(new Sink(terminal.out()), new Sink(terminal.errors()), false);
+  void print() {
+    attempt("output", () -> copyOutput(false));
   }
 
-  /** Prints in the background, until the run is over. */
+  /** Prints in the background, until the job is over. */
   void follow() {
-    Sink out = new Sink(terminal.out());
-    Sink errors = new Sink(terminal.errors());
-    start("output", () -> console.copyOutput(out, errors, true), printed::countDown);
+    Thread.ofPlatform()
+        .daemon()
+        .name("grapevine-output")
+        .start(
+            () -> {
+              attempt("output", () -> copyOutput(true));
+              // Keys that are typed while the files come back are left for the local shell.
+              call.raw().close();
+              printed.complete(true);
+            });
   }
 
-  /**
-   * Passes the input on in the background. A command need not read it.
-   *
-   * @param mayRepeat whether a new attempt may get the input that an earlier one has had
-   */
-  void passInput(BooleanSupplier mayRepeat) {
-    boolean isTerminal = LocalTerminal.isTerminal(terminal, LocalTerminal.INPUT);
-    InputSender input = new InputSender(terminal.in(), isTerminal, InputSender.KEPT_MAX, mayRepeat);
-    start("input", () -> console.copyInput(input), () -> {});
+  /** Passes the input on in the background. A command need not read it. */
+  void passInput(InputSender input) {
+    Thread.ofVirtual()
+        .name("grapevine-input")
+        .start(() -> attempt("input", () -> copyInput(input)));
   }
 
-  private void start(String direction, Copy copy, Runnable atEnd) {
-    Runnable repeated =
-        () -> {
-          try {
-            while (!completes(copy)) {
-              news.release();
-              RunFollower.pause(RETRY_MILLIS);
-            }
-          } catch (IOException failed) {
-            isIncomplete = true;
-            status.say("the " + direction + " is not complete: " + failed.getMessage());
-          } finally {
-            atEnd.run();
-            news.release();
-          }
-        };
-    Thread.ofPlatform().daemon().name("run-" + direction).start(repeated);
-  }
-
-  private static boolean completes(Copy copy) throws IOException {
+  private void attempt(String direction, Copy copy) {
     try {
       copy.run();
-      return true;
-    } catch (PeerException lost) {
-      if (lost.isTemporary()) {
-        return false;
+    } catch (IOException | InterruptedException | RuntimeException failed) {
+      isIncomplete = true;
+      String why =
+          failed instanceof ProblemException problem ? problem.detail() : failed.getMessage();
+      call.status().say("the " + direction + " is not complete: " + why);
+    }
+  }
+
+  /** Copies both outputs in their order. Those of a new attempt follow from their beginning. */
+  private void copyOutput(boolean follows) throws IOException, InterruptedException {
+    Bookmark start = call.bookmark().in(run);
+    attempt = start.attempt();
+    named = attempt;
+    long began = System.nanoTime();
+    try (JobWatch watch = call.jobs().watch(job)) {
+      JobOutput output =
+          new JobOutput(watch, call.jobs().channels(), call.jobs().trees(), start.position(), this);
+      for (; !hasLeft(); watch.pause()) {
+        Job now = watch.get();
+        Job.Attempt current = JobWatch.current(now);
+        if (follows) {
+          nameMachines(now);
+        }
+        if (current != null && current.id().number() != attempt) {
+          attempt = current.id().number();
+          output.rewind();
+          if (follows) {
+            call.session()
+                .bookmark(new Bookmark(run.number(), attempt, OutputCursor.START).toString());
+          }
+        }
+        if (current != null && remote != null && !now.status().isFinal()) {
+          remote.start();
+        }
+        if (current == null
+            ? now.status().isFinal() || !follows
+            : output.copy(now, current, follows)) {
+          return;
+        } else if (!follows
+            && !hasPrinted
+            && !now.status().isFinal()
+            && System.nanoTime() - began > PATIENCE_NANOS) {
+          throw new CommandException("The machine of the run does not answer. Try again later.");
+        }
       }
-      throw lost;
     }
   }
 
-  /**
-   * Waits until all output is printed, at most for this time.
-   *
-   * @return whether it is
-   */
-  boolean await(long millis) throws InterruptedIOException {
-    try {
-      return printed.await(millis, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException stopped) {
-      throw new InterruptedIOException("The command was interrupted.");
+  /** Names the machine before the first output, and again when another one takes over. */
+  private void nameMachines(Job now) throws IOException {
+    for (Job.Attempt one : now.attempts()) {
+      if (one.id().number() <= named || one.startedAt() == null) {
+        continue;
+      }
+      String machine = call.machines().name(one.worker());
+      Platform platform = call.machines().lenders().getOrDefault(one.worker(), Platform.CURRENT);
+      String where = machine + (platform.runsOn(Platform.CURRENT) ? "" : " (" + platform + ")");
+      String attached = Follower.attachments(run);
+      if (named > 0) {
+        Optional.ofNullable(remote).ifPresent(RunTerminal::restart);
+        endLine();
+        Job.Attempt before = now.attempts().get(named - 1);
+        String ended =
+            ". On %s it had ended: %s"
+                .formatted(call.machines().name(before.worker()), before.detail());
+        call.status()
+            .say(run + " starts again on " + where + (before.detail().isEmpty() ? "" : ended));
+      } else if (isOwner) {
+        call.status().say(run + " on " + where + "; " + run.sent().summary() + attached);
+      } else if (!attached.isEmpty() && !now.status().isFinal()) {
+        call.status().say(run + attached);
+      }
+      if (isOwner && !run.arguments().has(RunOption.FRESH)) {
+        new KnownWorkspaces(call.runs().cache(), run.project())
+            .missingAt(one.worker().toString(), machine)
+            .forEach(call.status()::say);
+      }
+      named = one.id().number();
     }
   }
 
-  /**
-   * Waits at most for this time until the console has a sign that the run has changed: a new
-   * attempt, a lost connection, the end of the output, or a reader that has left.
-   */
-  void awaitNews(long millis) throws InterruptedIOException {
-    try {
-      boolean _ = news.tryAcquire(millis, TimeUnit.MILLISECONDS);
-      news.drainPermits();
-    } catch (InterruptedException stopped) {
-      throw new InterruptedIOException("The command was interrupted.");
+  @Override
+  public void write(OutputRecord record, OutputCursor after, boolean isLive) throws IOException {
+    if (record.length() == 0) {
+      return;
+    }
+    ByteArrayOutputStream piece = new ByteArrayOutputStream(record.length());
+    record.writeBodyTo(piece);
+    byte[] bytes = piece.toByteArray();
+    hasPrinted = true;
+    isLineOpen = bytes[bytes.length - 1] != '\n';
+    call.status().clear();
+    boolean isOut = record.stream() == StandardStream.STDOUT;
+    if (isOut && remote != null) {
+      call.raw().observe(bytes);
+    }
+    call.session().bookmarkNextWrite(new Bookmark(run.number(), attempt, after).toString());
+    (isOut ? shown.out() : shown.errors()).write(bytes, 0, bytes.length);
+  }
+
+  @Override
+  public boolean hasLeft() {
+    return isClosed || call.session().isOver() || call.session().outputFailure().isPresent();
+  }
+
+  /** Sends the input to each attempt in turn. An attempt that cannot get all of it ends the job. */
+  private void copyInput(InputSender input) throws IOException, InterruptedException {
+    try (JobWatch watch = call.jobs().watch(job)) {
+      for (int served = 0; !isClosed && !call.session().isOver(); watch.pause()) {
+        Job now = watch.get();
+        Job.Attempt current = JobWatch.current(now);
+        if (now.status().isFinal()) {
+          return;
+        } else if (current == null || current.id().number() == served) {
+          continue;
+        }
+        try (JobChannel channel = watch.open(call.jobs().channels(), current, RunInput.CHANNEL)) {
+          input.send(channel);
+          served = current.id().number();
+        } catch (Session.InputException lost) {
+          isIncomplete = true;
+          call.status()
+              .say("the input is not complete: The run is cancelled. " + lost.getMessage());
+          call.jobs().cancel(job, null);
+          return;
+        } catch (IOException broken) {
+          served = RunJobs.isTemporary(broken) ? served : current.id().number();
+        }
+      }
     }
   }
 
-  boolean isOver() {
-    return printed.getCount() == 0;
+  /** Waits until all output is printed, at most for this time. */
+  void await(Duration limit) {
+    printed
+        .copy()
+        .completeOnTimeout(false, TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS)
+        .join();
   }
 
   boolean hasPrinted() {
     return hasPrinted;
-  }
-
-  /** Whether the reader of the output has ended, as head does. A closed terminal does not count. */
-  boolean isUnread() {
-    return isUnread;
   }
 
   boolean isIncomplete() {
@@ -140,50 +251,14 @@ final class RunOutput {
 
   /** Lets the next line of Grapevine begin at the left. */
   void endLine() {
-    if (isLineOpen && terminal.isInteractive()) {
-      terminal.errors().println();
+    if (isLineOpen && shown.isInteractive()) {
+      shown.errors().println();
     }
     isLineOpen = false;
   }
 
-  /** A reader that ends early, as head does, is no error. */
-  private static boolean mayBePipe(String device) {
-    try {
-      int type = (int) Files.getAttribute(Path.of(device), "unix:mode") & 0170000;
-      return type == 0010000 || type == 0140000;
-    } catch (IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
-      return true;
-    }
-  }
-
-  private final class Sink extends OutputStream {
-    private final PrintStream target;
-
-    Sink(PrintStream target) {
-      this.target = target;
-    }
-
-    @Override
-    public void write(int value) {
-      write(new byte[] {(byte) value}, 0, 1);
-    }
-
-    @Override
-    public void write(byte[] bytes, int offset, int length) {
-      if (length > 0) {
-        hasPrinted = true;
-        isLineOpen = bytes[offset + length - 1] != '\n';
-        status.clear();
-        target.write(bytes, offset, length);
-        if (target.checkError() && !isUnread && (!hadTerminal || Terminal.isOpen())) {
-          if (!mayBePipe(target.equals(terminal.out()) ? "/dev/stdout" : "/dev/stderr")) {
-            isIncomplete = true;
-            status.say("the output cannot be written. Is its disk full, or is it closed?");
-          }
-          isUnread = true;
-          news.release();
-        }
-      }
-    }
+  /** Lets its threads end at their next piece or heartbeat. */
+  void close() {
+    isClosed = true;
   }
 }

@@ -1,51 +1,68 @@
 package io.grapevine.run.command;
 
-import java.io.InputStream;
+import io.grapevine.run.socket.Session;
+import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
 
 /**
- * The keys that wait to be sent. Adding never blocks, so that Ctrl+C and the escapes work although
- * the command reads nothing. A terminal, too, drops what exceeds its buffer.
+ * The keys of a terminal, as the input of its run. Adding never blocks, so that Ctrl+C and the
+ * escapes work although the command reads nothing. A terminal, too, drops what exceeds its buffer.
  */
-final class TypedKeys extends InputStream {
-  private static final int WAITING_BYTES_MAX = 4 << 20;
+final class TypedKeys {
+  private static final int KEPT_MAX = 2 * InputSender.KEPT_MAX;
 
-  // Guarded by this.
-  private final ByteBuffer waiting = ByteBuffer.allocate(WAITING_BYTES_MAX);
+  // All guarded by this.
+  private final Deque<byte[]> pieces = new ArrayDeque<>();
+  private int size;
   private boolean isEnded;
 
+  /** The offset of the first piece. After a restart of the peer, the worker knows it. */
+  private long first = -1;
+
   synchronized void add(byte[] keys) {
-    waiting.put(keys, 0, Math.min(keys.length, waiting.remaining()));
-    notifyAll();
+    if (size + keys.length <= KEPT_MAX) {
+      pieces.add(keys);
+      size += keys.length;
+      notifyAll();
+    }
   }
 
-  /** Ends the stream after the keys that wait. */
+  /** Ends the input after the keys that wait. */
   synchronized void end() {
     isEnded = true;
     notifyAll();
   }
 
-  @Override
-  public int read() throws InterruptedIOException {
-    byte[] one = new byte[1];
-    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-  }
-
-  @Override
-  public synchronized int read(byte[] to, int offset, int length) throws InterruptedIOException {
+  /** As {@link InputSender.Source#read}. */
+  synchronized byte[] read(long offset, long keepFrom) throws IOException {
+    first = first < 0 ? offset : first;
+    while (!pieces.isEmpty() && first + pieces.getFirst().length <= keepFrom) {
+      first += pieces.getFirst().length;
+      size -= pieces.removeFirst().length;
+    }
     try {
-      while (waiting.position() == 0 && !isEnded) {
+      while (offset >= first + size && !isEnded) {
         wait();
       }
-    } catch (InterruptedException stopped) {
-      throw new InterruptedIOException("The command was interrupted.");
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("The peer is stopping.");
     }
-    if (waiting.position() == 0) {
-      return -1;
+    if (offset < first) {
+      throw new Session.InputException(
+          "The command had to start again, and your keys are not typed twice.");
     }
-    int count = Math.min(length, waiting.position());
-    waiting.flip().get(to, offset, count).compact();
-    return count;
+    long start = first + size;
+    for (byte[] piece : pieces.reversed()) {
+      start -= piece.length;
+      if (start <= offset) {
+        return Arrays.copyOfRange(
+            piece, (int) Math.min(offset - start, piece.length), piece.length);
+      }
+    }
+    return new byte[0];
   }
 }

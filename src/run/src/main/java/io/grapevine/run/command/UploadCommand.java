@@ -1,29 +1,28 @@
 package io.grapevine.run.command;
 
-import io.grapevine.cli.client.PeerClient;
-import io.grapevine.cli.client.StatusLine;
-import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.client.Words;
-import io.grapevine.cli.commands.Arguments;
+import io.grapevine.cli.commands.Command;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.run.folder.FileChangedException;
 import io.grapevine.run.folder.Listing;
 import io.grapevine.run.folder.Project;
+import io.grapevine.run.request.Items;
+import io.grapevine.run.send.ProjectFiles;
+import io.grapevine.run.send.RunSources;
+import io.grapevine.run.send.Upload;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * The internal command {@code --upload}, through which the Python package sends a project by the
- * rules of {@code grapevine run}. It is a command and not an endpoint so that the files are read
- * with the rights of the caller, and never with those of the peer.
+ * rules of {@code grapevine run}. It is a command and not an endpoint, because the peer opens files
+ * only for its own user.
  *
  * <p>An operand {@code PLACE=FOLDER} is like {@code --with FOLDER}, but the folder arrives at that
  * place below the directory in which the command starts.
@@ -40,73 +39,69 @@ import java.util.stream.Stream;
  * <p>A notebook has no terminal at which to confirm a large project or the home directory. Such a
  * project is therefore omitted, unless {@code --yes} or an earlier run has confirmed it.
  */
-record UploadCommand(Terminal terminal, PeerClient peer) {
-  void run(Arguments arguments) throws IOException {
-    Project project = Project.around(terminal.folder(), terminal.home());
-    List<RunSources.With> with =
-        new ArrayList<>(RunSources.with(project, arguments.all(RunOption.WITH)));
-    for (String operand : arguments.operands()) {
+record UploadCommand(Call call) implements Upload.Observer {
+  int run() throws IOException {
+    Project project = call.project();
+    List<RunSources.With> more = new ArrayList<>();
+    for (String operand : call.arguments().operands()) {
       String[] parts = operand.split("=", 2);
       if (parts.length < 2) {
         throw new UsageException("Write PLACE=FOLDER in place of " + operand);
       }
-      String place = FileNames.join(project.directory(), parts[0]);
-      with.add(new RunSources.With(parts[1], project.resolve(parts[1]), place));
+      more.add(
+          new RunSources.With(
+              parts[1], project.resolve(parts[1]), FileNames.join(project.directory(), parts[0])));
     }
-    RunRecord unsaved = new RunRecord(0, Path.of(""));
-    unsaved.words = arguments.words();
-    unsaved.project = project;
-    new TrustCommand(terminal, peer).askBefore(arguments);
-    RunFiles files = new RunFiles(terminal, peer, unsaved, with);
-    boolean isConfirmed = arguments.has(RunOption.YES) || files.hasAgreed();
+    new TrustQuestions(call).askBefore(call.arguments());
+    ProjectFiles files =
+        new ProjectFiles(
+            call.runs().cache(), call.user(), call.arguments(), new Items(Map.of()), project, more);
     try {
-      upload(project, files, isConfirmed);
+      upload(project, files);
     } catch (FileChangedException once) {
-      upload(project, files, isConfirmed);
+      upload(project, files);
     }
+    return Command.DONE;
   }
 
-  private void upload(Project project, RunFiles files, boolean isConfirmed) throws IOException {
-    Path home = Files.exists(terminal.home()) ? terminal.home().toRealPath() : terminal.home();
-    if (!isConfirmed && home.startsWith(project.root())) {
-      uploadNamed(project, files, "it has your home directory");
-      return;
-    }
-    RunSources sources = files.scan();
+  private void upload(Project project, ProjectFiles files) throws IOException {
+    String omitted = !files.isConfirmed() && files.hasHome() ? "it has your home directory" : "";
+    RunSources sources = omitted.isEmpty() ? files.scan() : files.scanNamedOnly();
     Listing listing = sources.project().listing();
-    if (!isConfirmed && RunFiles.isLarge(listing)) {
-      String count = Words.count(listing.files().size(), "file");
-      uploadNamed(project, files, "it has %s in %s".formatted(Words.size(listing.size()), count));
-      return;
+    if (!files.isConfirmed() && ProjectFiles.isLarge(listing)) {
+      omitted =
+          "it has %s in %s"
+              .formatted(Words.size(listing.size()), Words.count(listing.files().size(), "file"));
+      sources = files.scanNamedOnly();
     }
-    StatusLine status = new StatusLine(terminal);
-    var _ = files.uploadProject(files.git(sources), status);
-    files.uploadWith(sources, status);
-    status.clear();
-    Map<String, Object> payload = payload(project, files);
-    payload.put("project", project.id());
-    print(payload, sources, "");
+    Upload upload = new Upload(files, call.jobs().store(), "sending", this);
+    Map<String, Object> payload =
+        new HashMap<>(Map.of("path", project.root().toString(), "directory", project.directory()));
+    // Without its files the payload names no project, which would empty the workspace that has
+    // them.
+    if (omitted.isEmpty()) {
+      upload.addProject(files.git(sources));
+      payload.put("project", project.id());
+    }
+    upload.addNamed(sources);
+    payload.putAll(upload.commonMembers());
+    call.status().clear();
+    print(payload, sources, omitted);
   }
 
-  /** The payload names no project, since it would empty the workspace that has the whole one. */
-  private void uploadNamed(Project project, RunFiles files, String reason) throws IOException {
-    RunSources sources;
-    try (Stream<Path> entries = Files.list(project.root())) {
-      sources =
-          files.scanWithout(
-              entries.map(it -> FileNames.of(project.root().relativize(it))).toList());
-    }
-    StatusLine status = new StatusLine(terminal);
-    files.uploadWith(sources, status);
-    status.clear();
-    print(payload(project, files), sources, reason);
+  @Override
+  public void say(String line) {
+    call.status().say(line);
   }
 
-  private static Map<String, Object> payload(Project project, RunFiles files) {
-    Map<String, Object> payload = new HashMap<>(files.commonMembers());
-    payload.put("path", project.root().toString());
-    payload.put("directory", project.directory());
-    return payload;
+  @Override
+  public void show(String bar) {
+    call.status().show(bar);
+  }
+
+  @Override
+  public boolean isCancelled() {
+    return call.session().isOver();
   }
 
   private void print(Map<String, Object> payload, RunSources sources, String omitted) {
@@ -126,7 +121,7 @@ record UploadCommand(Terminal terminal, PeerClient peer) {
           .filter(entry -> entry.type() == Tree.Type.FOLDER)
           .forEach(folder -> folders.add(top + "/" + folder.path()));
     }
-    terminal
+    call.terminal()
         .json()
         .line("upload")
         .with("payload", payload)

@@ -1,6 +1,7 @@
 /**
- * The commands {@code run}, {@code logs}, {@code fetch}, {@code lend} and their relatives. They are
- * HTTP clients of the user's peer, and keep a record of each run in the user's state directory.
+ * The commands {@code run}, {@code logs}, {@code fetch} and their relatives, as the peer carries
+ * them out for a client of its socket. They ask {@code Runs} for a change, and show what follows.
+ * None of them moves a run forward, so a client may leave at any moment.
  */
 @NullMarked
 package io.grapevine.run.command;

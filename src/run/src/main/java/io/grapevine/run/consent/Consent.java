@@ -49,6 +49,11 @@ public final class Consent {
   /** Most trusted machines: with this one, they have to fit among the workers of a job. */
   public static final int TRUSTED_MAX = JobOptions.WORKERS_MAX - 1;
 
+  /** What the user is told at that limit. */
+  public static final String TOO_MANY =
+      TRUSTED_MAX
+          + " machines are trusted, which is the limit. Take one back: grapevine trust --off NAME";
+
   private static final Logger LOG = LoggerFactory.getLogger(Consent.class);
 
   private final ConsentFile state;

@@ -37,6 +37,13 @@ public final class Folder {
     this.indexFile = index;
   }
 
+  /** A folder whose index other objects and threads may use too. */
+  public static Folder withIndex(Path root, FolderIndex index) {
+    Folder folder = new Folder(root, null);
+    folder.index = index;
+    return folder;
+  }
+
   private FolderIndex index() {
     if (index == null) {
       index = new FolderIndex(indexFile);

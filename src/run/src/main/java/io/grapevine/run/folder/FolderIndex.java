@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * when a fifth of it is outdated.
  *
  * <p>It is a cache: if its file is missing, damaged or cannot be written, files are hashed again.
+ * Safe for use by many threads.
  */
 public final class FolderIndex {
   private static final int MAGIC = 0x47564903;
@@ -74,7 +75,7 @@ public final class FolderIndex {
     }
   }
 
-  public byte[] secret() {
+  public synchronized byte[] secret() {
     if (secret.length == 0) {
       secret = Tree.newSecret();
     }
@@ -82,13 +83,13 @@ public final class FolderIndex {
   }
 
   /** Null unless the file is unchanged. */
-  public @Nullable Hashed find(String path, FileStamp stamp) {
+  public synchronized @Nullable Hashed find(String path, FileStamp stamp) {
     Hashed hashed = files.get(path);
     return hashed != null && hashed.stamp().equals(stamp) ? hashed : null;
   }
 
   /** Remembers these files beside the others. */
-  public void add(Map<String, Hashed> more) {
+  public synchronized void add(Map<String, Hashed> more) {
     Map<String, Hashed> added = unknownAmong(more);
     if (!ownsFiles || files.size() >= Tree.ENTRIES_MAX) {
       files = new HashMap<>(files.size() < Tree.ENTRIES_MAX ? files : Map.of());
@@ -99,7 +100,7 @@ public final class FolderIndex {
   }
 
   /** Remembers these files, and may forget all others. It keeps the map. */
-  public void replace(Map<String, Hashed> current) {
+  public synchronized void replace(Map<String, Hashed> current) {
     Map<String, Hashed> added = unknownAmong(current);
     files = current;
     ownsFiles = false;

@@ -123,6 +123,15 @@ public record Project(Path root, String directory) {
         : Optional.empty();
   }
 
+  /** As {@link #fromRoot} for any word of a command, which need not be a path on this system. */
+  public Optional<String> pathNamedBy(String word) throws IOException {
+    try {
+      return fromRoot(word);
+    } catch (ImpossibleNameException noPath) {
+      return Optional.empty();
+    }
+  }
+
   /**
    * Turns a pattern that the user wrote into one of gitignore(5) for the root. In {@code api}, the
    * path {@code dist} becomes {@code api/dist}; at the root it becomes {@code /dist}. As in git, a

@@ -1,9 +1,11 @@
 package io.grapevine.run.folder;
 
 import io.grapevine.files.Blobs;
+import io.grapevine.files.BlockStore;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
+import io.grapevine.files.Node;
 import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.data.BlobId;
@@ -14,9 +16,11 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -74,6 +78,36 @@ public final class Snapshot {
     if (hashed.stamp().isSettledAt(startMillis)) {
       settled.put(file.path(), hashed);
     }
+  }
+
+  /**
+   * Puts a tree of these files into a store that was the sink. It skips each directory that the
+   * store has whole, so an unchanged project costs one question. Files that the index has spared
+   * are read after all if the store has lost them.
+   *
+   * @throws FileChangedException if such a file has another content by now
+   */
+  public BlobId store(Tree part, BlockStore store, Blocks.Sink sink, TransferProgress progress)
+      throws IOException {
+    List<BlobId> lost = new ArrayList<>();
+    Deque<Node> open = new ArrayDeque<>(List.of(Node.tree(part.id())));
+    Blocks directories = part.blocks();
+    while (!open.isEmpty()) {
+      Node node = open.pop();
+      if (store.isWhole(node)) {
+        continue;
+      } else if (node.isBlob()) {
+        lost.add(node.blobId());
+      } else {
+        byte[] block = directories.read(node.block().digest());
+        sink.write(block);
+        open.addAll(node.children(block));
+      }
+    }
+    if (!lost.isEmpty()) {
+      readAgain(lost, sink, progress);
+    }
+    return part.id();
   }
 
   /** The same files give the same tree, with the same id. */

@@ -1,4 +1,4 @@
-/** What the command and the worker tell each other about the terminal of a run. */
+/** What the requester and the worker tell each other about the terminal of a run. */
 @NullMarked
 package io.grapevine.run.terminal;
 

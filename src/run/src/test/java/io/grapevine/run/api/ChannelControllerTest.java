@@ -3,13 +3,8 @@ package io.grapevine.run.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.cli.client.ChannelClient;
-import io.grapevine.cli.client.PeerClient;
-import io.grapevine.cli.client.PeerException;
-import io.grapevine.cli.client.Settings;
 import io.grapevine.coordination.channel.ChannelException;
 import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.job.AttemptId;
@@ -18,6 +13,7 @@ import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeChannels;
 import io.grapevine.testing.JobStories;
 import io.grapevine.work.ChannelHandler;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -25,13 +21,11 @@ import java.net.http.WebSocket;
 import java.net.http.WebSocketHandshakeException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,18 +46,12 @@ class ChannelControllerTest extends RestTest {
   void channelCarriesBothDirectionsAtOnceAndEndsEachByItself() throws Exception {
     byte[] sent = new byte[20 << 20];
     new Random(1).nextBytes(sent);
-    try (JobChannel channel = open(running(ECHO), "echo")) {
-      FutureTask<Boolean> writer =
-          new FutureTask<>(
-              () -> {
-                channel.output().write(sent);
-                channel.closeWrite();
-                return true;
-              });
-      Thread.ofPlatform().daemon().start(writer);
 
-      assertThat(ByteBuffer.wrap(channel.input().readAllBytes())).isEqualTo(ByteBuffer.wrap(sent));
-      writer.get();
+    try (Client client = new Client(running(ECHO), "echo")) {
+      client.send(sent);
+      client.send(new byte[0]);
+
+      assertThat(ByteBuffer.wrap(client.received.get())).isEqualTo(ByteBuffer.wrap(sent));
     }
   }
 
@@ -75,35 +63,36 @@ class ChannelControllerTest extends RestTest {
               throw new ChannelException("No\033port " + channel.argument() + ".");
             });
 
-    assertThatExceptionOfType(PeerException.class)
-        .isThrownBy(() -> open(job, "port/80"))
-        .withMessage("No port 80.")
-        .matches(refusal -> !refusal.isTemporary());
+    assertThatExceptionOfType(ExecutionException.class)
+        .isThrownBy(() -> new Client(job, "port/80").close())
+        .havingCause()
+        .isInstanceOfSatisfying(
+            WebSocketHandshakeException.class,
+            refusal -> {
+              assertThat(refusal.getResponse().statusCode()).isEqualTo(409);
+              assertThat(refusal.getResponse().body()).asString().contains("\"No port 80.\"");
+            });
   }
 
   @Test
-  void lostWorkerEndsTheChannelWithAnErrorAndNotInOrder() throws IOException {
+  void lostWorkerEndsTheChannelWithAnErrorAndNotInOrder() throws Exception {
     Job job = running(ECHO);
-    try (JobChannel channel = open(job, "echo")) {
+    try (Client client = new Client(job, "echo")) {
       channels.disconnect(new AttemptId(job.id(), 1));
 
-      assertThatExceptionOfType(PeerException.class)
-          .isThrownBy(() -> channel.input().read())
-          .withMessageStartingWith("The connection to the worker")
-          .matches(PeerException::isTemporary);
+      assertThat(client.error.get())
+          .contains("\"The connection to the worker")
+          .containsPattern("\"status\":50[23]");
+      assertThat(client.received).isNotDone();
     }
   }
 
   @Test
-  void stopOfThePeerEndsItsChannelsAndSaysWhy(@Autowired RequestWatches watches)
-      throws IOException {
-    try (JobChannel channel = open(running(ECHO), "echo")) {
+  void stopOfThePeerEndsItsChannelsAndSaysWhy(@Autowired RequestWatches watches) throws Exception {
+    try (Client client = new Client(running(ECHO), "echo")) {
       watches.stop();
 
-      assertThatExceptionOfType(PeerException.class)
-          .isThrownBy(() -> channel.input().read())
-          .withMessageContaining("is stopping")
-          .matches(PeerException::isTemporary);
+      assertThat(client.error.get()).contains("is stopping", "\"status\":503");
     } finally {
       watches.start();
     }
@@ -122,21 +111,23 @@ class ChannelControllerTest extends RestTest {
               }
             });
 
-    open(job, "echo").close();
+    new Client(job, "echo").close();
 
     assertThat(seen.get()).isNotInstanceOf(ChannelException.class);
   }
 
   @Test
   @Tag("slow")
-  void clientThatWritesOnAfterTheHandlerHasReturnedGetsAnError() throws IOException {
-    try (JobChannel channel = open(running(JobChannel::closeWrite), "port/80")) {
-      assertThat(channel.input().read()).isEqualTo(-1);
+  void clientThatWritesOnAfterTheHandlerHasReturnedGetsAnError() throws Exception {
+    try (Client client = new Client(running(JobChannel::closeWrite), "port/80")) {
+      assertThat(client.received.get()).isEmpty();
 
       await()
           .atMost(Duration.ofMinutes(1))
           .untilAsserted(
-              () -> assertThatIOException().isThrownBy(() -> channel.output().write(new byte[9])));
+              () ->
+                  assertThatExceptionOfType(ExecutionException.class)
+                      .isThrownBy(() -> client.send(new byte[9])));
     }
   }
 
@@ -198,8 +189,50 @@ class ChannelControllerTest extends RestTest {
     return job;
   }
 
-  private JobChannel open(Job job, String name) throws IOException {
-    var settings = new Settings(List.of(), Map.of(PeerClient.URL, "http://localhost:" + port));
-    return new ChannelClient(new PeerClient(settings)).open(job.id().toString(), name);
+  /** The JDK's WebSocket client at a channel. */
+  private final class Client implements WebSocket.Listener, AutoCloseable {
+    /** Completes when the worker has ended its direction in order. */
+    final CompletableFuture<byte[]> received = new CompletableFuture<>();
+
+    final CompletableFuture<String> error = new CompletableFuture<>();
+    private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    private final WebSocket socket;
+    private int messageStart;
+
+    Client(Job job, String name) throws Exception {
+      URI uri =
+          URI.create(
+              "ws://localhost:%d/api/v1/jobs/%s/channel?name=%s".formatted(port, job.id(), name));
+      socket = CLIENT.newWebSocketBuilder().buildAsync(uri, this).get();
+    }
+
+    void send(byte[] message) throws Exception {
+      socket.sendBinary(ByteBuffer.wrap(message), true).get();
+    }
+
+    @Override
+    public @Nullable CompletionStage<?> onBinary(WebSocket from, ByteBuffer data, boolean last) {
+      byte[] piece = new byte[data.remaining()];
+      data.get(piece);
+      bytes.writeBytes(piece);
+      if (last && bytes.size() == messageStart) {
+        received.complete(bytes.toByteArray());
+      }
+      messageStart = last ? bytes.size() : messageStart;
+      from.request(1);
+      return null;
+    }
+
+    @Override
+    public @Nullable CompletionStage<?> onText(WebSocket from, CharSequence text, boolean last) {
+      error.complete(text.toString());
+      from.request(1);
+      return null;
+    }
+
+    @Override
+    public void close() {
+      socket.abort();
+    }
   }
 }

@@ -1,14 +1,26 @@
 package io.grapevine.run.api;
 
+import io.grapevine.coordination.BatchService;
+import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.files.FileExchange;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.access.AccessProperties;
+import io.grapevine.rest.files.Trees;
+import io.grapevine.run.FakeRuns;
 import io.grapevine.run.consent.Consent;
+import io.grapevine.run.job.Machines;
+import io.grapevine.run.job.RunJobs;
+import io.grapevine.run.lifecycle.Runs;
+import io.grapevine.run.store.ProjectCache;
+import io.grapevine.run.store.RunStore;
 import io.grapevine.run.worker.Gpus;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.RunHandler;
 import io.grapevine.starter.settings.IdentityProperties;
+import io.grapevine.storage.sql.Database;
 import io.grapevine.testing.FakeChannels;
+import io.grapevine.testing.FakeCoordinationService;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,5 +64,34 @@ public class RunSlice {
       throws IOException {
     Path data = identity.keyFile().resolveSibling("");
     return Consent.start(data, lending, members, names, Runnable::run);
+  }
+
+  @Bean
+  Machines machines(
+      PeerNames names,
+      NetworkMembers members,
+      CoordinationService service,
+      Consent consent,
+      Lending lending) {
+    return new Machines(names, members, service, consent, lending);
+  }
+
+  @Bean
+  Runs runs(
+      FakeCoordinationService service,
+      BatchService batches,
+      FakeChannels channels,
+      FileExchange files,
+      Trees trees,
+      Machines machines,
+      Database database,
+      IdentityProperties identity) {
+    Path data = identity.keyFile().resolveSibling("");
+    RunJobs jobs =
+        new RunJobs(
+            service, FakeRuns.journalOf(service), batches, channels, files, trees, machines);
+    RunStore store =
+        new RunStore(database, machines.names().self(), data.resolve("own-runs"), files.store());
+    return new Runs(store, jobs, new ProjectCache(data));
   }
 }

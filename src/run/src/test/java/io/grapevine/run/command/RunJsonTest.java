@@ -3,21 +3,18 @@ package io.grapevine.run.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.cli.CommandLine;
 import io.grapevine.cli.client.FakeTerminal;
 import io.grapevine.cli.client.Json;
-import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.commands.Arguments;
-import io.grapevine.run.folder.FolderMerge.Outcome;
+import io.grapevine.run.FakeRuns;
+import io.grapevine.run.store.Run;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,14 +22,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** What scripts learn of runs that are over, for which no peer is needed. */
+/** What scripts learn of runs that are over. */
 class RunJsonTest {
   @TempDir private Path home;
+  private FakeRuns peer;
   private FakeTerminal user;
 
   @BeforeEach
-  void logIn() {
-    user = new FakeTerminal(home);
+  void start() throws IOException {
+    peer = new FakeRuns(home);
+    user = peer.user;
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    peer.close();
   }
 
   @ParameterizedTest
@@ -58,9 +62,9 @@ class RunJsonTest {
 
   @Test
   void resultOfAnEarlierJobIsNotThatOfItsRetry() throws IOException {
-    RunRecord run = end(125, 125);
-    run.id = "second";
-    run.close(125, "no machine");
+    Run run = end(125, 125);
+    run.relaunch(run.launch(), Map.of());
+    run.close(Run.Ending.withoutResult(125, "no machine", false));
 
     grapevine("wait", "--json");
 
@@ -78,27 +82,11 @@ class RunJsonTest {
   }
 
   @Test
-  void jobsNamesAShellInsteadOfTheScriptThatStartsIt() throws IOException {
-    RunRecord run = end(0, 0);
-    run.words = Stream.concat(Stream.of("run", "--"), RunCommands.SHELL.stream()).toList();
-    run.close(0, "over");
-
-    assertThat(grapevine("jobs")).isZero();
-    assertThat(user.out()).contains("(shell)").doesNotContain("sh -c");
-  }
-
-  @Test
   void failureOfWaitItselfIsNotTakenForThatOfACommand() throws IOException {
     end(0, 0);
 
-    assertThat(grapevine("wait", "2")).isEqualTo(RunRecord.FAILED);
-    assertThat(grapevine("wait", "--timeout", "90")).isEqualTo(RunRecord.FAILED);
-  }
-
-  @ParameterizedTest
-  @CsvSource({"90s, PT90S", "5m, PT5M", "2h, PT2H", "3d, PT72H"})
-  void timeoutOfWaitHasTheUnitsOfARuns(String text, Duration limit) throws IOException {
-    assertThat(WaitCommand.limit(Optional.of(text))).isEqualTo(limit);
+    assertThat(grapevine("wait", "2")).isEqualTo(Run.FAILED);
+    assertThat(grapevine("wait", "--timeout", "90")).isEqualTo(Run.FAILED);
   }
 
   @Test
@@ -124,21 +112,15 @@ class RunJsonTest {
   }
 
   /** Records a run that is over; {@code own} is the command's exit code, if it ran. */
-  private RunRecord end(int exitCode, @Nullable Integer own) throws IOException {
-    Terminal terminal = user.in(home);
-    RunRecord run = new Runs(terminal).create(home);
-    run.words = List.of("run", "make");
-    run.peer = terminal.peer(List.of()).location();
-    run.id = "first";
-    if (own != null) {
-      RunJson.saveResult(run, Json.read(Json.write(Map.of("exitCode", own))), Outcome.NONE);
-    }
-    run.close(exitCode, "over");
+  private Run end(int exitCode, @Nullable Integer own) throws IOException {
+    Run run = peer.create("run", "make");
+    JsonNode facts = Json.read(Json.write(own == null ? Map.of() : Map.of("exitCode", own)));
+    run.close(new Run.Ending(exitCode, "over", true, facts));
     return run;
   }
 
-  private int grapevine(String... words) {
-    return new CommandLine(user.in(home)).run(words);
+  private int grapevine(String... words) throws IOException {
+    return peer.grapevine(words);
   }
 
   private List<JsonNode> lines() {

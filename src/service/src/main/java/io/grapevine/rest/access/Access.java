@@ -34,7 +34,7 @@ public final class Access {
   public static final String EVERYONE = "everyone";
 
   /** The name of the key that the peer makes. */
-  static final String OWN_NAME = "admin";
+  public static final String OWN_NAME = "admin";
 
   /** The attribute of a request with the name of its client, for filters outside of security. */
   static final String CLIENT = Access.class.getName() + ".client";

@@ -22,7 +22,7 @@ public final class AccessRules {
   private static final String CALLBACK_SECRET = "/api/v1/session/callback-secret";
 
   /** A client that can make a tree can name any block of this peer in it. */
-  private static final Pattern FOR_FILES = Pattern.compile("/api/v1/(blocks|trees)(/.*)?");
+  private static final Pattern FOR_FILES = Pattern.compile("/api/v1/trees(/.*)?");
 
   /** Actuator's endpoints without those that show settings or memory, which have keys. */
   private static final Pattern OBSERVATION =

@@ -1,4 +1,4 @@
-/** The HTTP calls for the files of jobs: blocks, and trees of files. */
+/** The HTTP calls for the files of jobs, which are uploaded and downloaded as trees. */
 @NullMarked
 package io.grapevine.rest.files;
 

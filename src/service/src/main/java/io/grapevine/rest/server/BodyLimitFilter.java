@@ -40,8 +40,7 @@ final class BodyLimitFilter extends OncePerRequestFilter {
   /** These bodies go to the disk as they come. */
   @Override
   protected boolean shouldNotFilter(HttpServletRequest request) {
-    String path = request.getServletPath();
-    return (path.equals("/api/v1/blocks") || path.equals("/api/v1/trees")) && !isEncoded(request);
+    return request.getServletPath().equals("/api/v1/trees") && !isEncoded(request);
   }
 
   @Override

@@ -78,14 +78,6 @@ class TreesTest extends RestTest {
   }
 
   @Test
-  void blockWithAnotherDigestIsNotStored() throws Exception {
-    HttpResponse<String> answer = upload("/api/v1/blocks", id("true") + "\nfake");
-
-    problem(answer, 400, "invalid-request", "Invalid request");
-    assertThat(files.store().has(id("true"))).isFalse();
-  }
-
-  @Test
   @EnabledOnOs(OS.LINUX)
   void archiveOfAFolderIsReadByTar(@TempDir Path folder) throws Exception {
     BlockStore store = files.store();
