@@ -288,7 +288,12 @@ class PackageArrows {
       noClasses()
           .that()
           .resideInAnyPackage(
-              BASE + "*.command..", BASE + "*.folder..", BASE + "run.cli..", BASE + "run.socket..")
+              BASE + "*.command..",
+              BASE + "*.folder..",
+              BASE + "run.rules..",
+              BASE + "run.merge..",
+              BASE + "run.cli..",
+              BASE + "run.socket..")
           .and()
           .resideOutsideOfPackage(BASE + "run.command..")
           .should()

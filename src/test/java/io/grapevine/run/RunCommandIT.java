@@ -25,10 +25,10 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
 import io.grapevine.run.consent.Consent;
-import io.grapevine.run.folder.Folder;
+import io.grapevine.run.folder.Folders;
 import io.grapevine.run.git.Shell;
-import io.grapevine.run.worker.Lending;
-import io.grapevine.run.worker.Lendings;
+import io.grapevine.run.sandbox.Lending;
+import io.grapevine.run.sandbox.Lendings;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.Damage;
@@ -621,6 +621,17 @@ class RunCommandIT {
   }
 
   @Test
+  void writeToAHardLinkNamesTheNamesThatKeepTheOldContent() throws Exception {
+    Files.createLink(folder.resolve("twin"), Files.writeString(folder.resolve("a"), "old"));
+    Files.writeString(folder.resolve("copy"), "old");
+
+    Ended ended = run("run", "sh", "-c", "echo new >a");
+
+    assertThat(ended.errors()).contains("has not touched the others: a, twin\n");
+    assertThat(folder.resolve("twin")).hasContent("old");
+  }
+
+  @Test
   void cacheRemainsOneAfterAPartOfItWasFetched() throws Exception {
     String build = "mkdir build; touch build/CMakeCache.txt; echo 1 >build/app";
     Ended first = run("run", "--out", "build/app", "sh", "-c", build);
@@ -649,7 +660,14 @@ class RunCommandIT {
     Files.writeString(folder.resolve("b.in"), "bad");
 
     Ended first =
-        run("run", "--each", "a.in,b.in", "sh", "-c", "grep good {} >>{.}.out && echo *.in");
+        run(
+            "run",
+            "--split",
+            "--each",
+            "a.in,b.in",
+            "sh",
+            "-c",
+            "grep good {} >>{.}.out && echo *.in");
 
     assertThat(first.errors()).contains("2 items on 1 machine; 1 done, 1 failed; see run-");
     assertThat(first.exitCode()).isEqualTo(1);
@@ -1008,17 +1026,18 @@ class RunCommandIT {
   }
 
   @Test
-  void sweepFollowsNoLinkThatAnotherRunHasLeftInItsFolder() throws Exception {
+  void sweepFollowsNoLinkInItsFolder() throws Exception {
     Path config = Files.createDirectory(folder.resolve(".git")).resolve("config");
     Files.writeString(config, "mine");
     String script = "echo {} | tee config; false";
     Ended sweep = run("run", "--each", "a,b", "sh", "-c", script);
     String name = sweep.errors().replaceAll("(?s).*see (run-\\d+).*", "$1");
     // As for an item that has not ended yet.
-    new Folder(folder.resolve(name).resolve("a"), null).delete();
-    String plant = "; ln -s ../.git a; ln -sf ../../.git/config logs/a.out";
-    run("run", "sh", "-c", "cd " + name + plant);
-    assertThat(folder.resolve(name).resolve("a")).isSymbolicLink();
+    Folders.delete(folder.resolve(name).resolve("a"));
+    // No run can bring a link into .git back, so the test plants them.
+    Files.createSymbolicLink(folder.resolve(name + "/a"), Path.of("../.git"));
+    Files.delete(folder.resolve(name + "/logs/a.out"));
+    Files.createSymbolicLink(folder.resolve(name + "/logs/a.out"), Path.of("../../.git/config"));
 
     run("retry", name.substring("run-".length()));
 

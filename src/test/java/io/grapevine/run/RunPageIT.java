@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.browser.PageFixture;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.run.worker.Lending;
-import io.grapevine.run.worker.Lendings;
+import io.grapevine.run.sandbox.Lending;
+import io.grapevine.run.sandbox.Lendings;
 import io.grapevine.starter.Peer;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -23,6 +23,10 @@ import io.grapevine.run.consent.Consent;
 import io.grapevine.run.consent.ConsentFile;
 import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.StandardStream;
+import io.grapevine.run.sandbox.Lending;
+import io.grapevine.run.sandbox.Lendings;
+import io.grapevine.run.system.InstalledPrograms;
+import io.grapevine.run.workspace.WorkFolders;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import java.io.ByteArrayInputStream;
@@ -447,7 +451,7 @@ class LendingIT {
 
   private static String output(JsonNode result, String name) {
     StandardStream stream = name.equals("stdout") ? StandardStream.STDOUT : StandardStream.STDERR;
-    return new String(InlineOutput.of(result).bytes(stream), UTF_8);
+    return new String(InlineOutput.of(result.path("console")).bytes(stream), UTF_8);
   }
 
   private static String bearer(ConfigurableApplicationContext peer) {

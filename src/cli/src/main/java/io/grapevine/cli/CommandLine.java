@@ -21,6 +21,7 @@ import io.grapevine.cli.launcher.Signals;
 import io.grapevine.cli.launcher.WindowsLauncher;
 import io.grapevine.cli.service.PeerProcess;
 import io.grapevine.cli.service.PeerService;
+import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,6 +55,7 @@ public final class CommandLine {
     if (startsPeer && Installer.jar().isPresent()) {
       // First of all, since only a folder without data is known to be the user's own.
       new PeerFolders(terminal).remember();
+      repairModes(terminal);
     }
     List<String> exact = ThisProcess.arguments(List.of(words));
     if (startsPeer) {
@@ -81,6 +83,18 @@ public final class CommandLine {
       terminal.say(CommandException.explain(failed));
       System.exit(command.exitCode(failed));
       throw new AssertionError(failed);
+    }
+  }
+
+  private static void repairModes(Terminal terminal) {
+    try {
+      for (Path file : PrivateFiles.repairModes(terminal.folder().resolve("data"))) {
+        terminal.say(
+            "warning: the mode of %s was unsafe or unusable, and is repaired. If you did not change it, a borrower may have."
+                .formatted(file));
+      }
+    } catch (IOException _) {
+      // The start fails for the same reason, and names it.
     }
   }
 

@@ -76,7 +76,7 @@ public final class Tree {
    *     0777
    * @param modifiedNanos since 1970; 0 unless this is a file
    * @param content of a file
-   * @param target of a link: ".", or any number of ".." and then names
+   * @param target of a link, as it was written. It is relative, and has no ".." after a name
    */
   public record Entry(
       String path,
@@ -169,19 +169,32 @@ public final class Tree {
       return depth;
     }
 
+    /** Whether a symlink with this path and this text can be in a tree. */
+    public static boolean staysInside(String path, String target) {
+      return climbs(target) < depth(path);
+    }
+
     /** The number of ".." with which a target begins; the largest int if it is malformed. */
     static int climbs(String target) {
-      int climbs = 0;
-      while (target.startsWith("../", 3 * climbs)) {
-        climbs++;
-      }
-      String rest = target.substring(3 * climbs);
-      if (FileNames.length(target) > PATH_LENGTH_MAX) {
+      if (target.isEmpty()
+          || target.startsWith("/")
+          || FileNames.length(target) > PATH_LENGTH_MAX
+          || !FileNames.isCanonical(target)) {
         return Integer.MAX_VALUE;
-      } else if (rest.equals("..")) {
-        return climbs + 1;
       }
-      return target.equals(".") || depth(rest) < Integer.MAX_VALUE ? climbs : Integer.MAX_VALUE;
+      int climbs = 0;
+      boolean hasName = false;
+      for (String step : target.split("/", -1)) {
+        if (!step.equals("..")) {
+          hasName |= !step.isEmpty() && !step.equals(".");
+        } else if (hasName) {
+          // That name may be a link to ".", so "name/.." can be any number of levels higher.
+          return Integer.MAX_VALUE;
+        } else {
+          climbs++;
+        }
+      }
+      return climbs;
     }
 
     static void require(boolean holds, String fault, String path) {

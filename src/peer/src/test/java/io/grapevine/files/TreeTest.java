@@ -63,9 +63,28 @@ class TreeTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"l,..", "l,/etc", "a/l,../..", "l,self/..", "a/l,../self/../x", "l,''"})
+  @CsvSource({
+    "l,..",
+    "l,/etc",
+    "a/l,../..",
+    "l,self/..",
+    "a/l,../self/../x",
+    "l,''",
+    "l,a/../b",
+    "l,./..",
+    "a/l,..//../"
+  })
   void linkThatCouldLeaveIsRefused(String path, String target) {
     assertThatIllegalArgumentException().isThrownBy(() -> Entry.link(path, target));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"./a", "v2/", "a//b", "./../a/.", "..//é/"})
+  void linkKeepsItsText(String target) throws IOException {
+    Entry link = Entry.link("d/l", target);
+
+    assertThat(Tree.parse(Tree.of(List.of(link)).toBytes()).find("d/l")).contains(link);
+    assertThat(link.target()).isEqualTo(target);
   }
 
   @Test

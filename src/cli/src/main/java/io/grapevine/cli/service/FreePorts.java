@@ -2,6 +2,7 @@ package io.grapevine.cli.service;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Settings;
 import io.grapevine.libp2p.identity.SecretFile;
 import java.io.IOException;
@@ -18,12 +19,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Moves a service to the next free ports when another program, or the peer of another user, has the
- * usual ones.
+ * Chooses the ports of a service at its first start: the usual ones, or the next free ones if
+ * another program or the peer of another user has those.
+ *
+ * <p>Later starts use the same ports, or fail. Other machines, bookmarks and scripts remember the
+ * address, so a peer that moved silently would let another program collect the user's key.
  *
  * <p>The choice is written to a configuration file that ranks below the user's own options,
- * variables and imported files, so a port that the user has set is never replaced. The next start
- * tries the same ports first, since other machines remember the address.
+ * variables and imported files, so a port that the user has set is never replaced.
  *
  * @param isFree whether this process could listen at a TCP port
  */
@@ -36,7 +39,11 @@ record FreePorts(Path folder, IntPredicate isFree) {
   private static final List<String> OWN_FILES =
       List.of(LOCATION, "spring.config.location", "spring.profiles.active");
 
-  /** Returns the options that make the peer use the ports; none if the usual ones will do. */
+  /**
+   * Returns the options that make the peer use the ports.
+   *
+   * @throws CommandException if a port of an earlier start is taken
+   */
   List<String> choose(Settings settings) throws IOException {
     if (OWN_FILES.stream().anyMatch(name -> settings.find(name).isPresent())) {
       return List.of();
@@ -54,20 +61,27 @@ record FreePorts(Path folder, IntPredicate isFree) {
     return List.of("--%s=file:%s".formatted(LOCATION, FILE));
   }
 
-  /** The line for one setting; empty if the user has set it, or if it gets the usual port. */
-  private String line(Settings settings, String name, String prefix, int usual, String former) {
+  /** The line for one setting; empty if the user has set it. */
+  private String line(Settings settings, String name, String prefix, int usual, String former)
+      throws CommandException {
     if (settings.find(name).isPresent()) {
       return "";
     }
     String start = name + "=" + prefix;
     Matcher kept = Pattern.compile(Pattern.quote(start) + "(\\d{4})\n").matcher(former);
-    int first = kept.find() ? Integer.parseInt(kept.group(1)) : usual;
-    int port =
-        IntStream.concat(IntStream.of(first), IntStream.range(usual, usual + TRIES))
-            .filter(isFree)
-            .findFirst()
-            .orElse(usual);
-    return port == usual ? "" : start + port + "\n";
+    if (!kept.find()) {
+      return start + firstFree(usual) + "\n";
+    } else if (isFree.test(Integer.parseInt(kept.group(1)))) {
+      return kept.group();
+    }
+    throw new CommandException(
+        ("Another program listens at port %s, which this peer has used so far. Send it no key. End"
+                + " that program, or choose another port: grapevine start --%s%d")
+            .formatted(kept.group(1), start, firstFree(usual)));
+  }
+
+  private int firstFree(int usual) {
+    return IntStream.range(usual, usual + TRIES).filter(isFree).findFirst().orElse(usual);
   }
 
   /**

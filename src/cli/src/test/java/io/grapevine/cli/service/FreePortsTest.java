@@ -1,6 +1,7 @@
 package io.grapevine.cli.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.cli.client.Settings;
 import java.io.IOException;
@@ -26,8 +27,11 @@ class FreePortsTest {
   }
 
   @Test
-  void usualPortsNeedNoSetting() throws IOException {
-    assertThat(choose(Set.of())).isEmpty();
+  void portOfAnEarlierStartIsNeverGivenUp() throws IOException {
+    choose(Set.of());
+
+    assertThatThrownBy(() -> choose(Set.of(8080)))
+        .hasMessageContainingAll("port 8080", "grapevine start --server.port=8081");
   }
 
   @Test
@@ -43,7 +47,9 @@ class FreePortsTest {
 
   @Test
   void portOfTheUserIsNeverReplaced() throws IOException {
-    assertThat(choose(Set.of(8080), "--server.port=8080")).isEmpty();
+    choose(Set.of(8080), "--server.port=8080");
+
+    assertThat(file()).content().doesNotContain("server.port");
   }
 
   @Test

@@ -14,9 +14,14 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * Creates files and directories that other users of the machine cannot read, and refuses those that
@@ -49,6 +54,47 @@ public final class PrivateFiles {
       for (Path entry : entries) {
         requireTrusted(entry, own);
       }
+    }
+  }
+
+  /**
+   * Gives a peer's directory and its entries the modes that the peer needs. A command in the
+   * sandbox {@code restricted} cannot open these files, but it can change their modes.
+   *
+   * @return the paths whose modes were wrong. What belongs to another user is left alone
+   */
+  public static List<Path> repairModes(Path directory) throws IOException {
+    List<Path> repaired = new ArrayList<>();
+    if (isPosix(directory) && Files.isDirectory(directory)) {
+      UserPrincipal user = ofNewFile().owner();
+      repairMode(directory, user, repaired);
+      try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
+        for (Path entry : entries) {
+          repairMode(entry, user, repaired);
+        }
+      }
+    }
+    return repaired;
+  }
+
+  private static void repairMode(Path path, UserPrincipal user, List<Path> repaired) {
+    try {
+      PosixFileAttributes found =
+          Files.readAttributes(path, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+      boolean isKey = path.toString().matches(".*\\.keys?");
+      Set<PosixFilePermission> mode = new HashSet<>(found.permissions());
+      mode.addAll(
+          PosixFilePermissions.fromString(
+              found.isDirectory() ? "rwx------" : isKey ? "r--------" : "rw-------"));
+      mode.removeAll(PosixFilePermissions.fromString(isKey ? "------rwx" : "-------w-"));
+      if (!found.isSymbolicLink()
+          && found.owner().equals(user)
+          && !mode.equals(found.permissions())) {
+        Files.setPosixFilePermissions(path, mode);
+        repaired.add(path);
+      }
+    } catch (IOException _) {
+      // It is gone, or on a read-only volume. If that matters, the start says so.
     }
   }
 

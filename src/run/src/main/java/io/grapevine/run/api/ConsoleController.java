@@ -18,7 +18,7 @@ import io.grapevine.run.console.OutputCursor;
 import io.grapevine.run.console.RunInput;
 import io.grapevine.run.console.StandardStream;
 import io.grapevine.run.job.JobWatch;
-import io.grapevine.run.worker.Lending;
+import io.grapevine.run.sandbox.Lending;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.DataInputStream;

@@ -5,7 +5,7 @@ import io.grapevine.rest.Contract;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.run.folder.PathSelection;
+import io.grapevine.run.rules.PathSelection;
 import io.grapevine.work.runner.JsonSchema;
 import java.io.IOException;
 import java.util.HashMap;

@@ -15,7 +15,7 @@ import io.grapevine.run.console.OutputRecord;
 import io.grapevine.run.console.StandardStream;
 import io.grapevine.run.job.JobOutput;
 import io.grapevine.run.job.JobWatch;
-import io.grapevine.run.worker.Lending;
+import io.grapevine.run.sandbox.Lending;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;

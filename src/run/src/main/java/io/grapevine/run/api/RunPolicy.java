@@ -8,7 +8,7 @@ import io.grapevine.rest.jobs.SubmissionPolicy;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.run.job.Machines;
-import io.grapevine.run.worker.Lending;
+import io.grapevine.run.sandbox.Lending;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.core.Authentication;
 

@@ -1,7 +1,7 @@
 package io.grapevine.run.api;
 
 import io.grapevine.run.worker.RunHandler;
-import io.grapevine.run.worker.WorkFolders;
+import io.grapevine.run.workspace.WorkFolders;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.RestController;

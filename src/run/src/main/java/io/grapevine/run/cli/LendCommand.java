@@ -10,15 +10,23 @@ import io.grapevine.cli.commands.MemberCommands;
 import io.grapevine.run.request.RunOption;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
 /** The command {@code lend}: the consent of the machine that does the work. */
 public record LendCommand(Terminal terminal, PeerClient peer) {
+  /** The last line of a {@code clean} that might be taken for removing everything. */
+  public static final String BLOCKS_STAY =
+      "copies of the files that were sent stay in each machine's block store, which frees them when"
+          + " it passes its limit or the disk needs room";
+
   private static final String LENDING = "/api/v1/lending";
 
   void run(Arguments arguments) throws IOException {
@@ -61,6 +69,11 @@ public record LendCommand(Terminal terminal, PeerClient peer) {
     }
     for (String path : arguments.all(RunOption.READ)) {
       change(read, terminal.folder().resolve(path).normalize().toString(), isOff);
+    }
+    if (!isOff && !noSandbox && isSharedAtRestricted(lending, to, MemberCommands.members(peer))) {
+      terminal.say(
+          "warning: at the level restricted, a borrower can change the modes of another borrower's"
+              + " files, and so break their runs. Lend only to people who trust each other.");
     }
     if (!to.isEmpty()) {
       // Taking something back keeps the level, and so does naming what was not lent.
@@ -115,6 +128,23 @@ public record LendCommand(Terminal terminal, PeerClient peer) {
         : Json.strings(lending.path("to")).stream().filter(id -> !named.contains(id)).toList();
   }
 
+  /**
+   * Whether new borrowers bring a further person to a machine whose sandbox does not keep people
+   * apart. The machines that have joined with {@code --mine} count as one person.
+   */
+  static boolean isSharedAtRestricted(JsonNode lending, Set<String> to, List<JsonNode> members) {
+    Set<String> own =
+        members.stream()
+            .filter(LendingSummary::isOwn)
+            .map(MemberCommands::id)
+            .collect(Collectors.toSet());
+    ToLongFunction<Collection<String>> people =
+        ids -> ids.stream().map(id -> own.contains(id) ? "" : id).distinct().count();
+    return lending.path("sandbox").path("level").asString("").equals("restricted")
+        && people.applyAsLong(to)
+            > Math.max(1, people.applyAsLong(Json.strings(lending.path("to"))));
+  }
+
   private void takeAllBack() throws IOException {
     peer.call("DELETE", LENDING);
     terminal.out().println("No machine may run commands here now. Any that still run are ended.");
@@ -160,6 +190,7 @@ public record LendCommand(Terminal terminal, PeerClient peer) {
       throw new UsageException("--lent cleans this machine of all borrowers. Use it alone.");
     }
     printCleaned(terminal, "this machine", peer.call("DELETE", LENDING + "/workspaces"));
+    terminal.say(BLOCKS_STAY);
   }
 
   /** Prints what a machine says that it has removed. */

@@ -36,7 +36,7 @@ final class LendingSummary {
     };
   }
 
-  private static boolean isOwn(JsonNode member) {
+  static boolean isOwn(JsonNode member) {
     return member.path("mine").asBoolean(false) || member.path("self").asBoolean(false);
   }
 

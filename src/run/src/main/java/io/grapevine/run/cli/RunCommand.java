@@ -24,6 +24,7 @@ public enum RunCommand implements Command {
       RunOption.DETACH,
       RunOption.EACH,
       RunOption.NULL,
+      RunOption.SPLIT,
       RunOption.CPUS,
       RunOption.MEMORY,
       RunOption.GPU,

@@ -9,12 +9,12 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.cli.LendCommand;
-import io.grapevine.run.folder.Project;
 import io.grapevine.run.job.JobWatch;
 import io.grapevine.run.job.RunJobs;
 import io.grapevine.run.receive.KnownWorkspaces;
 import io.grapevine.run.request.RunOption;
 import io.grapevine.run.request.RunRequest;
+import io.grapevine.run.rules.Project;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -69,6 +69,9 @@ record CleanCommand(Call call) {
         call.terminal().json().line("not-cleaned").with("machine", name).print();
         code = Command.FAILED;
       }
+    }
+    if (!jobs.isEmpty() && call.arguments().has(RunOption.ALL_PROJECTS)) {
+      call.terminal().say(LendCommand.BLOCKS_STAY);
     }
     return code;
   }

@@ -46,7 +46,7 @@ record FetchCommand(Call call) {
                 call.runs().cache(),
                 new ProgressBar(run + " gets", run::showTransfer));
         var _ = run.listen(() -> Thread.ofVirtual().start(() -> showTransfer(run)))) {
-      call.session().onEnd(fetch::disconnect);
+      call.session().onEnd(fetch::close);
       brought = fetch.bring(List.of(""));
     } catch (IOException failed) {
       if (EarlyFetch.isLocal(failed)) {

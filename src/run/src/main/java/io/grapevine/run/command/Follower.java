@@ -115,6 +115,9 @@ final class Follower implements Closeable {
   static String attachments(Run run) throws UsageException {
     StringBuilder text = new StringBuilder();
     ForwardedPort.of(run.arguments()).forEach(it -> text.append("; ").append(it.describe()));
+    if (!text.isEmpty()) {
+      text.append("; your edits do not reach it while it runs");
+    }
     List<String> paths = run.arguments().all(RunOption.LIVE);
     if (!paths.isEmpty()) {
       text.append("; ").append(String.join(", ", paths));

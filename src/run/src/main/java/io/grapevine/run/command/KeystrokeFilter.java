@@ -11,13 +11,18 @@ import java.io.ByteArrayOutputStream;
  * a terminal: the first is SIGINT, a second in a row SIGTERM, and a third SIGKILL. In a shell, a
  * debugger or an editor people press it all day, so there it is only a key. The escapes of SSH work
  * in every mode, at the beginning of a line: {@code ~.} leaves, {@code ~ Ctrl+Z} suspends, and
- * {@code ~~} is one tilde. For one thread.
+ * {@code ~~} is one tilde. In text that the terminal marks as pasted, no key is special. For one
+ * thread.
  */
 final class KeystrokeFilter {
   static final byte CTRL_C = 3;
   private static final byte CTRL_Z = 26;
   private static final byte ESCAPE = '~';
   private static final int PRESSES_UNTIL_HINT = 3;
+
+  // The six bytes with which xterm's bracketed paste begins and ends: ESC [200~ and ESC [201~.
+  private static final long PASTE_START = 0x1b5b3230307eL;
+  private static final long PASTE_END = 0x1b5b3230317eL;
 
   /** What keys can do. */
   interface Target {
@@ -44,6 +49,8 @@ final class KeystrokeFilter {
   private final ByteArrayOutputStream pending = new ByteArrayOutputStream();
   private boolean isLineStart = true;
   private boolean isEscaped;
+  private boolean isPasting;
+  private long lastSixBytes;
 
   /** Presses of Ctrl+C since the last other key. */
   private int presses;
@@ -67,6 +74,13 @@ final class KeystrokeFilter {
   }
 
   private void accept(byte key) {
+    lastSixBytes = (lastSixBytes << 8 | (key & 0xff)) & 0xffff_ffff_ffffL;
+    if (isPasting) {
+      isPasting = lastSixBytes != PASTE_END;
+      type(key);
+      return;
+    }
+    isPasting = lastSixBytes == PASTE_START;
     boolean wasEscaped = isEscaped;
     isEscaped = isLineStart && key == ESCAPE;
     isLineStart = key == '\r' || key == '\n';

@@ -6,11 +6,12 @@ import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.job.JobId;
 import io.grapevine.run.cli.RunCommand;
-import io.grapevine.run.folder.Project;
 import io.grapevine.run.lifecycle.Runs;
 import io.grapevine.run.request.Items;
 import io.grapevine.run.request.RunOption;
 import io.grapevine.run.request.RunRequest;
+import io.grapevine.run.request.StandingOptions;
+import io.grapevine.run.rules.Project;
 import io.grapevine.run.send.ProjectFiles;
 import io.grapevine.run.send.RunSources;
 import io.grapevine.run.socket.Invocation.Trait;
@@ -43,7 +44,8 @@ final class StartCommand {
     id = call.session().invocation().id();
   }
 
-  int run(Arguments arguments) throws IOException {
+  int run(Arguments written) throws IOException {
+    Arguments arguments = StandingOptions.addTo(written, terminal);
     if (arguments.has(RunOption.DRY_RUN)) {
       return dryRun(arguments);
     }

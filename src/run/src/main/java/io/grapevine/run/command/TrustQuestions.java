@@ -63,7 +63,12 @@ record TrustQuestions(
 
   private Optional<Boolean> ask(PeerId id) {
     return user.apply(
-        "This is the first run for %s, which has the id %s.\n%1$s would get the files of this project. Trust it?"
+        """
+        This is the first run for %s, which has the id %s.
+        A trusted machine gets the files of every project that you run, not only of this one.
+        It can change these files, and the results that it sends to Python can run code here.
+        Trust %1$s?\
+        """
             .formatted(machines.name(id), id));
   }
 }

@@ -5,10 +5,11 @@ import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.files.FileNames;
-import io.grapevine.run.folder.FolderMerge.Outcome;
-import io.grapevine.run.folder.Project;
+import io.grapevine.run.merge.FolderMerge;
+import io.grapevine.run.merge.FolderMerge.Outcome;
 import io.grapevine.run.receive.FetchedCaches;
 import io.grapevine.run.receive.MergeReport;
+import io.grapevine.run.rules.Project;
 import io.grapevine.run.store.Run;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -69,10 +70,11 @@ record UndoCommand(Call call) {
       FetchedCaches caches = new FetchedCaches(run);
       try {
         caches.unmark();
-        return call.runs()
-            .cache()
-            .folder("index", run.project().root())
-            .merge(run.name(), run.undoLog())
+        return new FolderMerge(
+                run.project().root(),
+                call.runs().cache().index("index", run.project().root()),
+                run.name(),
+                run.undoLog())
             .undo();
       } finally {
         caches.restore();

@@ -6,7 +6,7 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.NetworkMembers;
-import io.grapevine.run.worker.Lending;
+import io.grapevine.run.sandbox.Lending;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;

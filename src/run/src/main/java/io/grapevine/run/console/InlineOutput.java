@@ -2,6 +2,8 @@ package io.grapevine.run.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -33,7 +36,8 @@ public final class InlineOutput {
   /** Each turn adds about 30 bytes of JSON. */
   static final int TURNS_MAX = 64;
 
-  private static final String MEMBER = "console";
+  /** For a command that wrote nothing, or too much. */
+  public static final InlineOutput NONE = new InlineOutput(List.of());
 
   @SuppressWarnings("ArrayRecordComponent") // Turns are private, and never compared.
   private record Turn(StandardStream stream, byte[] bytes) {}
@@ -80,12 +84,13 @@ public final class InlineOutput {
   }
 
   /**
-   * The output inside a result; it is empty if the result has none. The worker is not trusted, but
-   * it could have sent any output, so a malformed turn is just skipped.
+   * Reads the member {@code console}. The worker is not trusted, but it could have sent any output,
+   * so a malformed turn is just skipped.
    */
-  public static InlineOutput of(JsonNode result) {
+  @JsonCreator
+  public static InlineOutput of(JsonNode console) {
     List<Turn> turns = new ArrayList<>();
-    for (JsonNode turn : result.path(MEMBER)) {
+    for (JsonNode turn : console) {
       String name = turn.path("stream").stringValue("");
       byte[] bytes = bytesOf(turn);
       for (StandardStream stream : StandardStream.values()) {
@@ -107,12 +112,10 @@ public final class InlineOutput {
     }
   }
 
-  /** Adds the member {@code console}, unless there is no output. */
-  public void addTo(ObjectNode result) {
-    if (isEmpty()) {
-      return;
-    }
-    ArrayNode array = result.putArray(MEMBER);
+  /** The value of the member {@code console}. */
+  @JsonValue
+  JsonNode toJson() {
+    ArrayNode array = JsonNodeFactory.instance.arrayNode();
     for (Turn turn : turns) {
       ObjectNode json = array.addObject().put("stream", turn.stream().fileName());
       String text = new String(turn.bytes(), UTF_8);
@@ -122,6 +125,7 @@ public final class InlineOutput {
         json.put("base64", Base64.getEncoder().encodeToString(turn.bytes()));
       }
     }
+    return array;
   }
 
   public boolean isEmpty() {

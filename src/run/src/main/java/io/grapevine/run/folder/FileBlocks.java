@@ -15,7 +15,7 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Turns a file into a blob, and a blob into a file. Neither takes more memory for a large one. */
-final class FileBlocks {
+public final class FileBlocks {
   private static final int READ_SIZE = 256 << 10;
 
   /** The unit in which file systems have holes. */
@@ -33,8 +33,8 @@ final class FileBlocks {
   /**
    * Does {@link #hash(OpenFolder, String, long, Blocks.Sink, TransferProgress)} without progress.
    */
-  static @Nullable Hashed hash(OpenFolder folder, String name, long sizeMax, Blocks.Sink sink)
-      throws IOException {
+  public static @Nullable Hashed hash(
+      OpenFolder folder, String name, long sizeMax, Blocks.Sink sink) throws IOException {
     return hash(folder, name, sizeMax, sink, TransferProgress.NONE);
   }
 
@@ -48,20 +48,8 @@ final class FileBlocks {
    * @return null if it is absent, no file or larger than {@code sizeMax}, or was being rewritten
    *     during each of several reads
    */
-  static @Nullable Hashed hash(
+  public static @Nullable Hashed hash(
       OpenFolder folder, String name, long sizeMax, Blocks.Sink sink, TransferProgress progress)
-      throws IOException {
-    return hash(folder, name, sizeMax, sink, sink, progress);
-  }
-
-  /** The same, with one sink for the chunks and another for the indexes. */
-  static @Nullable Hashed hash(
-      OpenFolder folder,
-      String name,
-      long sizeMax,
-      Blocks.Sink chunks,
-      Blocks.Sink indexes,
-      TransferProgress progress)
       throws IOException {
     for (int reads = 0; reads < READS_MAX; ) {
       FileStamp stamp = folder.stamp(name);
@@ -78,13 +66,14 @@ final class FileBlocks {
             read(
                 channel,
                 size,
-                new Blobs.Output(chunks, indexes),
+                new Blobs.Output(sink),
                 reads == 0 ? progress : TransferProgress.NONE);
         if (content.size() == size
             && (stamp.equals(folder.stamp(name))
                 || content.equals(
                     read(channel, size, new Blobs.Output(Digest::of), TransferProgress.NONE)))) {
-          return new Hashed(stamp, content, FileStamp.IS_UNIX ? stamp.mode() : modeOf(channel));
+          int mode = FileStamp.IS_UNIX ? stamp.mode() : modeOf(channel);
+          return new Hashed(stamp, content, mode, stamp.modified());
         }
         reads += size > Blobs.UNCUT_MAX ? 2 : 1;
       }
@@ -126,7 +115,7 @@ final class FileBlocks {
    * @param present what the file has now; null if it is empty or unknown. The chunks that are in
    *     their place already are not written again
    */
-  static void write(FileChannel channel, @Nullable BlobId present, BlobId id, Blocks blocks)
+  public static void write(FileChannel channel, @Nullable BlobId present, BlobId id, Blocks blocks)
       throws IOException {
     Blobs.Extents wanted = new Blobs.Extents(blocks, id);
     Blobs.Extents old = present == null ? null : new Blobs.Extents(blocks, present);
@@ -183,10 +172,23 @@ final class FileBlocks {
   }
 
   /** Works on small files side by side in their order, and then likewise on the large ones. */
-  static <T> void forEachFile(List<T> files, ToLongFunction<T> size, Parallel.Task<T> task)
+  public static <T> void forEachFile(List<T> files, ToLongFunction<T> size, Parallel.Task<T> task)
       throws IOException {
     long large = Blobs.UNCUT_MAX;
     Parallel.forEach(files.stream().filter(it -> size.applyAsLong(it) <= large).toList(), task);
     Parallel.forEach(files.stream().filter(it -> size.applyAsLong(it) > large).toList(), task);
+  }
+
+  /** The size of a blob without its holes, which is the room that its file takes. */
+  public static long sizeOnDisk(BlobId content, Blocks blocks) throws IOException {
+    Blobs.Extents extents = new Blobs.Extents(blocks, content);
+    long size = 0;
+    for (long at = 0; at < content.size(); ) {
+      Parallel.checkInterrupt();
+      Extent extent = extents.at(at);
+      size += extent.block() == null ? 0 : extent.size();
+      at = extent.end();
+    }
+    return size;
   }
 }

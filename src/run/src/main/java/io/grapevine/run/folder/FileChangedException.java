@@ -9,7 +9,7 @@ public final class FileChangedException extends IOException {
 
   public FileChangedException(String path) {
     super(
-        "%s changed while it was read. Wait until it is written, or name it in %s."
-            .formatted(FileNames.printable(path), FileRules.IGNORE_FILE));
+        "%s changed while it was read. Wait until it is written, or name it in .grapevineignore."
+            .formatted(FileNames.printable(path)));
   }
 }

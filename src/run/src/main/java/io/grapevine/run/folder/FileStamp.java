@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param mode type and permissions, as on Unix. On Windows a file has 0644 and a folder 0755
  * @param changed when the inode last changed, in nanoseconds; a program cannot set it
  */
-record FileStamp(int mode, long size, long modified, long changed, long inode, int links) {
-  static final boolean IS_UNIX =
+public record FileStamp(int mode, long size, long modified, long changed, long inode, int links) {
+  public static final boolean IS_UNIX =
       FileSystems.getDefault().supportedFileAttributeViews().contains("unix");
 
   private static final int TYPE = 0170000;
@@ -31,7 +31,7 @@ record FileStamp(int mode, long size, long modified, long changed, long inode, i
   private static final int LINK = 0120000;
 
   /** Does not follow a link. Null if there is no such file. */
-  static @Nullable FileStamp of(Path path) throws IOException {
+  public static @Nullable FileStamp of(Path path) throws IOException {
     try {
       if (IS_UNIX) {
         Map<String, Object> found =
@@ -93,7 +93,7 @@ record FileStamp(int mode, long size, long modified, long changed, long inode, i
   }
 
   /** Null for a FIFO, a socket or a device. */
-  Tree.@Nullable Type type() {
+  public Tree.@Nullable Type type() {
     return switch (mode & TYPE) {
       case FILE -> Tree.Type.FILE;
       case FOLDER -> Tree.Type.FOLDER;
@@ -102,32 +102,32 @@ record FileStamp(int mode, long size, long modified, long changed, long inode, i
     };
   }
 
-  boolean isFile() {
+  public boolean isFile() {
     return (mode & TYPE) == FILE;
   }
 
-  boolean isFolder() {
+  public boolean isFolder() {
     return (mode & TYPE) == FOLDER;
   }
 
   /** Whether it has these permission bits. That is always so on a system without any. */
-  boolean hasMode(int permissions) {
+  public boolean hasMode(int permissions) {
     return !IS_UNIX || (mode & 0777) == permissions;
   }
 
   /** Whether it has this modification time, which NTFS stores in steps of 100 nanoseconds. */
-  boolean hasTime(long nanos) {
+  public boolean hasTime(long nanos) {
     return IS_UNIX ? modified == nanos : Math.abs(modified - nanos) < 100;
   }
 
   /** Whether its owner may read and write it, and enter it if it is a folder. */
-  boolean isUsable() {
+  public boolean isUsable() {
     int needed = isFolder() ? 0700 : 0600;
     return (mode & needed) == needed;
   }
 
   /** Whether a further write would get a later time: the clock of a file system has steps. */
-  boolean isSettledAt(long millis) {
+  public boolean isSettledAt(long millis) {
     long stepMillis = changed % 1_000_000_000 == 0 ? 2000 : 20;
     return millis - changed / 1_000_000 > stepMillis;
   }

@@ -14,48 +14,63 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the contents of a folder's files by their stamps, as git's index does, and the secret
- * from which the folder's trees get their salt.
+ * from which the folder's trees get their salt. The requester has one for each project, and the
+ * worker one for each workspace.
  *
- * <p>Its file is a log of segments, each with its length and a CRC-32. The first has the secret. A
- * change appends a segment with the files that are new, so one edit writes about 150 bytes. An
- * outdated record does no harm, since its stamp matches no file any more. The log is written anew
- * when a fifth of it is outdated.
+ * <p>Its file is a log of segments, each with its length and a CRC-32. The first has the secret.
+ * {@link #save} appends a segment with the files that are new, so one edit writes about 150 bytes.
+ * An outdated record does no harm, since its stamp matches no file any more. The log is written
+ * anew when a fifth of it is outdated.
  *
  * <p>It is a cache: if its file is missing, damaged or cannot be written, files are hashed again.
  * Safe for use by many threads.
  */
 public final class FolderIndex {
-  private static final int MAGIC = 0x47564903;
-  private static final int RECORD_SIZE = 2 + 40 + Digest.SIZE_BYTES + 14;
+  private static final int MAGIC = 0x47564904;
+  private static final int RECORD_SIZE = 2 + 40 + Digest.SIZE_BYTES + 22;
   private static final int OUTDATED_MIN = 100;
 
   /**
-   * A file with this stamp has this content.
-   *
-   * @param mode that of the stamp; on Windows, the one that its content suggests
+   * A file with this stamp stands for this entry of a tree. The mode and the time are usually those
+   * of the stamp. But Windows stores no mode, and a worker may have given the file a later time.
    */
-  public record Hashed(FileStamp stamp, BlobId content, int mode) {
-    Hashed(FileStamp stamp, BlobId content) {
-      this(stamp, content, stamp.mode());
+  public record Hashed(FileStamp stamp, BlobId content, int mode, long modifiedNanos) {
+    /** With the mode and the time of the stamp. */
+    public Hashed(FileStamp stamp, BlobId content) {
+      this(stamp, content, stamp.mode(), stamp.modified());
     }
 
-    Tree.Entry entry(String path) {
-      return new Tree.Entry(path, Tree.Type.FILE, mode, stamp.modified(), content, null);
+    /** For a file that was written for an entry. */
+    public Hashed(FileStamp stamp, Tree.Entry entry) {
+      this(stamp, Objects.requireNonNull(entry.content()), entry.mode(), entry.modifiedNanos());
+    }
+
+    public Tree.Entry entry(String path) {
+      return new Tree.Entry(path, Tree.Type.FILE, mode, modifiedNanos, content, null);
+    }
+
+    /**
+     * With a stamp that no file has. As in git, this is for a file that was read so soon after a
+     * write that a further write could have the same time.
+     */
+    public Hashed smudged() {
+      return new Hashed(new FileStamp(0, 0, 0, 0, 0, 0), content, mode, modifiedNanos);
     }
   }
 
   private final @Nullable Path file;
-  private Map<String, Hashed> files = new HashMap<>();
+  private final Map<String, Hashed> files = new HashMap<>();
+  private final Set<String> unsaved = new HashSet<>();
   private byte[] secret = new byte[0];
-
-  /** Whether {@link #files} may be changed, which a map of the caller may not. */
-  private boolean ownsFiles = true;
 
   /** The records in the log; negative if it must be written anew. */
   private int logged = -1;
@@ -88,51 +103,57 @@ public final class FolderIndex {
     return hashed != null && hashed.stamp().equals(stamp) ? hashed : null;
   }
 
-  /** Remembers these files beside the others. */
-  public synchronized void add(Map<String, Hashed> more) {
-    Map<String, Hashed> added = unknownAmong(more);
-    if (!ownsFiles || files.size() >= Tree.ENTRIES_MAX) {
-      files = new HashMap<>(files.size() < Tree.ENTRIES_MAX ? files : Map.of());
-      ownsFiles = true;
+  /** What the file was when it was last seen, whatever its stamp is now. */
+  public synchronized @Nullable Hashed get(String path) {
+    return files.get(path);
+  }
+
+  /** A copy of all records, by their paths. */
+  public synchronized Map<String, Hashed> all() {
+    return new HashMap<>(files);
+  }
+
+  public synchronized void put(String path, Hashed hashed) {
+    if (!hashed.equals(files.put(path, hashed)) && file != null) {
+      unsaved.add(path);
     }
-    files.putAll(more);
-    store(added);
   }
 
-  /** Remembers these files, and may forget all others. It keeps the map. */
-  public synchronized void replace(Map<String, Hashed> current) {
-    Map<String, Hashed> added = unknownAmong(current);
-    files = current;
-    ownsFiles = false;
-    store(added);
+  public synchronized void remove(String path) {
+    files.remove(path);
+    unsaved.remove(path);
   }
 
-  private Map<String, Hashed> unknownAmong(Map<String, Hashed> some) {
-    Map<String, Hashed> added = new HashMap<>();
-    for (Map.Entry<String, Hashed> entry : some.entrySet()) {
-      Hashed known = find(entry.getKey(), entry.getValue().stamp());
-      if (known == null || !known.content().equals(entry.getValue().content())) {
-        added.put(entry.getKey(), entry.getValue());
-      }
+  /** Forgets the files that have other paths. */
+  public synchronized void forgetAllBut(Set<String> paths) {
+    if (files.size() > paths.size()) {
+      files.keySet().retainAll(paths);
+      unsaved.retainAll(paths);
     }
-    return added;
   }
 
-  private void store(Map<String, Hashed> added) {
+  /** The paths whose records the next {@link #save} will write. */
+  public synchronized Set<String> unsaved() {
+    return Set.copyOf(unsaved);
+  }
+
+  /** Writes the new records, without an fsync. A failure is ignored. */
+  public synchronized void save() {
     if (file == null) {
       return;
     }
     try {
-      if (logged < 0 || logged + added.size() > files.size() * 5L / 4 + OUTDATED_MIN) {
+      if (logged < 0 || logged + unsaved.size() > files.size() * 5L / 4 + OUTDATED_MIN) {
         rewrite(file);
         logged = files.size();
-      } else if (!added.isEmpty()) {
-        Files.write(file, segment(encode(added)), APPEND);
-        logged += added.size();
+      } else if (!unsaved.isEmpty()) {
+        Files.write(file, segment(encode(unsaved)), APPEND);
+        logged += unsaved.size();
       }
     } catch (IOException notWritten) {
       logged = -1;
     }
+    unsaved.clear();
   }
 
   private void load(ByteBuffer log) throws IOException {
@@ -141,7 +162,7 @@ public final class FolderIndex {
       return;
     }
     secret = take(header, Digest.SIZE_BYTES);
-    files = HashMap.newHashMap(log.remaining() / RECORD_SIZE);
+
     logged = 0;
     while (log.hasRemaining()) {
       for (ByteBuffer records = nextSegment(log); records.hasRemaining(); logged++) {
@@ -157,21 +178,22 @@ public final class FolderIndex {
             in.getInt(), in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getInt());
     Digest digest = Digest.ofDigest(take(in, Digest.SIZE_BYTES));
     BlobId content = new BlobId(digest, in.getLong(), in.getInt());
-    files.put(path, new Hashed(stamp, content, in.getChar()));
+    files.put(path, new Hashed(stamp, content, in.getChar(), in.getLong()));
   }
 
-  private static byte[] encode(Map<String, Hashed> files) {
+  private byte[] encode(Set<String> paths) {
     ByteArrayOutputStream records = new ByteArrayOutputStream();
-    for (Map.Entry<String, Hashed> entry : files.entrySet()) {
-      byte[] path = FileNames.toBytes(entry.getKey());
-      FileStamp stamp = entry.getValue().stamp();
-      BlobId content = entry.getValue().content();
-      ByteBuffer out = ByteBuffer.allocate(RECORD_SIZE + path.length);
-      out.putChar((char) path.length).put(path).putInt(stamp.mode()).putLong(stamp.size());
+    for (String path : paths) {
+      byte[] name = FileNames.toBytes(path);
+      Hashed hashed = Objects.requireNonNull(files.get(path));
+      FileStamp stamp = hashed.stamp();
+      ByteBuffer out = ByteBuffer.allocate(RECORD_SIZE + name.length);
+      out.putChar((char) name.length).put(name).putInt(stamp.mode()).putLong(stamp.size());
       out.putLong(stamp.modified()).putLong(stamp.changed()).putLong(stamp.inode());
-      out.putInt(stamp.links()).put(content.digest().toBytes());
-      out.putLong(content.size()).putInt(content.indexSize());
-      records.writeBytes(out.putChar((char) entry.getValue().mode()).array());
+      out.putInt(stamp.links()).put(hashed.content().digest().toBytes());
+      out.putLong(hashed.content().size()).putInt(hashed.content().indexSize());
+      out.putChar((char) hashed.mode()).putLong(hashed.modifiedNanos());
+      records.writeBytes(out.array());
     }
     return records.toByteArray();
   }
@@ -211,7 +233,7 @@ public final class FolderIndex {
     try {
       ByteBuffer header = ByteBuffer.allocate(Integer.BYTES + Digest.SIZE_BYTES);
       Files.write(draft, segment(header.putInt(MAGIC).put(secret()).array()));
-      Files.write(draft, segment(encode(files)), APPEND);
+      Files.write(draft, segment(encode(files.keySet())), APPEND);
       Disk.rename(draft, to);
     } finally {
       Files.deleteIfExists(draft);

@@ -27,10 +27,9 @@ import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Deque;
-import java.util.List;
+import java.util.HashSet;
+import java.util.Iterator;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
@@ -42,9 +41,9 @@ import org.jspecify.annotations.Nullable;
  * deleted relative to its descriptor, so a command that swaps a folder for a link leads nothing
  * outside. Where Java has no such calls (Windows), each step is checked before it is taken.
  */
-final class OpenFolder implements Closeable {
+public final class OpenFolder implements Closeable {
   /** Begins the names of drafts. */
-  static final String TEMPORARY = ".grapevine-";
+  public static final String TEMPORARY = ".grapevine-";
 
   private final Path root;
   private final Path path;
@@ -64,7 +63,7 @@ final class OpenFolder implements Closeable {
   /**
    * @param folder a path of a tree; empty for the root
    */
-  static OpenFolder of(Path root, String folder) throws IOException {
+  public static OpenFolder of(Path root, String folder) throws IOException {
     OpenFolder open = at(root, root);
     for (String name : folder.isEmpty() ? new String[0] : folder.split("/", -1)) {
       try (OpenFolder parent = open) {
@@ -74,34 +73,17 @@ final class OpenFolder implements Closeable {
     return open;
   }
 
-  /** The places of a tree's paths, for a call that reads and writes no content. */
-  static List<Path> resolve(Path root, Collection<String> paths) throws IOException {
-    List<Path> places = new ArrayList<>();
-    for (String path : paths) {
-      Path place = root;
-      for (String name : path.isEmpty() ? new String[0] : path.split("/", -1)) {
-        place = place.resolve(FileNames.toPath(name));
-      }
-      places.add(place);
-    }
-    return places;
-  }
-
   /**
-   * Why a system cannot have an entry of a tree; null if it can. On Windows a symlink needs a
-   * privilege, so none is created there, as in git.
+   * Whether a system can have an entry of a tree. On Windows a symlink needs a privilege, so none
+   * is created there, as in git.
    */
-  static Conflict.@Nullable Reason obstacle(OperatingSystem system, Tree.Entry entry) {
-    if (system == OperatingSystem.LINUX) {
-      return null;
-    } else if (!FileNames.isPossibleOn(system, FileNames.name(entry.path()))) {
-      return Conflict.Reason.IMPOSSIBLE_NAME;
-    }
-    boolean isLink = entry.target() != null;
-    return isLink && system == OperatingSystem.WINDOWS ? Conflict.Reason.IMPOSSIBLE_LINK : null;
+  public static boolean isPossible(OperatingSystem system, Tree.Entry entry) {
+    return system == OperatingSystem.LINUX
+        || (FileNames.isPossibleOn(system, FileNames.name(entry.path()))
+            && (entry.target() == null || system != OperatingSystem.WINDOWS));
   }
 
-  OpenFolder enter(String name) throws IOException {
+  public OpenFolder enter(String name) throws IOException {
     Path child = FileNames.toPath(name);
     if (stream instanceof SecureDirectoryStream<Path> secure) {
       return new OpenFolder(
@@ -114,12 +96,12 @@ final class OpenFolder implements Closeable {
     return at(root, path.resolve(child));
   }
 
-  Path path() {
+  public Path path() {
     return path;
   }
 
   /** Can be called once. The names are never all in memory. */
-  void forEachName(Parallel.Task<String> task) throws IOException {
+  public void forEachName(Parallel.Task<String> task) throws IOException {
     try {
       for (Path entry : stream) {
         Parallel.checkInterrupt();
@@ -131,29 +113,38 @@ final class OpenFolder implements Closeable {
   }
 
   /** Goes by path, so it may describe a file outside. No content is read by it. */
-  @Nullable FileStamp stamp(String name) throws IOException {
+  public @Nullable FileStamp stamp(String name) throws IOException {
     return FileStamp.of(path.resolve(FileNames.toPath(name)));
   }
 
-  Path target(String link) throws IOException {
-    return Files.readSymbolicLink(path.resolve(FileNames.toPath(link)));
+  /** The names in the folder, up to a limit. Call this or {@link #forEachName} once. */
+  Set<String> names(int most) throws IOException {
+    Set<String> names = new HashSet<>();
+    try {
+      for (Iterator<Path> all = stream.iterator(); names.size() < most && all.hasNext(); ) {
+        names.add(FileNames.of(Objects.requireNonNull(all.next().getFileName())));
+      }
+    } catch (DirectoryIteratorException failed) {
+      throw failed.getCause();
+    }
+    return names;
   }
 
-  boolean isLinkTo(String link, @Nullable String target) throws IOException {
-    Path found = target(link);
-    return !found.isAbsolute() && FileNames.of(found).equals(target);
+  /** The text of a symlink. */
+  public String target(String link) throws IOException {
+    return Symlinks.read(path.resolve(FileNames.toPath(link)));
   }
 
-  FileChannel read(String name) throws IOException {
+  public FileChannel read(String name) throws IOException {
     return open(name, Set.of(READ, NOFOLLOW_LINKS));
   }
 
-  FileChannel update(String name) throws IOException {
+  public FileChannel update(String name) throws IOException {
     return open(name, Set.of(READ, WRITE, NOFOLLOW_LINKS));
   }
 
   /** The umask applies. */
-  FileChannel create(String name, boolean isExecutable) throws IOException {
+  public FileChannel create(String name, boolean isExecutable) throws IOException {
     Set<OpenOption> options = Set.of(CREATE_NEW, WRITE, NOFOLLOW_LINKS);
     return isExecutable && FileStamp.IS_UNIX
         ? open(
@@ -164,7 +155,7 @@ final class OpenFolder implements Closeable {
   }
 
   /** Only the owner can read it, until it gets its mode. */
-  FileChannel createPrivate(String name) throws IOException {
+  public FileChannel createPrivate(String name) throws IOException {
     Set<OpenOption> options = Set.of(CREATE_NEW, WRITE, SPARSE, NOFOLLOW_LINKS);
     return FileStamp.IS_UNIX
         ? open(
@@ -182,7 +173,7 @@ final class OpenFolder implements Closeable {
         : FileChannel.open(path.resolve(file), options, mode);
   }
 
-  void setModified(String name, long nanos) throws IOException {
+  public void setModified(String name, long nanos) throws IOException {
     Path file = FileNames.toPath(name);
     Class<BasicFileAttributeView> basic = BasicFileAttributeView.class;
     BasicFileAttributeView view =
@@ -193,7 +184,7 @@ final class OpenFolder implements Closeable {
   }
 
   /** Sets the permission bits, whatever the umask. It does nothing where there are none. */
-  void setMode(String name, int mode) throws IOException {
+  public void setMode(String name, int mode) throws IOException {
     if (!FileStamp.IS_UNIX) {
       return;
     }
@@ -214,7 +205,7 @@ final class OpenFolder implements Closeable {
    * Creates a link, or a folder if there is no target. Java creates these only by path. The one
    * path that a command cannot change is the root, so they are created there and moved.
    */
-  void createLinkOrFolder(String name, @Nullable String target) throws IOException {
+  public void createLinkOrFolder(String name, @Nullable String target) throws IOException {
     String temporary = temporaryName();
     createAt(root.resolve(temporary), target);
     try (OpenFolder top = of(root, "")) {
@@ -230,16 +221,16 @@ final class OpenFolder implements Closeable {
     if (target == null) {
       Files.createDirectory(place);
     } else {
-      Files.createSymbolicLink(place, FileNames.toPath(target));
+      Symlinks.create(place, target);
     }
   }
 
-  static String temporaryName() {
+  public static String temporaryName() {
     return TEMPORARY + Long.toHexString(ThreadLocalRandom.current().nextLong());
   }
 
   /** Replaces a file or a link with the new name. */
-  void move(String name, OpenFolder to, String newName) throws IOException {
+  public void move(String name, OpenFolder to, String newName) throws IOException {
     Path from = FileNames.toPath(name);
     Path place = FileNames.toPath(newName);
     if (stream instanceof SecureDirectoryStream<Path> secure
@@ -251,7 +242,7 @@ final class OpenFolder implements Closeable {
   }
 
   /** Deletes a file, a link, or a folder with all that is in it. */
-  void delete(String name) throws IOException {
+  public void delete(String name) throws IOException {
     Deque<String> folders = new ArrayDeque<>();
     deleteOrMoveUp(name, folders);
     // Each folder is moved to the root before it is emptied, so depth costs nothing.
@@ -271,7 +262,7 @@ final class OpenFolder implements Closeable {
       return;
     }
     if (stamp.isFolder()) {
-      makeUsable(path.resolve(file), stamp);
+      makeUsable(path.resolve(file));
       folders.push(temporaryName());
       try (OpenFolder top = of(root, "")) {
         move(name, top, folders.getFirst());
@@ -283,9 +274,13 @@ final class OpenFolder implements Closeable {
     }
   }
 
-  /** Goes by path, since a folder without permissions cannot be opened. Only the owner gains. */
-  static void makeUsable(Path folder, FileStamp stamp) throws IOException {
-    if (!stamp.isUsable()) {
+  /**
+   * Gives the owner all rights to a folder, if it is one. It goes by path, since a folder without
+   * permissions cannot be opened.
+   */
+  public static void makeUsable(Path folder) throws IOException {
+    FileStamp stamp = FileStamp.of(folder);
+    if (stamp != null && stamp.isFolder() && !stamp.isUsable()) {
       Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
     }
   }

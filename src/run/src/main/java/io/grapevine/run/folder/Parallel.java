@@ -76,7 +76,7 @@ public final class Parallel {
   }
 
   /** Runs one task for all items together, unless there are none. It is as interruptible. */
-  static <T> void forAll(List<T> items, Task<List<T>> task) throws IOException {
+  public static <T> void forAll(List<T> items, Task<List<T>> task) throws IOException {
     if (!items.isEmpty()) {
       forEach(List.of(items), task);
     }
@@ -97,7 +97,7 @@ public final class Parallel {
   }
 
   /** Ends a loop that makes no call which an interrupt would end. */
-  static void checkInterrupt() throws InterruptedIOException {
+  public static void checkInterrupt() throws InterruptedIOException {
     if (Thread.currentThread().isInterrupted()) {
       throw new InterruptedIOException();
     }

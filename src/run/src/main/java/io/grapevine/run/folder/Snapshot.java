@@ -10,74 +10,105 @@ import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.run.folder.FolderIndex.Hashed;
-import io.grapevine.run.folder.Listing.Found;
+import io.grapevine.run.folder.FolderScan.Found;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileSystemException;
+import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.SortedMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a {@link Listing} as a {@link Tree}. Only the files that the index does not know are
- * read, and their blocks go to a sink as they are read, so each byte is read and hashed once.
+ * The contents of the files that a {@link FolderScan} has found. Only the files that the {@link
+ * FolderIndex} does not know are read, and their blocks go to a sink as they are read, so each byte
+ * is read and hashed once.
  *
- * <p>Each file is as it was at some moment. One that has vanished since it was listed is not in the
- * tree. One that is rewritten without a pause, or that a program on Windows has locked, is left out
- * and named.
+ * <p>Each file is as it was at some moment. One that has vanished since it was found is simply
+ * absent. One that is rewritten without a pause, or that a program on Windows has locked, is
+ * {@linkplain #unsteady unsteady}.
  */
 public final class Snapshot {
   /** Small files of one folder that a thread reads in a row, with the folder opened once. */
   private static final int GROUP_MAX = 64;
 
   private final List<Found> files;
-  private final Tree tree;
+  private final FolderIndex index;
+  private final Map<String, Hashed> contents;
+  private final Queue<Found> changed = new ConcurrentLinkedQueue<>();
+  private final Set<String> unsteady = new ConcurrentSkipListSet<>();
+  private final SortedMap<String, IOException> unreadable = new ConcurrentSkipListMap<>();
 
-  // All guarded by this while files are read.
-  private final List<Tree.Entry> entries = new ArrayList<>();
-  private final Map<String, Hashed> settled;
-  private final Set<String> unsteady = new TreeSet<>();
-
-  Snapshot(Listing listing, FolderIndex index, Blocks.Sink sink, TransferProgress progress)
+  /**
+   * Reads files with all processors, and brings the index up to date without saving it.
+   *
+   * @param sink gets the blocks of the files that are read, from several threads
+   * @throws IOException if the sink fails
+   */
+  public Snapshot(List<Found> files, FolderIndex index, Blocks.Sink sink, TransferProgress progress)
       throws IOException {
-    files = listing.files();
-    settled = HashMap.newHashMap(files.size());
-    List<Found> changed = new ArrayList<>();
+    this.files = files;
+    this.index = index;
+    contents = new ConcurrentHashMap<>(files.size());
+    List<Found> unknown = new ArrayList<>();
     for (Found file : files) {
       Hashed known = index.find(file.path(), file.stamp());
       if (known == null) {
-        changed.add(file);
+        unknown.add(file);
       } else {
-        settled.put(file.path(), known);
-        entries.add(known.entry(file.path()));
+        contents.put(file.path(), known);
       }
     }
-    read(changed, sink, progress, this::add);
-    entries.addAll(listing.others());
-    tree = Tree.of(entries, index.secret());
-    index.replace(settled);
+    read(unknown, sink, progress, this::add);
+    index.forgetAllBut(contents.keySet());
   }
 
-  private synchronized void add(Found file, @Nullable Hashed hashed, long startMillis) {
-    if (hashed == null) {
-      unsteady.add(file.path());
-      return;
+  private void add(Found file, Hashed hashed, long startMillis) {
+    contents.put(file.path(), hashed);
+    Hashed last = index.get(file.path());
+    if (last == null || !last.content().equals(hashed.content())) {
+      changed.add(file);
     }
-    entries.add(hashed.entry(file.path()));
-    if (hashed.stamp().isSettledAt(startMillis)) {
-      settled.put(file.path(), hashed);
-    }
+    index.put(file.path(), hashed.stamp().isSettledAt(startMillis) ? hashed : hashed.smudged());
+  }
+
+  /** What each file has, by its path. */
+  public Map<String, Hashed> contents() {
+    return Collections.unmodifiableMap(contents);
+  }
+
+  /** The files that the index did not have with this content. */
+  public List<Found> changed() {
+    return List.copyOf(changed);
+  }
+
+  /** The paths of the files that have no content here, since they kept changing or were locked. */
+  public Set<String> unsteady() {
+    return Collections.unmodifiableSet(unsteady);
+  }
+
+  /** The errors of the files that could not be read, by their paths. */
+  public SortedMap<String, IOException> unreadable() {
+    return Collections.unmodifiableSortedMap(unreadable);
+  }
+
+  /** The tree of the files and of further entries. With the same index, it has the same id. */
+  public Tree tree(List<Tree.Entry> others) {
+    List<Tree.Entry> entries = new ArrayList<>(others);
+    contents.forEach((path, hashed) -> entries.add(hashed.entry(path)));
+    return Tree.of(entries, index.secret());
   }
 
   /**
@@ -89,7 +120,7 @@ public final class Snapshot {
    */
   public BlobId store(Tree part, BlockStore store, Blocks.Sink sink, TransferProgress progress)
       throws IOException {
-    List<BlobId> lost = new ArrayList<>();
+    Set<BlobId> lost = new HashSet<>();
     Deque<Node> open = new ArrayDeque<>(List.of(Node.tree(part.id())));
     Blocks directories = part.blocks();
     while (!open.isEmpty()) {
@@ -110,38 +141,16 @@ public final class Snapshot {
     return part.id();
   }
 
-  /** The same files give the same tree, with the same id. */
-  public Tree tree() {
-    return tree;
-  }
-
-  /** The paths of the files that are not in the tree, since they kept changing or were locked. */
-  public Set<String> unsteady() {
-    return Collections.unmodifiableSet(unsteady);
-  }
-
-  /**
-   * Reads the files with these contents, for a receiver that lacks them although they are
-   * unchanged. Contents that no file of this snapshot has are ignored.
-   *
-   * @throws FileChangedException if a file has another content by now
-   */
-  public void readAgain(Collection<BlobId> contents, Blocks.Sink sink, TransferProgress progress)
+  private void readAgain(Set<BlobId> lost, Blocks.Sink sink, TransferProgress progress)
       throws IOException {
-    Set<BlobId> wanted = new HashSet<>(contents);
-    List<Found> chosen = new ArrayList<>();
-    for (Found file : files) {
-      if (wanted.remove(content(file))) {
-        chosen.add(file);
-      }
-    }
+    List<Found> chosen = files.stream().filter(file -> lost.remove(content(file))).toList();
     Set<Found> unread = Collections.synchronizedSet(new HashSet<>(chosen));
     read(
         chosen,
         sink,
         progress,
         (file, hashed, _) -> {
-          if (hashed != null && hashed.content().equals(content(file))) {
+          if (hashed.content().equals(content(file))) {
             unread.remove(file);
           }
         });
@@ -151,30 +160,33 @@ public final class Snapshot {
   }
 
   private @Nullable BlobId content(Found file) {
-    Tree.Entry entry = tree.entry(file.path());
-    return entry == null ? null : entry.content();
+    Hashed hashed = contents.get(file.path());
+    return hashed == null ? null : hashed.content();
   }
 
-  /** Is not called for a file that has vanished. */
   private interface Receiver {
-    void accept(Found file, @Nullable Hashed hashed, long startMillis);
+    void accept(Found file, Hashed hashed, long startMillis);
   }
 
-  private static void read(
-      List<Found> files, Blocks.Sink sink, TransferProgress progress, Receiver receiver)
+  private void read(
+      List<Found> chosen, Blocks.Sink sink, TransferProgress progress, Receiver receiver)
       throws IOException {
     List<List<Found>> groups = new ArrayList<>();
     long bytes = 0;
-    for (Found file : files) {
-      progress.expect(file.stamp().size());
-      bytes += file.stamp().size();
+    for (Found file : chosen) {
+      progress.expect(file.size());
+      bytes += file.size();
       if (groups.isEmpty() || bytes > Blobs.UNCUT_MAX || !fits(file, groups.getLast())) {
         groups.add(new ArrayList<>());
-        bytes = file.stamp().size();
+        bytes = file.size();
       }
       groups.getLast().add(file);
     }
-    Parallel.forEach(groups, group -> readGroup(group, sink, progress, receiver));
+    try {
+      Parallel.forEach(groups, group -> readGroup(group, unchecked(sink), progress, receiver));
+    } catch (UncheckedIOException notStored) {
+      throw notStored.getCause();
+    }
   }
 
   private static boolean fits(Found file, List<Found> group) {
@@ -184,36 +196,50 @@ public final class Snapshot {
         && FileNames.parent(first.place()).equals(FileNames.parent(file.place()));
   }
 
-  private static void readGroup(
+  /** Keeps a failure of the sink apart from the failures of one file. */
+  private static Blocks.Sink unchecked(Blocks.Sink sink) {
+    return block -> {
+      try {
+        return sink.write(block);
+      } catch (IOException failed) {
+        throw new UncheckedIOException(failed);
+      }
+    };
+  }
+
+  private void readGroup(
       List<Found> group, Blocks.Sink sink, TransferProgress progress, Receiver receiver)
       throws IOException {
-    Found current = group.getFirst();
-    try (OpenFolder folder = OpenFolder.of(current.root(), FileNames.parent(current.place()))) {
+    Found first = group.getFirst();
+    try (OpenFolder folder = OpenFolder.of(first.root(), FileNames.parent(first.place()))) {
       for (Found file : group) {
-        current = file;
         String name = FileNames.name(file.place());
         long startMillis = System.currentTimeMillis();
         try {
           Hashed hashed = FileBlocks.hash(folder, name, BlobId.SIZE_MAX, sink, progress);
-          if (hashed != null || folder.stamp(name) != null) {
+          if (hashed != null) {
             receiver.accept(file, hashed, startMillis);
+          } else if (folder.stamp(name) != null) {
+            unsteady.add(file.path());
           }
-        } catch (NoSuchFileException _) {
-          // The file has vanished, and the tree is as if that had happened a moment earlier.
-        } catch (FileSystemException unreadable) {
-          if (!Disk.mayBeInUse(unreadable)) {
-            throw unreadable;
-          }
-          receiver.accept(file, null, startMillis);
+        } catch (IOException failed) {
+          noteFailure(file, failed);
         }
       }
-    } catch (NoSuchFileException | NotDirectoryException _) {
-      // Likewise for its folder.
-    } catch (AccessDeniedException denied) {
-      throw new IOException(
-          "You may not read %s. Name it in %s."
-              .formatted(FileNames.printable(current.path()), FileRules.IGNORE_FILE),
-          denied);
+    } catch (IOException failed) {
+      for (Found file : group) {
+        noteFailure(file, failed);
+      }
+    }
+  }
+
+  private void noteFailure(Found file, IOException failure) throws IOException {
+    Parallel.checkInterrupt();
+    if (Disk.mayBeInUse(failure)) {
+      unsteady.add(file.path());
+    } else if (!(failure instanceof NoSuchFileException
+        || failure instanceof NotDirectoryException)) {
+      unreadable.put(file.path(), failure);
     }
   }
 }

@@ -1,7 +1,4 @@
-/**
- * Turns a directory into a tree of blocks and back: at the requester before and after a run, and at
- * the worker around the command.
- */
+/** Scans a folder and turns its files into blocks. Both ends of a run use it. */
 @NullMarked
 package io.grapevine.run.folder;
 

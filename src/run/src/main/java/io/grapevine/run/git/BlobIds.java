@@ -47,12 +47,16 @@ final class BlobIds {
   }
 
   private static boolean matches(String id, long size, InputStream content) throws IOException {
+    return of(id.length() != SHA1_DIGITS, size, content).equals(id);
+  }
+
+  /** The id that git gives a blob with this content. */
+  static String of(boolean isSha256, long size, InputStream content) throws IOException {
     try {
-      MessageDigest digest =
-          MessageDigest.getInstance(id.length() == SHA1_DIGITS ? "SHA-1" : "SHA-256");
+      MessageDigest digest = MessageDigest.getInstance(isSha256 ? "SHA-256" : "SHA-1");
       digest.update(("blob " + size + "\0").getBytes(US_ASCII));
       content.transferTo(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
-      return HexFormat.of().formatHex(digest.digest()).equals(id);
+      return HexFormat.of().formatHex(digest.digest());
     } catch (NoSuchAlgorithmException impossible) {
       throw new AssertionError(impossible);
     }

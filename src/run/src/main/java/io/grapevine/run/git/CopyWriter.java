@@ -78,6 +78,7 @@ final class CopyWriter {
       put("info/attributes", settings.attributes());
       put("info/global-attributes", settings.globalAttributes());
       put("info/sparse-checkout", settings.sparseCheckout());
+      put(SentRefs.HEAD_ONLY, withHistory ? "" : "Only the current branch was sent.\n");
       put(SentRefs.SUBMODULES, String.join("\0", objects.submodules));
       for (String directory : List.of("objects/pack", "refs/heads", "refs/tags")) {
         Files.createDirectories(need(directory));

@@ -78,7 +78,7 @@ public final class GitCopies {
   public Map<String, Path> update(Path root, UnsentPaths leftOut) throws IOException {
     Map<String, Path> copies = new LinkedHashMap<>();
     if (Repository.isAt(root)) {
-      add(Repository.of(root), "", leftOut, copies);
+      add(Repository.of(root, environment, cache), "", leftOut, copies);
     }
     return copies;
   }
@@ -107,7 +107,7 @@ public final class GitCopies {
           && Repository.isAt(place)
           && place.toRealPath().equals(place)) {
         add(
-            Repository.of(place),
+            Repository.of(place, environment, cache),
             FileNames.join(path, submodule),
             leftOut.below(submodule),
             copies);

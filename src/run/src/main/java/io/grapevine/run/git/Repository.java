@@ -3,6 +3,7 @@ package io.grapevine.run.git;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.files.FileNames;
 import io.grapevine.job.data.Digest;
 import java.io.IOException;
@@ -10,6 +11,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Where the files of a work tree's repository are, as gitrepository-layout(5) describes it.
@@ -28,20 +30,26 @@ record Repository(Path root, Path own, Path common) {
   }
 
   /**
-   * Finds the repository without starting git. An unpacked archive could point at another
-   * repository of the user, whose content would then be sent. So a repository elsewhere must point
-   * back at this work tree, as those of linked worktrees and submodules do.
+   * Asks git where the repository is. An unpacked archive could point at another repository of the
+   * user, whose content would then be sent. So a repository elsewhere must point back at this work
+   * tree, as those of linked worktrees and submodules do.
+   *
+   * @param scratch a private directory
    */
-  static Repository of(Path directory) throws IOException {
+  static Repository of(Path directory, Map<String, String> environment, Path scratch)
+      throws IOException {
     Path root = directory.toRealPath();
     Path dotGit = root.resolve(".git");
-    String pointer = text(dotGit).strip();
-    Path own = pointer.startsWith("gitdir: ") ? root.resolve(pointer.substring(8)) : dotGit;
-    if (!Files.isDirectory(own)) {
-      throw new GitException(".git leads to no repository");
+    Path own = dotGit;
+    Path common = dotGit;
+    // For a plain repository the answer is known, which saves a process in each run.
+    if (!Files.isDirectory(dotGit, NOFOLLOW_LINKS)
+        || !Files.notExists(dotGit.resolve("commondir"), NOFOLLOW_LINKS)) {
+      PrivateFiles.createDirectories(scratch);
+      Git git = new Git(root, environment, scratch);
+      own = root.resolve(git.query("rev-parse", "--git-dir")).toRealPath();
+      common = root.resolve(git.query("rev-parse", "--git-common-dir")).toRealPath();
     }
-    own = own.toRealPath();
-    Path common = own.resolve(text(own.resolve("commondir")).strip()).toRealPath();
     boolean isSound =
         (own.equals(dotGit) || pointsBack(own, root))
             && (own.equals(common) || common.resolve("worktrees").equals(own.getParent()));

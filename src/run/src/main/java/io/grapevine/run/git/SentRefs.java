@@ -13,10 +13,12 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -29,6 +31,9 @@ import java.util.stream.Stream;
 public final class SentRefs {
   /** A file of each copy that has the paths of its submodules, with NULs between them. */
   static final String SUBMODULES = "info/grapevine-submodules";
+
+  /** A file of each copy that was made without {@code --git-history}. */
+  static final String HEAD_ONLY = "info/grapevine-head-only";
 
   private static final int REPOSITORIES_MAX = 10_000;
   private static final int REFS_MAX = 100_000;
@@ -64,6 +69,65 @@ public final class SentRefs {
       }
     }
     return false;
+  }
+
+  /**
+   * Returns those of some changed paths that the user would miss: an index with other entries, a
+   * configuration with other settings, or new hooks. Git also rewrites the first two when it only
+   * reads, so their stamps do not tell.
+   */
+  public List<String> lostChanges(Path workspace, Set<String> changed) throws IOException {
+    List<String> lost = new ArrayList<>();
+    for (String path : changed) {
+      String name = FileNames.name(path);
+      if (sent.entry(FileNames.join(FileNames.parent(path), "HEAD")) == null) {
+        continue;
+      }
+      Path file = workspace.resolve(FileNames.toPath(path));
+      boolean isLost =
+          switch (name) {
+            case "hooks" -> true;
+            case "config" -> !settings(sentText(path)).equals(settings(Repository.text(file)));
+            case "index" -> hasOtherEntries(path, file);
+            default -> false;
+          };
+      if (isLost) {
+        lost.add(path);
+      }
+    }
+    return lost;
+  }
+
+  /**
+   * Without what git adds when it tries to fetch an object that was not sent, and without quotes,
+   * which git drops when it sets a value again.
+   */
+  private static List<String> settings(String config) {
+    return config
+        .lines()
+        .filter(line -> line.contains("="))
+        .map(line -> line.replace("\"", ""))
+        .filter(
+            line -> !line.matches("\\s*(promisor|partialclone\\w*|repositoryformatversion) =.*"))
+        .toList();
+  }
+
+  private boolean hasOtherEntries(String path, Path file) throws IOException {
+    BlobId content = sent.find(path).map(Tree.Entry::content).orElse(null);
+    if (content == null || !Files.isRegularFile(file, NOFOLLOW_LINKS)) {
+      return true;
+    }
+    boolean isSha256 = sentText(FileNames.parent(path) + "/config").contains("objectformat");
+    try (InputStream before = Blobs.read(blocks, content);
+        InputStream after = Files.newInputStream(file, NOFOLLOW_LINKS)) {
+      return IndexFile.checksumOfEntries(before, isSha256)
+          != IndexFile.checksumOfEntries(after, isSha256);
+    }
+  }
+
+  /** Whether a repository was sent without its history and its other branches. */
+  public boolean lacksHistory() {
+    return sent.entry(".git/" + HEAD_ONLY) != null;
   }
 
   private Map<String, String> sentRefs(String git) throws IOException {

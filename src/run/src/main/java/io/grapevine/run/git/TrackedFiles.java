@@ -67,7 +67,7 @@ public final class TrackedFiles {
       try {
         Path place = root.resolve(FileNames.toPath(directory));
         if (Repository.isAt(place)) {
-          listing = new HeadListing(directory, read(Repository.of(place)));
+          listing = new HeadListing(directory, read(Repository.of(place, environment, cache)));
         } else {
           listing = directory.isEmpty() ? HeadListing.EMPTY : listing(FileNames.parent(directory));
         }

@@ -123,7 +123,7 @@ public final class JobOutput {
   /** False while the files of the result are on their way. */
   private boolean sendStored(Job job, PeerId worker) throws IOException, InterruptedException {
     JsonNode result = watch.result(job);
-    InlineOutput inline = InlineOutput.of(result);
+    InlineOutput inline = InlineOutput.of(result.path("console"));
     if (!inline.isEmpty()) {
       sendInline(inline);
       return true;

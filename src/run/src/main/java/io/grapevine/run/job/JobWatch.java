@@ -10,7 +10,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.run.worker.Lending;
+import io.grapevine.run.sandbox.Lending;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -15,7 +15,7 @@ import io.grapevine.os.Platform;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.run.consent.Consent;
-import io.grapevine.run.worker.Lending;
+import io.grapevine.run.sandbox.Lending;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -24,7 +24,7 @@ import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.files.Trees;
 import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.run.worker.Lending;
+import io.grapevine.run.sandbox.Lending;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

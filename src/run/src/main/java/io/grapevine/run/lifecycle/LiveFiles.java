@@ -3,14 +3,14 @@ package io.grapevine.run.lifecycle;
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.files.TransferProgress;
 import io.grapevine.job.JobId;
-import io.grapevine.run.folder.Conflict;
-import io.grapevine.run.folder.FolderMerge.Outcome;
+import io.grapevine.run.merge.FolderMerge.Outcome;
 import io.grapevine.run.receive.EarlyFetch;
 import io.grapevine.run.receive.MergeReport;
 import io.grapevine.run.store.Run;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +22,14 @@ final class LiveFiles implements Closeable {
 
   /** A pause is so many times as long as its round, which leaves the disks to the command. */
   private static final int PAUSE_FACTOR = 2;
+
+  /**
+   * The last block of a growing log travels again in each round, and has about a megabyte. So a
+   * round that has moved many bytes is followed by a longer pause, of up to ten seconds.
+   */
+  private static final long PAUSE_NANOS_PER_BYTE = 5_000;
+
+  private static final long PAUSE_BYTES_MAX = 2_000_000;
 
   private final Run run;
   private final JobId job;
@@ -68,25 +76,18 @@ final class LiveFiles implements Closeable {
   private void follow(EarlyFetch fetch) throws IOException, InterruptedException {
     for (long pause = 0; !closed.await(pause, TimeUnit.NANOSECONDS); ) {
       long began = System.nanoTime();
-      fetch.bring(paths).ifPresent(brought -> report(brought.outcome()));
-      long took = System.nanoTime() - began;
-      pause = Math.clamp(PAUSE_FACTOR * took, PAUSE_NANOS_MIN, PAUSE_NANOS_MAX);
+      Optional<EarlyFetch.Brought> brought = fetch.bring(paths);
+      brought.ifPresent(it -> report(it.outcome()));
+      long bytes = Math.min(brought.map(EarlyFetch.Brought::bytes).orElse(0L), PAUSE_BYTES_MAX);
+      long wanted = PAUSE_FACTOR * (System.nanoTime() - began) + PAUSE_NANOS_PER_BYTE * bytes;
+      pause = Math.clamp(wanted, PAUSE_NANOS_MIN, PAUSE_NANOS_MAX);
     }
   }
 
-  /** A file that is being rewritten comes in a later round, so that is not worth a line. */
-  private void report(Outcome all) {
-    List<Conflict> lasting =
-        all.conflicts().stream()
-            .filter(it -> it.reason() != Conflict.Reason.UNSTEADY)
-            .filter(it -> it.reason() != Conflict.Reason.RELATED)
-            .toList();
-    MergeReport report =
-        new MergeReport(
-            new Outcome(all.changes(), all.renames(), lasting, all.failures(), all.refused()),
-            run.project());
+  private void report(Outcome outcome) {
+    MergeReport report = new MergeReport(outcome, run.project());
     report.warnings().forEach(run::say);
-    if (!all.failures().isEmpty()) {
+    if (!outcome.failures().isEmpty()) {
       run.say(report.failures());
     }
   }
@@ -96,7 +97,7 @@ final class LiveFiles implements Closeable {
     closed.countDown();
     EarlyFetch fetch = current;
     if (fetch != null) {
-      fetch.disconnect();
+      fetch.close();
     }
   }
 }

@@ -136,7 +136,7 @@ final class Submitter implements Upload.Observer {
             tree.id().toString(),
             sources.scannedNanos(),
             upload.withSize(),
-            summary(sources, git),
+            summary(sources, git, upload),
             portability.reason()),
         tree);
     files.noteSent(sources);
@@ -144,12 +144,13 @@ final class Submitter implements Upload.Observer {
   }
 
   /** The part of the run's first line that says what was sent and left out. */
-  private String summary(RunSources sources, RunGit git) {
+  private String summary(RunSources sources, RunGit git, Upload upload) {
     String leftOut = sources.describeLeftOut();
     if (!leftOut.isEmpty() && run.launch().streams().isDetached()) {
       run.say(leftOut); // No terminal shows the first line of a detached run.
     }
-    return sources.describeSent(run.arguments().has(RunOption.FRESH))
+    boolean isAllNew = run.arguments().has(RunOption.FRESH);
+    return sources.describeSent(isAllNew ? sources.project().listing().files() : upload.changed())
         + git.describeNews()
         + (leftOut.isEmpty() ? "" : "; " + leftOut);
   }

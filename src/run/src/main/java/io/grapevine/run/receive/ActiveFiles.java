@@ -2,7 +2,7 @@ package io.grapevine.run.receive;
 
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
-import io.grapevine.run.folder.FileRules;
+import io.grapevine.run.rules.FileRules;
 import java.util.List;
 import java.util.Set;
 

@@ -5,7 +5,9 @@ import io.grapevine.cli.client.Words;
 import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.run.folder.Project;
+import io.grapevine.run.result.Remark;
+import io.grapevine.run.result.RunResult;
+import io.grapevine.run.rules.Project;
 import io.grapevine.run.store.ProjectCache;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -63,15 +65,19 @@ public final class KnownWorkspaces {
     }
   }
 
-  private static Map<String, Long> cachesOf(CommandResult result) {
+  private static Map<String, Long> cachesOf(RunResult result) {
     Map<String, Long> caches = new LinkedHashMap<>();
-    for (Map.Entry<String, Long> cache :
-        result.caches().entrySet().stream().limit(CACHES_MAX).toList()) {
-      String path = FileNames.printable(cache.getKey());
+    for (RunResult.Cache cache : result.caches().stream().limit(CACHES_MAX).toList()) {
+      String path = cache.path();
       caches.merge(
-          FileNames.name(path).equals(BYTECODE) ? BYTECODE : path, cache.getValue(), Long::sum);
+          FileNames.name(path).equals(BYTECODE) ? BYTECODE : path, cache.bytes(), Long::sum);
     }
     return caches;
+  }
+
+  /** The caches that the worker says a sibling of the run's workspace has. */
+  private static Set<String> inSiblings(RunResult result) {
+    return result.remarks().byKind().getOrDefault(Remark.CACHE_MISSING, Set.of());
   }
 
   /** The peer ids of the machines that had a workspace. */
@@ -119,10 +125,10 @@ public final class KnownWorkspaces {
    *
    * @param isStartTold whether {@link #missingAt} was shown for the run
    */
-  List<String> missedBy(CommandResult result, boolean isStartTold) {
+  List<String> missedBy(RunResult result, boolean isStartTold) {
     Set<String> missing = othersThan(cachesOf(result));
-    boolean isNews = !isStartTold || hasBuilds(cachesAt(result.worker()));
-    return result.isCold() && isNews && !missing.isEmpty()
+    boolean isNews = !isStartTold || hasBuilds(cachesAt(result.peerId()));
+    return result.cold() && isNews && !missing.isEmpty() && inSiblings(result).isEmpty()
         ? List.of(
             "the workspace on %s is new, and lacks what earlier runs had: %s"
                 .formatted(result.machine(), Words.some(missing)))
@@ -139,20 +145,18 @@ public final class KnownWorkspaces {
    *
    * @return such as "; stays on box: node_modules (310 MB)" for caches that are new, or nothing
    */
-  String learn(CommandResult result, boolean isFresh) {
-    String peerId = result.worker();
-    boolean isCold = result.isCold();
+  String learn(RunResult result) {
+    String peerId = result.peerId();
     Map<String, Long> remembered = cachesAt(peerId);
     Map<String, Long> now = cachesOf(result);
-    // A cold run without caches was most likely in a sibling, and the warm workspace is still
-    // there.
-    boolean isSibling = isCold && !isFresh && !hasBuilds(now) && hasBuilds(remembered);
-    machines.putFirst(peerId, isSibling ? remembered : now);
+    Map<String, Long> all = new LinkedHashMap<>(now);
+    inSiblings(result).forEach(path -> all.putIfAbsent(path, 0L));
+    machines.putFirst(peerId, all);
     save();
     List<String> appeared = new ArrayList<>();
     for (Map.Entry<String, Long> cache : now.entrySet()) {
       String path = cache.getKey();
-      if (isCold || !remembered.containsKey(path)) {
+      if (result.cold() || !remembered.containsKey(path)) {
         String name = path.equals(BYTECODE) ? path : shown(path);
         appeared.add(name + " (" + Words.size(cache.getValue()) + ")");
       }

@@ -6,10 +6,10 @@ import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Change;
 import io.grapevine.files.Tree.Entry;
-import io.grapevine.run.folder.Conflict;
 import io.grapevine.run.folder.FileChangedException;
-import io.grapevine.run.folder.FolderMerge.Outcome;
-import io.grapevine.run.folder.Project;
+import io.grapevine.run.merge.Conflict;
+import io.grapevine.run.merge.FolderMerge.Outcome;
+import io.grapevine.run.rules.Project;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -158,13 +158,35 @@ public record MergeReport(Outcome outcome, Project project) {
     List<String> lines = new ArrayList<>(conflicts());
     if (!outcome.refused().isEmpty()) {
       List<String> refused = outcome.refused().stream().map(this::shown).toList();
-      lines.add(listed("not accepted, since it is a cache, git's or Grapevine's own: ", refused));
+      lines.add(
+          listed(
+              "not accepted, since it is a cache, git's or Grapevine's own, or a link that leads"
+                  + " outside or to a secret: ",
+              refused));
+    }
+    List<String> opened =
+        outcome.changes().stream()
+            .filter(MergeReport::opensUp)
+            .map(it -> shown(it.path()))
+            .toList();
+    if (!opened.isEmpty()) {
+      lines.add(listed("was private, and is now open to other users of this machine: ", opened));
     }
     List<String> active = ActiveFiles.among(outcome.changes());
     if (!active.isEmpty()) {
       lines.add(ActiveFiles.warning(active.stream().map(project::fromHere).toList()));
     }
     return lines;
+  }
+
+  private static boolean opensUp(Change change) {
+    Entry before = change.before();
+    Entry after = change.after();
+    return before != null
+        && after != null
+        && before.type() == after.type()
+        && (before.mode() & 077) == 0
+        && (after.mode() & 077) != 0;
   }
 
   private static String heading(Conflict.Reason reason) {
@@ -178,7 +200,7 @@ public record MergeReport(Outcome outcome, Project project) {
       case NOT_EMPTY -> "not removed, since it has other files here: ";
       case SECRET -> "a secret is never overwritten: ";
       case RESERVED -> "a run cannot change Grapevine's rules and keys: ";
-      case UNSTEADY -> "not brought, since the command is rewriting it: ";
+      case HARD_LINK -> "its mode and time stay, since it is a hard link here: ";
       case LEFT_OVER -> "still as a lost attempt has left it: ";
     };
   }

@@ -6,6 +6,7 @@ import io.grapevine.files.Tree;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.job.RunJobs;
+import io.grapevine.run.result.RunResult;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.NoSuchFileException;
@@ -58,12 +59,12 @@ final class ResultTrees {
   }
 
   /** The tree of a result; empty if no machine has it any more. */
-  Optional<Tree> read(CommandResult result) throws IOException {
-    BlobId id = result.outputs();
-    if (id == null) {
+  Optional<Tree> read(RunResult result) throws IOException {
+    if (result.outputs() == null) {
       return Optional.of(Tree.EMPTY);
     }
-    return fetch(id, result.worker()) ? Optional.of(Tree.read(blocks(), id)) : Optional.empty();
+    BlobId id = BlobId.parse(result.outputs());
+    return fetch(id, result.peerId()) ? Optional.of(Tree.read(blocks(), id)) : Optional.empty();
   }
 
   /** The blocks of the trees that were fetched. */

@@ -12,14 +12,15 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.StopSignal;
-import io.grapevine.run.folder.FolderMerge;
-import io.grapevine.run.folder.FolderMerge.Outcome;
-import io.grapevine.run.folder.Project;
-import io.grapevine.run.folder.RunChanges;
 import io.grapevine.run.job.RunJobs;
+import io.grapevine.run.merge.FolderMerge;
+import io.grapevine.run.merge.FolderMerge.Outcome;
+import io.grapevine.run.merge.SweepMerge;
 import io.grapevine.run.request.RunOption;
+import io.grapevine.run.result.RunChanges;
+import io.grapevine.run.result.RunResult;
+import io.grapevine.run.rules.Project;
 import io.grapevine.run.send.ProgressBar;
-import io.grapevine.run.send.ProjectFiles;
 import io.grapevine.run.send.ResultFolder;
 import io.grapevine.run.store.ProjectCache;
 import io.grapevine.run.store.Run;
@@ -35,7 +36,10 @@ import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
 /** Lands the result of a run without items, and says what has happened. */
-record SingleLanding(Run run, RunJobs jobs, ProjectCache cache) implements Landing {
+final class SingleLanding extends Landing {
+  SingleLanding(Run run, RunJobs jobs, ProjectCache cache) throws IOException {
+    super(run, jobs, cache);
+  }
 
   @Override
   public Run.Ending finish(Job job) throws IOException {
@@ -43,23 +47,25 @@ record SingleLanding(Run run, RunJobs jobs, ProjectCache cache) implements Landi
     if (json == null) {
       return withoutResult(job);
     }
-    CommandResult result = CommandResult.of(json);
-    Tree sent = run.sentTree();
-    Outcome outcome = merge(job, result, sent);
-    MergeReport files = new MergeReport(outcome, run.project());
-    String report = String.join("\n", describe(result, sent, files));
+    RunResult result = RunResult.of(json);
+    Outcome outcome = merge(job, result).orElse(null);
+    if (outcome == null) {
+      return Run.Ending.withoutResult(Run.FAILED, "No machine has its files any more.", true);
+    }
+    MergeReport merged = new MergeReport(outcome, run.project());
+    String report = String.join("\n", describe(result, merged));
     if (!outcome.failures().isEmpty()) {
-      throw new CommandException(files.failures() + "\n" + report);
+      throw new CommandException(merged.failures() + "\n" + report);
     }
     Map<String, Object> facts = new LinkedHashMap<>();
     facts.put("exitCode", result.exitCode());
     facts.put("machine", result.machine());
     facts.put("seconds", result.seconds());
-    facts.put("outOfMemory", result.isOutOfMemory());
-    facts.put("files", files.toJson());
+    facts.put("outOfMemory", result.outOfMemory());
+    facts.put("files", merged.toJson());
     int code = result.exitCode();
     // The worker notices the end of the time first if this machine sleeps.
-    if (job.status() == JobStatus.EXPIRED || result.isTimedOut()) {
+    if (job.status() == JobStatus.EXPIRED || result.timedOut()) {
       code = Run.TIMED_OUT;
       report = run + " is out of time\n" + report;
     } else if (job.status() == JobStatus.CANCELLED) {
@@ -87,8 +93,7 @@ record SingleLanding(Run run, RunJobs jobs, ProjectCache cache) implements Landi
     };
   }
 
-  private List<String> describe(CommandResult result, Tree sent, MergeReport files)
-      throws IOException {
+  private List<String> describe(RunResult result, MergeReport merged) throws IOException {
     List<String> lines = new ArrayList<>();
     long withSize = run.sent().withSize();
     if (withSize > sent.size() && result.bytesFetched() < withSize / 2) {
@@ -105,7 +110,7 @@ record SingleLanding(Run run, RunJobs jobs, ProjectCache cache) implements Landi
                   Words.size(result.bytesFetched()),
                   Words.size(withSize + sent.size())));
     }
-    if (result.isOutOfMemory()) {
+    if (result.outOfMemory()) {
       lines.add(
           "the command ran out of memory on " + result.machine() + ". Ask for more with --memory");
     }
@@ -115,28 +120,30 @@ record SingleLanding(Run run, RunJobs jobs, ProjectCache cache) implements Landi
           .or(() -> adviceOnLineEnds(run.project(), program))
           .ifPresent(lines::add);
     }
-    if (result.isGitChanged()) {
+    if (result.gitChanged()) {
       lines.add(
           "the command changed HEAD or refs of git, which never come back; so your files are as"
               + " they were"
-              + (files.outcome().changes().isEmpty()
+              + (merged.outcome().changes().isEmpty()
                   ? ""
                   : ", and its files are in " + run.name() + "/"));
     }
+
     KnownWorkspaces workspaces = new KnownWorkspaces(cache, run.project());
     boolean isFresh = run.arguments().has(RunOption.FRESH);
     lines.addAll(
         isFresh ? List.of() : workspaces.missedBy(result, !run.launch().streams().isDetached()));
-    lines.addAll(files.warnings());
-    List<String> unmatched = result.unmatchedAsWritten(run.request(), 0);
+    lines.addAll(describe(result.remarks(), result.machine(), run.project()));
+    lines.addAll(merged.warnings());
+    List<String> unmatched = unmatched(0, result);
     if (!unmatched.isEmpty()) {
       lines.add("--out " + String.join(", --out ", unmatched) + " matched nothing");
     }
     lines.add(
         (result.exitCode() == 0 ? "" : "exit code " + result.exitCode() + " after ")
             + Words.time(result.seconds())
-            + files.summary()
-            + workspaces.learn(result, isFresh));
+            + merged.summary()
+            + (isFresh ? "" : workspaces.learn(result)));
     return lines;
   }
 
@@ -168,20 +175,10 @@ record SingleLanding(Run run, RunJobs jobs, ProjectCache cache) implements Landi
     }
   }
 
-  private Outcome merge(Job job, CommandResult result, Tree sent) throws IOException {
-    ResultTrees trees = new ResultTrees(jobs);
-    Tree outputs =
-        trees
-            .read(result)
-            .orElseThrow(() -> new CommandException("No machine has its files any more."));
-    // Without an undo log, no file has come early either.
-    if (outputs.entry("files") == null
-        && outputs.entry("deleted") == null
-        && Files.notExists(run.undoLog())) {
-      return Outcome.NONE;
-    }
+  /** Empty if no machine has the files of the result any more. */
+  private Optional<Outcome> merge(Job job, RunResult result) throws IOException {
+    beginRound();
     ProgressBar bar = new ProgressBar(run + " gets", run::showTransfer);
-    bar.expect(outputs.size());
     Blocks stored = trees.blocks();
     Blocks counted =
         digest -> {
@@ -189,34 +186,30 @@ record SingleLanding(Run run, RunJobs jobs, ProjectCache cache) implements Landi
           bar.advance(block.length);
           return block;
         };
-    return merge(
-        result, result.changes(outputs, counted), sent, job.attempts().getLast().id().number());
-  }
-
-  private Outcome merge(CommandResult result, RunChanges changes, Tree sent, int attempt)
-      throws IOException {
-    ProjectFiles files = ProjectFiles.of(cache, run);
-    List<String> out = run.request().out(0);
-    FolderMerge merge = files.folder().merge(run.name(), run.undoLog());
-    long sentNanos = run.sent().scannedNanos();
-    if (!result.isGitChanged()) {
-      Outcome outcome = merge.merge(sent, sentNanos, attempt, changes, files.rules(sent, out));
-      files.noteReturned(outcome.changes());
-      if (run.arguments().has(RunOption.OUT)) {
-        new FetchedCaches(run)
-            .mark(result.caches().keySet(), outcome.changes(), files.rules(sent, out));
-      }
-      return outcome;
+    SweepMerge.ItemResult item = receive(0, result, counted).orElse(null);
+    if (item == null) {
+      return Optional.empty();
     }
-    // What came early is taken back, so that the project is as it was.
-    RunChanges none = new RunChanges("none", Tree.EMPTY, changes.blocks(), 0, 0);
-    Outcome _ = merge.merge(sent, sentNanos, attempt, none, files.rules(sent, out));
-    if (changes.outputs().entry("files") == null) {
-      return Outcome.NONE;
+    Tree outputs = item.changes().outputs();
+    // Without an undo log, no file has come early either.
+    if (outputs.entry("files") == null
+        && outputs.entry("deleted") == null
+        && Files.notExists(run.undoLog())) {
+      return Optional.of(Outcome.NONE);
     }
-    String folder = FileNames.join(run.project().directory(), run.name());
-    Outcome outcome = merge.setAside(changes, files.rules(sent, out), path -> folder + "/" + path);
-    ResultFolder.mark(run.resultFolder(), run.launch().user());
-    return outcome;
+    bar.expect(outputs.size());
+    // If the files stay apart, this merge only takes back what came early.
+    RunChanges inPlace =
+        item.staysApart() ? new RunChanges("none", Tree.EMPTY, counted, 0, 0) : item.changes();
+    int attempt = job.attempts().getLast().id().number();
+    FolderMerge merge = files.merge(run);
+    Outcome outcome = merge.merge(sent, run.sent().scannedNanos(), attempt, inPlace, item.rules());
+    if (item.staysApart()) {
+      String folder = FileNames.join(run.project().directory(), run.name());
+      outcome = merge.setAside(item.changes(), item.rules(), path -> folder + "/" + path);
+      ResultFolder.mark(run.resultFolder(), run.launch().user());
+    }
+    recordMerge(outcome.changes());
+    return Optional.of(outcome);
   }
 }

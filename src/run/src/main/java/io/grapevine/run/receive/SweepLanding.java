@@ -16,13 +16,12 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.run.console.StandardStream;
-import io.grapevine.run.folder.FileRules;
-import io.grapevine.run.folder.FolderMerge.Outcome;
-import io.grapevine.run.folder.SweepMerge;
 import io.grapevine.run.job.RunJobs;
+import io.grapevine.run.merge.FolderMerge.Outcome;
+import io.grapevine.run.merge.SweepMerge;
 import io.grapevine.run.request.Items;
 import io.grapevine.run.request.RunOption;
-import io.grapevine.run.send.ProjectFiles;
+import io.grapevine.run.result.RunResult;
 import io.grapevine.run.send.ResultFolder;
 import io.grapevine.run.store.ItemRow;
 import io.grapevine.run.store.ProjectCache;
@@ -54,7 +53,7 @@ import tools.jackson.databind.JsonNode;
  * fsyncs, so their number does not depend on the number of items. Its rows are written last, when
  * its files and logs are durable. An item without a row is simply read again after a crash.
  */
-public final class SweepLanding implements Landing {
+public final class SweepLanding extends Landing {
   /** While the sweep runs, results gather for this time, so that rounds are large. */
   private static final long GATHER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -69,17 +68,9 @@ public final class SweepLanding implements Landing {
   private static final class Round {
     final List<ItemRow> rows = new ArrayList<>();
     final List<SweepMerge.ItemResult> results = new ArrayList<>();
-    final Set<String> caches = new HashSet<>();
-    final Map<List<String>, FileRules> rules = new HashMap<>();
   }
 
-  private final Run run;
-  private final RunJobs jobs;
-  private final ProjectCache cache;
-  private final ProjectFiles files;
   private final List<String> folders;
-  private final Tree sent;
-  private final ResultTrees trees;
   private final ItemLogs logs;
   private final SweepMerge merge;
 
@@ -97,22 +88,16 @@ public final class SweepLanding implements Landing {
   private long tableDueAt = System.nanoTime() + TABLE_PAUSE_NANOS;
 
   public SweepLanding(Run run, RunJobs jobs, ProjectCache cache) throws IOException {
-    this.run = run;
-    this.jobs = jobs;
-    this.cache = cache;
-    files = ProjectFiles.of(cache, run);
+    super(run, jobs, cache);
     folders = run.items().folders();
-    sent = run.job() == null ? Tree.EMPTY : run.sentTree();
-    trees = new ResultTrees(jobs);
     logs = ItemLogs.of(run);
     SweepMerge.Layout layout =
         new SweepMerge.Layout(
             run.name(), run.project().directory(), folders, run.file("landings"), run.undoLog());
+    long sentNanos = run.job() == null ? 0 : run.sent().scannedNanos();
     merge =
-        files
-            .folder()
-            .mergeSweep(
-                layout, sent, run.job() == null ? 0 : run.sent().scannedNanos(), new Contents());
+        new SweepMerge(
+            run.project().root(), files.index(), layout, sent, sentNanos, new Contents());
   }
 
   /** The merge of all launches of the sweep. */
@@ -136,7 +121,7 @@ public final class SweepLanding implements Landing {
     landNewResults(batch);
     writeTable(ItemRow.Status.NOT_RUN);
     SweepMerge.Summary summary = merge.summary();
-    files.noteReturned(summary.outcome().changes());
+
     Collection<ItemRow> rows = run.rows().values();
     long done = rows.stream().filter(ItemRow::hasSucceeded).count();
     long ignored = rows.stream().filter(row -> row.status() == ItemRow.Status.NOT_LENT).count();
@@ -196,7 +181,7 @@ public final class SweepLanding implements Landing {
     List<Integer> items = run.launch().items();
     Map<Integer, ItemRow> known = run.rows();
     Round round = new Round();
-    trees.forget();
+    beginRound();
     for (ItemResults.Line line : page) {
       if (line.number() < 1 || line.number() > items.size()) {
         continue;
@@ -240,39 +225,24 @@ public final class SweepLanding implements Landing {
   /** Writes the logs of an item, and adds its files to the round. */
   private ItemRow receive(int item, String batch, ItemResults.Line line, Round round)
       throws IOException {
-    CommandResult result = CommandResult.of(line.result());
-    Tree outputs = trees.read(result).orElse(null);
-    if (outputs == null) {
+    RunResult result = RunResult.of(line.result());
+    SweepMerge.ItemResult received = receive(item, result, trees.blocks()).orElse(null);
+    if (received == null) {
       return lostRow(item, batch);
     }
+    Tree outputs = received.changes().outputs();
     List<StandardStream> streams =
-        logs.write(folders.get(item), result.console(), outputs, trees.blocks());
+        logs.write(folders.get(item), result.inlineOutput(), outputs, trees.blocks());
     // A result without files matters to the merge only if it replaces that of an earlier try.
     if (!outputs.isEmpty() || run.rows().containsKey(item)) {
-      List<String> out = run.request().out(item);
-      if (!round.rules.containsKey(out)) {
-        round.rules.put(out, files.rules(sent, out));
-      }
-      round.results.add(
-          new SweepMerge.ItemResult(
-              item,
-              result.changes(outputs, Tree.EMPTY.blocks()),
-              Objects.requireNonNull(round.rules.get(out)),
-              run.request().ownPaths(item),
-              result.isGitChanged()));
+      round.results.add(received);
     }
-    round.caches.addAll(result.caches().keySet());
-    if (workers.add(result.worker())) {
-      new KnownWorkspaces(cache, run.project()).learn(result, run.arguments().has(RunOption.FRESH));
+    if (workers.add(result.peerId()) && !run.arguments().has(RunOption.FRESH)) {
+      new KnownWorkspaces(cache, run.project()).learn(result);
     }
-    List<String> caches =
-        result.caches().keySet().stream()
-            .filter(path -> !path.endsWith("__pycache__") && path.length() <= CELL_LENGTH_MAX)
-            .limit(SweepReport.CACHES_MAX)
-            .toList();
-    String last = result.lastLine();
+    String last = Objects.toString(result.lastLine(), "");
     ItemRow.Status failure =
-        result.isOutOfMemory() ? ItemRow.Status.OUT_OF_MEMORY : ItemRow.Status.FAILED;
+        result.outOfMemory() ? ItemRow.Status.OUT_OF_MEMORY : ItemRow.Status.FAILED;
     return new ItemRow(
         item,
         batch,
@@ -286,22 +256,18 @@ public final class SweepLanding implements Landing {
             result.exitCode(),
             result.seconds(),
             result.machine(),
-            result.worker(),
-            result.outputsId(),
+            result.peerId(),
             streams,
-            result.unmatchedAsWritten(run.request(), item),
-            caches,
-            result.isGitChanged()));
+            unmatched(item, result),
+            result.remarks(),
+            result.gitChanged()));
   }
 
   private SweepMerge.Progress commit(String batch, Round round) throws IOException {
     unavailable.clear();
     merge.record(round.results);
     SweepMerge.Progress progress = merge.settle();
-    if (run.arguments().has(RunOption.OUT)) {
-      new FetchedCaches(run)
-          .mark(round.caches, progress.changes(), files.rules(sent, run.request().out(0)));
-    }
+    recordMerge(progress.changes());
     if (!progress.lost().isEmpty()) {
       unavailable.forEach(item -> round.rows.add(lostRow(item, batch)));
     }
@@ -389,11 +355,12 @@ public final class SweepLanding implements Landing {
       for (ItemResults.Line line : page) {
         ItemRow row = byNumber.get(line.number());
         if (row != null && !line.result().isMissingNode()) {
-          CommandResult result = CommandResult.of(line.result());
+          RunResult result = RunResult.of(line.result());
           Optional<Tree> outputs =
-              result.console().isEmpty() ? trees.read(result) : Optional.of(Tree.EMPTY);
+              result.inlineOutput().isEmpty() ? trees.read(result) : Optional.of(Tree.EMPTY);
           if (outputs.isPresent()) {
-            logs.write(folders.get(row.item()), result.console(), outputs.get(), trees.blocks());
+            logs.write(
+                folders.get(row.item()), result.inlineOutput(), outputs.get(), trees.blocks());
             restored.add(row);
           }
         }

@@ -2,22 +2,23 @@ package io.grapevine.run.receive;
 
 import io.grapevine.cli.client.Words;
 import io.grapevine.files.FileNames;
-import io.grapevine.run.folder.SweepMerge.Summary;
+import io.grapevine.run.merge.SweepMerge.Summary;
 import io.grapevine.run.request.Items;
+import io.grapevine.run.result.Remark;
+import io.grapevine.run.result.Remarks;
 import io.grapevine.run.store.ItemRow;
 import io.grapevine.run.store.Run;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Puts the end of a sweep into words. */
 record SweepReport(Run run, Collection<ItemRow> rows, Summary files) {
-  /** The most caches that a row names. */
-  static final int CACHES_MAX = 5;
 
   /**
    * The first line is like "1000 items on 4 machines; 996 done, 4 failed; see run-10/table.csv".
@@ -40,10 +41,10 @@ record SweepReport(Run run, Collection<ItemRow> rows, Summary files) {
             + (notLent == 0 ? "" : ", " + notLent + " not lent")
             + ("; see " + run.name() + "/" + Items.TABLE));
     lines.addAll(aboutFiles());
+    lines.addAll(remarks());
     if (!failed.isEmpty() && !run.isOnAll()) {
       ItemRow first = failed.getFirst();
       lines.add("item " + run.items().folders().get(first.item()) + " " + failure(first));
-      lines.add(lackedCaches(first.result(), done));
     }
     lines.addAll(unmatched(done));
     lines.add(done.size() == count ? "" : "To run the rest again: grapevine retry " + run.number());
@@ -93,22 +94,21 @@ record SweepReport(Run run, Collection<ItemRow> rows, Summary files) {
         paths.stream().map(run.project()::fromHere).map(FileNames::printable).toList());
   }
 
-  /**
-   * A line about the caches that every successful item had and a failed one lacked, or nothing.
-   * After {@code npm ci}, only one of a machine's workspaces has {@code node_modules}.
-   */
-  private String lackedCaches(ItemRow.@Nullable Result failed, List<ItemRow.Result> done) {
-    if (done.isEmpty() || failed == null || failed.caches().size() == CACHES_MAX) {
-      return "";
+  /** Items that run at the same time never share caches, which matters only if one fails. */
+  private List<String> remarks() {
+    Remarks all = new Remarks();
+    Set<String> machines = new TreeSet<>();
+    for (ItemRow row : rows) {
+      ItemRow.Result result = row.result();
+      for (Map.Entry<Remark, Set<String>> one :
+          (result == null ? new Remarks() : result.remarks()).byKind().entrySet()) {
+        if (result != null && (one.getKey() != Remark.CACHE_MISSING || row.hasFailed())) {
+          all.add(one.getKey(), one.getValue());
+          machines.add(result.machine());
+        }
+      }
     }
-    List<String> lacked = new ArrayList<>(done.getFirst().caches());
-    done.forEach(row -> lacked.retainAll(row.caches()));
-    lacked.removeAll(failed.caches());
-    return lacked.isEmpty()
-        ? ""
-        : ("its workspace lacks %s, which the successful items had. Items that run at the same time"
-                + " share no caches, so let the command make what it needs")
-            .formatted(shown(lacked));
+    return Landing.describe(all, Words.some(machines), run.project());
   }
 
   /** A line for each pattern of {@code --out} that matched nothing in a successful item. */

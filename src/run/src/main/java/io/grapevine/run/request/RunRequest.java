@@ -12,10 +12,10 @@ import io.grapevine.job.BatchItem;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.os.OperatingSystem;
 import io.grapevine.os.Platform;
-import io.grapevine.run.folder.FileRules;
-import io.grapevine.run.folder.Project;
+import io.grapevine.run.rules.FileRules;
+import io.grapevine.run.rules.Project;
+import io.grapevine.run.supervisor.CommandScript;
 import io.grapevine.run.terminal.ShellMessage;
-import io.grapevine.run.worker.CommandScript;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -63,6 +63,9 @@ public final class RunRequest {
       throw new UsageException("-t asks for a terminal, and -T for none. Leave one out.");
     } else if (arguments.has(RunOption.TTY) && arguments.has(RunOption.EACH)) {
       throw new UsageException("The items of a sweep have no terminal. Leave -t out.");
+    }
+    if (arguments.has(RunOption.SPLIT) && !arguments.has(RunOption.EACH)) {
+      throw new UsageException("--split divides the files among items. Name those with --each.");
     }
     putNumber("cpus", RunOption.CPUS, 1);
     if (items.isSweep()) {

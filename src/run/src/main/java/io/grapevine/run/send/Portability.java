@@ -8,10 +8,10 @@ import io.grapevine.files.FileNames;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.os.Platform;
-import io.grapevine.run.folder.Listing;
-import io.grapevine.run.folder.Project;
+import io.grapevine.run.folder.FolderScan;
 import io.grapevine.run.request.RunOption;
 import io.grapevine.run.request.RunRequest;
+import io.grapevine.run.rules.Project;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -119,9 +119,9 @@ public final class Portability {
     List<RunSources.Source> all = new ArrayList<>(sources.with());
     all.add(sources.project());
     for (RunSources.Source one : all) {
-      for (Listing.Found file : one.listing().files()) {
+      for (FolderScan.Found file : one.listing().files()) {
         if (FileNames.join(one.base(), file.path()).equals(target)) {
-          return Optional.of(file.root().resolve(FileNames.toPath(file.place())));
+          return Optional.of(file.file());
         }
       }
     }

@@ -3,17 +3,22 @@ package io.grapevine.run.send;
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Words;
 import io.grapevine.cli.commands.Arguments;
+import io.grapevine.files.Blocks;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
-import io.grapevine.run.folder.FileRules;
-import io.grapevine.run.folder.Folder;
+import io.grapevine.run.folder.FolderIndex;
 import io.grapevine.run.folder.Listing;
-import io.grapevine.run.folder.Project;
-import io.grapevine.run.folder.SendMemory;
 import io.grapevine.run.git.GitCopies;
+import io.grapevine.run.git.GitFilters;
 import io.grapevine.run.git.TrackedFiles;
+import io.grapevine.run.merge.FolderMerge;
 import io.grapevine.run.request.Items;
 import io.grapevine.run.request.RunOption;
+import io.grapevine.run.result.Remark;
+import io.grapevine.run.result.Remarks;
+import io.grapevine.run.rules.FileRules;
+import io.grapevine.run.rules.Project;
+import io.grapevine.run.rules.SendMemory;
 import io.grapevine.run.store.ProjectCache;
 import io.grapevine.run.store.Run;
 import io.grapevine.run.store.User;
@@ -23,6 +28,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -82,13 +88,34 @@ public final class ProjectFiles {
     return project;
   }
 
-  /** The project's root. */
-  public Folder folder() throws IOException {
-    return cache.folder("index", project.root());
+  /** The index of the project's root. */
+  public FolderIndex index() throws IOException {
+    return cache.index("index", project.root());
   }
 
-  Folder folderOf(RunSources.Source with) throws IOException {
-    return cache.folder("with", with.real());
+  FolderIndex indexOf(RunSources.Source with) throws IOException {
+    return cache.index("with", with.real());
+  }
+
+  /** Returns what brings the changes of a run into the project. */
+  public FolderMerge merge(Run run) throws IOException {
+    return new FolderMerge(project.root(), index(), run.name(), run.undoLog());
+  }
+
+  /**
+   * Removes from a result the files that git has put in place of their filtered form.
+   *
+   * @param remarks gets their paths
+   */
+  public Tree withoutStoredForms(Tree sent, Tree outputs, Blocks blocks, Remarks remarks)
+      throws IOException {
+    Set<String> stored =
+        new GitFilters(project.root(), cache.git(), user.environment())
+            .storedForms(sent, outputs.subtree("files"), blocks);
+    remarks.add(Remark.STORED_FORM, stored);
+    return stored.isEmpty()
+        ? outputs
+        : outputs.filter(path -> !stored.contains(path.replaceFirst("^files/", "")));
   }
 
   /**
@@ -199,6 +226,10 @@ public final class ProjectFiles {
     if ((hasHome() || isLarge(listing)) && !withholdsHome()) {
       if (!isConfirmed()) {
         describe(listing, say);
+        if (arguments.has(RunOption.EACH) && !arguments.has(RunOption.SPLIT)) {
+          say.accept(
+              "Each machine gets all of it. If an item needs only its own file, add --split.");
+        }
         if (!agrees.test("Send all this?")) {
           throw new CommandException(
               "Nothing was sent. List in %s what to leave out, or add --yes."
@@ -228,15 +259,6 @@ public final class ProjectFiles {
   /** Remembers what a run has sent and said, so that the next one names only what is new. */
   public void noteSent(RunSources sources) throws IOException {
     sources.memory().save(memoryFile());
-  }
-
-  /** Keeps what a merge has written out of the count in the first line of the next run. */
-  public void noteReturned(List<Tree.Change> changes) throws IOException {
-    List<String> paths =
-        changes.stream().filter(it -> it.after() != null).map(Tree.Change::path).toList();
-    if (!paths.isEmpty()) {
-      SendMemory.addReturned(memoryFile(), project.root(), paths);
-    }
   }
 
   private Path memoryFile() throws IOException {

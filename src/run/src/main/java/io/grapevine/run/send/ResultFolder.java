@@ -2,8 +2,8 @@ package io.grapevine.run.send;
 
 import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
-import io.grapevine.run.folder.Project;
-import io.grapevine.run.folder.Selection;
+import io.grapevine.run.rules.Project;
+import io.grapevine.run.rules.Selection;
 import io.grapevine.run.store.User;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,11 +4,12 @@ import io.grapevine.cli.client.Words;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.run.folder.FileChangedException;
+import io.grapevine.run.folder.FolderScan;
 import io.grapevine.run.folder.Listing;
-import io.grapevine.run.folder.Selection;
 import io.grapevine.run.git.GitCopies;
 import io.grapevine.run.git.GitException;
 import io.grapevine.run.git.UnsentPaths;
+import io.grapevine.run.rules.Selection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -26,6 +27,9 @@ public final class RunGit {
   private final RunSources sources;
   private final Listing listing;
   private String obstacle = "";
+
+  /** The work trees inside the project that get no {@code .git}, since they are no submodules. */
+  private final List<String> inner;
 
   /** Brings the directories up to date. If git cannot, the run goes without them. */
   RunGit(GitCopies generated, RunSources sources) throws IOException {
@@ -50,6 +54,15 @@ public final class RunGit {
       copies.keySet().removeIf(path -> path.startsWith(with.place() + "/"));
     }
     listing = sources.project().listing().plus(copies);
+    inner =
+        sources.project().selection().repositories().stream()
+            .filter(path -> !copies.containsKey(path + "/.git"))
+            .map(FileNames::printable)
+            .toList();
+  }
+
+  RunSources sources() {
+    return sources;
   }
 
   /** The files of the project together with those of git. */
@@ -57,7 +70,7 @@ public final class RunGit {
     return listing;
   }
 
-  private List<Listing.Found> files() {
+  private List<FolderScan.Found> files() {
     return listing
         .files()
         .subList(sources.project().listing().files().size(), listing.files().size());
@@ -69,7 +82,7 @@ public final class RunGit {
    * @throws FileChangedException if another run has meanwhile replaced a pack after a commit
    */
   void requireAllIn(Tree tree) throws FileChangedException {
-    for (Listing.Found file : files()) {
+    for (FolderScan.Found file : files()) {
       if (tree.entry(file.path()) == null) {
         throw new FileChangedException(file.path());
       }
@@ -90,12 +103,14 @@ public final class RunGit {
       return sources.memory().isNews(obstacle) ? "; " + obstacle : "";
     }
     long bytes = 0;
-    for (Listing.Found file : files()) {
+    for (FolderScan.Found file : files()) {
       // The name of a pack is a digest of its content.
       if (file.path().endsWith(".pack") && sources.memory().isNews(file.path())) {
         bytes += file.size();
       }
     }
-    return bytes > BYTES_UNSAID_MAX ? "; " + Words.size(bytes) + " for git" : "";
+    String nested = "git will not know the repository of " + Words.some(inner) + " there";
+    return (bytes > BYTES_UNSAID_MAX ? "; " + Words.size(bytes) + " for git" : "")
+        + (!inner.isEmpty() && sources.memory().isNews(nested) ? "; " + nested : "");
   }
 }

@@ -6,12 +6,13 @@ import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.client.Words;
 import io.grapevine.files.FileNames;
-import io.grapevine.run.folder.FileRules;
+import io.grapevine.run.folder.FolderScan;
 import io.grapevine.run.folder.Listing;
-import io.grapevine.run.folder.Project;
-import io.grapevine.run.folder.Selection;
-import io.grapevine.run.folder.SendMemory;
 import io.grapevine.run.git.TrackedFiles;
+import io.grapevine.run.rules.FileRules;
+import io.grapevine.run.rules.Project;
+import io.grapevine.run.rules.Selection;
+import io.grapevine.run.rules.SendMemory;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -235,11 +236,10 @@ public final class RunSources {
         path.equals(project.directory()) ? "../" + FileNames.name(path) : project.fromHere(path));
   }
 
-  /** Says what has changed since the last run, as in "sent 1 file, 2 kB; with data (3 GB)". */
-  public String describeSent(boolean isAllNew) {
-    Source own = project();
-    int files = isAllNew ? own.listing().files().size() : own.selection().changedFiles();
-    long bytes = isAllNew ? own.listing().size() : own.selection().changedBytes();
+  /** Sums up the files that are new to a run, as in "sent 1 file, 2 kB; with data (3 GB)". */
+  public String describeSent(List<FolderScan.Found> sent) {
+    int files = sent.size();
+    long bytes = sent.stream().mapToLong(FolderScan.Found::size).sum();
     List<String> names = new ArrayList<>();
     for (Source source : with()) {
       names.add(shown(source.place()) + " (" + Words.size(source.listing().size()) + ")");

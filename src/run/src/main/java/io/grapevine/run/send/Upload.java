@@ -10,19 +10,26 @@ import io.grapevine.job.data.BlobId;
 import io.grapevine.job.data.Digest;
 import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.FileChangedException;
-import io.grapevine.run.folder.FileRules;
-import io.grapevine.run.folder.Folder;
+import io.grapevine.run.folder.FolderIndex;
+import io.grapevine.run.folder.FolderScan;
+import io.grapevine.run.folder.Folders;
 import io.grapevine.run.folder.Listing;
 import io.grapevine.run.folder.Snapshot;
-import io.grapevine.run.folder.SweepMerge;
+import io.grapevine.run.merge.SweepMerge;
+import io.grapevine.run.request.RunOption;
+import io.grapevine.run.rules.FileRules;
 import io.grapevine.run.store.Run;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the scanned files of one run into the block store. For one thread. */
@@ -45,6 +52,7 @@ public final class Upload {
   private final Map<String, Object> common = new HashMap<>();
   private final Map<Integer, BlobId> own = new HashMap<>();
   private long withSize;
+  private List<FolderScan.Found> changed = List.of();
 
   /**
    * @param subject begins the progress bar, such as "run 7 sends"
@@ -74,23 +82,52 @@ public final class Upload {
   public Tree addProject(RunGit git, @Nullable Run run, Optional<SweepMerge> earlier)
       throws IOException {
     TransferProgress bar = new ProgressBar(subject, observer::show);
-    Snapshot snapshot = snapshot(files.folder(), git.listing(), bar);
-    git.requireAllIn(snapshot.tree());
-    Tree all =
-        withStartDirectory(
-            earlier.isEmpty() ? snapshot.tree() : earlier.get().withoutResults(snapshot.tree()));
+    FolderIndex index = files.index();
+    Snapshot snapshot = snapshot(git.listing(), index, bar);
+    changed = snapshot.changed().stream().filter(it -> !FileRules.isGit(it.path())).toList();
+    Tree found = snapshot.tree(git.listing().others());
+    git.requireAllIn(found);
+    Tree all = withStartDirectory(earlier.isEmpty() ? found : earlier.get().withoutResults(found));
     common.put("files", snapshot.store(all, store, this::write, bar));
-    if (run != null && run.items().isSweep() && !run.isOnAll()) {
-      ItemFiles split =
-          new ItemFiles(run.project(), run.items(), run.arguments().operands(), all, git.listing());
-      common.put("files", snapshot.store(split.shared(), store, this::write, bar));
-      for (int item : run.launch().items()) {
-        if (!split.of(item).isEmpty()) {
-          own.put(item, snapshot.store(Tree.of(split.of(item)), store, this::write, bar));
+    Tree caches = Folders.asTree(git.sources().project().selection().caches(), index.secret());
+    common.put("localCaches", snapshot.store(caches, store, this::write, bar));
+    if (run != null && run.arguments().has(RunOption.SPLIT)) {
+      Set<String> named = new HashSet<>();
+      for (int item = 0; item < run.items().count(); item++) {
+        Set<String> paths = filesNamedBy(run.items().item(item).values(), all);
+        named.addAll(paths);
+        if (!paths.isEmpty()) {
+          own.put(item, snapshot.store(only(paths, all), store, this::write, bar));
         }
       }
+      Tree shared = all.filter(path -> !named.contains(path));
+      common.put("files", snapshot.store(shared, store, this::write, bar));
     }
     return all;
+  }
+
+  private Set<String> filesNamedBy(Collection<String> values, Tree all) throws IOException {
+    Set<String> paths = new HashSet<>();
+    for (String value : values) {
+      files
+          .project()
+          .pathNamedBy(value)
+          .flatMap(all::find)
+          .filter(entry -> entry.content() != null)
+          .ifPresent(file -> paths.add(file.path()));
+    }
+    return paths;
+  }
+
+  /** Some entries of a tree, and the folders above them. It costs less than a filter. */
+  private static Tree only(Set<String> paths, Tree all) {
+    List<Tree.Entry> entries = new ArrayList<>();
+    for (String path : paths) {
+      for (String at = path; !at.isEmpty(); at = FileNames.parent(at)) {
+        all.find(at).ifPresent(entries::add);
+      }
+    }
+    return Tree.of(entries);
   }
 
   /** The command needs the directory in which it starts, even if the rules leave that out. */
@@ -112,8 +149,8 @@ public final class Upload {
     List<BlobId> ids = new ArrayList<>();
     for (RunSources.Source source : sources.with()) {
       TransferProgress bar = new ProgressBar(subject, observer::show);
-      Snapshot snapshot = snapshot(files.folderOf(source), source.listing(), bar);
-      Tree tree = source.base().isEmpty() ? snapshot.tree() : snapshot.tree().under(source.base());
+      Snapshot snapshot = snapshot(source.listing(), files.indexOf(source), bar);
+      Tree tree = snapshot.tree(source.listing().others()).under(source.base());
       if (tree.isEmpty() && Files.isDirectory(source.real())) {
         tree = onlyFolder(source.place());
       }
@@ -125,9 +162,19 @@ public final class Upload {
     }
   }
 
-  private Snapshot snapshot(Folder folder, Listing listing, TransferProgress bar)
+  private Snapshot snapshot(Listing listing, FolderIndex index, TransferProgress bar)
       throws IOException {
-    Snapshot snapshot = folder.snapshot(listing, this::write, bar);
+    Snapshot snapshot = new Snapshot(listing.files(), index, this::write, bar);
+    index.save();
+    Map.Entry<String, IOException> unreadable = snapshot.unreadable().firstEntry();
+    if (unreadable != null) {
+      throw unreadable.getValue() instanceof AccessDeniedException denied
+          ? new IOException(
+              "You may not read %s. Name it in %s."
+                  .formatted(FileNames.printable(unreadable.getKey()), FileRules.IGNORE_FILE),
+              denied)
+          : unreadable.getValue();
+    }
     if (!snapshot.unsteady().isEmpty()) {
       List<String> names = snapshot.unsteady().stream().map(FileNames::printable).toList();
       String cause =
@@ -157,5 +204,10 @@ public final class Upload {
   /** The bytes of the files of {@code --with}. */
   public long withSize() {
     return withSize;
+  }
+
+  /** The files of the project whose content is new since the last upload or merge. */
+  public List<FolderScan.Found> changed() {
+    return changed;
   }
 }

@@ -156,7 +156,8 @@ public final class CommandServer implements Closeable {
   private void serve(Session session) {
     try {
       session.exit(handler.serve(session));
-    } catch (IOException | RuntimeException failed) {
+    } catch (IOException | RuntimeException | Error failed) {
+      // Also after an OutOfMemoryError the client needs an answer, or it would wait for ever.
       if (server.isOpen()) {
         LOG.error("A command has failed", failed);
         session.fail("Your peer has failed at this command. See: grapevine logs --peer");

@@ -1,6 +1,7 @@
 package io.grapevine.run.store;
 
 import io.grapevine.run.console.StandardStream;
+import io.grapevine.run.result.Remarks;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -38,10 +39,8 @@ public record ItemRow(
    *
    * @param number of the item in its batch, from 1
    * @param worker the peer id of the machine
-   * @param outputs the id of the tree with its files and large logs; empty if it has none
    * @param logs its streams that were not empty
    * @param unmatched the patterns of {@code --out} that matched nothing, as the user wrote them
-   * @param caches the largest caches of the item's workspace
    */
   public record Result(
       int number,
@@ -49,10 +48,9 @@ public record ItemRow(
       double seconds,
       String machine,
       String worker,
-      String outputs,
       List<StandardStream> logs,
       List<String> unmatched,
-      List<String> caches,
+      Remarks remarks,
       boolean changedGit) {}
 
   public boolean hasSucceeded() {

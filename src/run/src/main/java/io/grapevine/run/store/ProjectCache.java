@@ -7,8 +7,8 @@ import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.launcher.Installer;
 import io.grapevine.job.data.Digest;
 import io.grapevine.limits.BoundedMap;
-import io.grapevine.run.folder.Folder;
 import io.grapevine.run.folder.FolderIndex;
+import io.grapevine.run.request.StandingOptions;
 import java.io.IOException;
 import java.lang.ref.SoftReference;
 import java.nio.file.Files;
@@ -51,30 +51,42 @@ public final class ProjectCache {
   }
 
   /**
-   * A project's root or a path of {@code --with}, with the index that spares it from hashing again.
+   * The index of a project's root, or of a path of {@code --with}.
    *
    * @param kind keeps the indexes apart if one path is sent in both ways
    */
-  public synchronized Folder folder(String kind, Path root) throws IOException {
+  public synchronized FolderIndex index(String kind, Path root) throws IOException {
     Path file = file(kind, root);
     FolderIndex index =
         Optional.ofNullable(indexes.remove(file))
             .map(SoftReference::get)
             .orElseGet(() -> new FolderIndex(file));
     indexes.put(file, new SoftReference<>(index));
-    return Folder.withIndex(root, index);
+    return index;
   }
 
-  /** The real paths that have the keys of a peer, the records of runs, or the program. */
+  /**
+   * The real paths that have the keys of a peer, the records or options of runs, or the program.
+   */
   public List<Path> ownFolders(User user) throws IOException {
     Terminal terminal = user.terminal();
     List<Path> folders = new ArrayList<>(List.of(data, terminal.state(), terminal.cache()));
+    folders.add(StandingOptions.folder(terminal));
     folders.addAll(Installer.programPaths(terminal));
     new PeerFolders(terminal).known().forEach(known -> folders.add(known.resolve("data")));
     List<Path> real = new ArrayList<>();
     for (Path folder : folders) {
-      real.add(Files.exists(folder) ? folder.toRealPath() : folder);
+      real.add(realPath(folder));
     }
     return real;
+  }
+
+  /** Also of a folder that does not exist yet, since a result could create it. */
+  private static Path realPath(Path folder) throws IOException {
+    Path parent = folder.getParent();
+    if (Files.exists(folder)) {
+      return folder.toRealPath();
+    }
+    return parent == null ? folder : realPath(parent).resolve(folder.getFileName());
   }
 }

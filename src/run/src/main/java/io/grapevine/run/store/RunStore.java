@@ -7,7 +7,7 @@ import io.grapevine.files.Blocks;
 import io.grapevine.files.FileNames;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.run.folder.Folder;
+import io.grapevine.run.folder.Folders;
 import io.grapevine.run.request.RunOption;
 import io.grapevine.run.request.RunRequest;
 import io.grapevine.storage.sql.Database;
@@ -89,7 +89,7 @@ public final class RunStore {
       number++;
     }
     // A store that was replaced may have left a folder with this number.
-    new Folder(folder(number), null).delete();
+    Folders.delete(folder(number));
     Files.createDirectories(folder(number));
     Run run = new Run(this, number, definition, request, new Run.State(launch, null));
     latest = number;
@@ -285,7 +285,7 @@ public final class RunStore {
                   batch.add("DELETE FROM run_items WHERE peer = ? AND run = ?", peer, number);
                   batch.add("DELETE FROM runs WHERE peer = ? AND number = ?", peer, number);
                 }));
-    new Folder(folder(number), null).delete();
+    Folders.delete(folder(number));
   }
 
   /** Deletes what runs have kept for {@code undo} a week after their last merge, and old runs. */
@@ -298,7 +298,7 @@ public final class RunStore {
       Path log = folder(number).resolve("undo");
       if (Files.exists(log)
           && Files.getLastModifiedTime(log).toInstant().plus(UNDO_TIME).isBefore(now)) {
-        new Folder(log, null).delete();
+        Folders.delete(log);
       }
       if (number <= newest - KEPT && Files.notExists(log)) {
         forget(number);

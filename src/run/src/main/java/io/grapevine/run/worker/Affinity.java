@@ -1,5 +1,8 @@
 package io.grapevine.run.worker;
 
+import io.grapevine.run.supervisor.Supervisor;
+import io.grapevine.run.system.ContainerEngine;
+import io.grapevine.run.system.InstalledPrograms;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;

@@ -3,6 +3,7 @@ package io.grapevine.run.worker;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.run.workspace.WorkFolders;
 import java.util.List;
 import java.util.Optional;
 import tools.jackson.databind.JsonNode;

@@ -2,6 +2,17 @@ package io.grapevine.run.worker;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.grapevine.run.folder.Folders;
+import io.grapevine.run.sandbox.Lending;
+import io.grapevine.run.sandbox.Sandbox;
+import io.grapevine.run.sandbox.SandboxLevel;
+import io.grapevine.run.supervisor.ItemShell;
+import io.grapevine.run.supervisor.LinuxSupervisor;
+import io.grapevine.run.supervisor.Supervisor;
+import io.grapevine.run.system.InstalledPrograms;
+import io.grapevine.run.system.ReadablePaths;
+import io.grapevine.run.workspace.RunDisk;
+import io.grapevine.run.workspace.WorkFolders;
 import io.grapevine.work.JobContext;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -10,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -29,8 +41,6 @@ import tools.jackson.databind.json.JsonMapper;
  * attempt that is under way.
  */
 final class CommandSlot {
-  /** The exit status after SIGKILL. */
-  static final int KILLED = 137;
 
   private static final String STATE = "state.json";
 
@@ -99,7 +109,11 @@ final class CommandSlot {
   static CommandSlot create(Path folder, RunResources machine, JobContext job, RunPayload payload)
       throws InterruptedException {
     List<Integer> gpus = machine.gpus().take(payload.gpus());
-    List<String> folders = machine.folders().take(WorkFolders.nameOf(job), payload.project());
+    String client = WorkFolders.nameOf(job);
+    List<String> folders =
+        machine
+            .folders()
+            .take(payload.fresh() ? WorkFolders.freshClient(client) : client, payload.project());
     String engine = payload.image().flatMap(_ -> machine.lending().containers()).orElse("");
     long mark = Supervisor.newMark();
     String marker = UUID.randomUUID().toString();
@@ -126,7 +140,7 @@ final class CommandSlot {
       machine.gpus().adopt(state.gpus());
       return Optional.of(new CommandSlot(folder, machine, state));
     } catch (IOException | JacksonException incomplete) {
-      WorkFolders.delete(folder);
+      Folders.deleteOrWarn(folder);
       return Optional.empty();
     }
   }
@@ -167,7 +181,7 @@ final class CommandSlot {
     // In the other order, a command that ends between the two looks would seem to be lost.
     boolean isRunning = supervisor.isAlive();
     return state.boot().equals(machine.lending().runner().boot())
-        && supervisor.status().orElse(isRunning ? 0 : KILLED) <= 128;
+        && supervisor.status().orElse(isRunning ? 0 : Supervisor.KILLED) <= 128;
   }
 
   /** Gives a slot that is new or {@linkplain #recycle recycled} to an attempt. */
@@ -284,7 +298,16 @@ final class CommandSlot {
             new ReadablePaths(InstalledPrograms.readable(lending.terms().read()), machine.hidden()),
             state.gpus().isEmpty() ? List.of() : Gpus.devices());
     try {
-      return level.sandbox().prepare(layout);
+      Sandbox.Entrance entrance = level.sandbox().prepare(layout);
+      if (payload.fresh() && level == SandboxLevel.NONE) {
+        return new Sandbox.Entrance(
+            entrance.wrapper(),
+            entrance.project(),
+            entrance.temporary(),
+            Map.of("HOME", space.home().toString()),
+            entrance.confinement());
+      }
+      return entrance;
     } catch (IOException refused) {
       lending.retrySandbox();
       throw refused;
@@ -413,12 +436,13 @@ final class CommandSlot {
       endProcesses(machine.times().grace());
       supervisor.dispose();
       machine.lending().unlockDirectory();
-      WorkFolders.delete(machine.folders().temporary(state.folders().getFirst()));
+      Folders.deleteOrWarn(machine.folders().temporary(state.folders().getFirst()));
       supervisor.deleteFolder();
     } finally {
       machine.folders().release(state.folders());
       affinity.close();
       machine.gpus().release(state.gpus());
+      machine.folders().removeFresh();
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.grapevine.run.worker;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.coordination.channel.ChannelException;
 import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.files.Blobs;
@@ -13,14 +15,24 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.os.Platform;
 import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.OutputOrder;
-import io.grapevine.run.folder.SnapshotClient;
-import io.grapevine.run.folder.WorkingCopy;
 import io.grapevine.run.ports.Tunnel;
+import io.grapevine.run.result.InterimResult;
+import io.grapevine.run.result.RunResult;
+import io.grapevine.run.supervisor.RunPorts;
+import io.grapevine.run.supervisor.Runner;
+import io.grapevine.run.supervisor.Supervisor;
+import io.grapevine.run.system.Signal;
+import io.grapevine.run.workspace.DiskShortageException;
+import io.grapevine.run.workspace.RunDisk;
+import io.grapevine.run.workspace.WorkFolders;
+import io.grapevine.run.workspace.WorkingCopy;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,11 +47,11 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * One attempt at this machine: its command from the start to the result, in a {@link CommandSlot}.
@@ -59,6 +71,12 @@ final class Execution {
 
   /** The worker expects no command to fill a disk faster than this. */
   private static final double BYTES_PER_NANO_MAX = 4;
+
+  private static final Pattern UNKNOWN_REVISION =
+      Pattern.compile(
+          "(?i)unknown revision|bad revision|invalid reference|not a valid (object|commit)"
+              + " name|needed a single revision|invalid (symmetric difference|revision range|object"
+              + " name)|did not match any file\\(s\\) known to git|not something we can merge");
 
   private final CommandSlot slot;
   private final RunResources machine;
@@ -143,11 +161,11 @@ final class Execution {
       }
       List<Integer> taken = ports.taken();
       slot.start(job, payload, space, console);
-      warnAtStart(taken, space.checkpointOrigin());
+      warnAtStart(payload, taken, space.checkpointOrigin());
     } else {
       console.resume(supervisor);
     }
-    job.serve(SnapshotClient.CHANNEL, it -> serveFiles(it, job.attempt().number(), space));
+    job.serve(InterimResult.CHANNEL, it -> serveFiles(it, job, peer, space));
     Runnable checkpoint = () -> checkpoint(payload, space, peer, job.requester(), awarded);
     while (true) {
       End end = awaitEnd(job, payload, console, checkpoint);
@@ -163,7 +181,12 @@ final class Execution {
     }
   }
 
-  private void warnAtStart(List<Integer> takenPorts, Platform checkpointOrigin) throws IOException {
+  private void warnAtStart(RunPayload payload, List<Integer> takenPorts, Platform checkpointOrigin)
+      throws IOException {
+    if (payload.fresh() && payload.image().isEmpty() && machine.lending().terms().noSandbox()) {
+      supervisor.note(
+          "this machine has no sandbox, so --fresh does not protect its owner's files.");
+    }
     for (int port : takenPorts) {
       supervisor.note("another program on this machine listens on port " + port + " already.");
     }
@@ -216,12 +239,13 @@ final class Execution {
     return slot.state().engine();
   }
 
-  private void serveFiles(JobChannel channel, int attempt, Workspace space) throws IOException {
+  private void serveFiles(JobChannel channel, JobContext job, RunPeer peer, Workspace space)
+      throws IOException {
     if (supervisor.status().isPresent()) {
       throw new ChannelException("The command has ended. Its files come with its result.");
     }
     Instant started = Instant.now().minusNanos(sinceStart());
-    space.serveFiles(channel, attempt, started);
+    space.serveFiles(channel, job, peer.files(), started);
   }
 
   private boolean mayRetry(JobContext job, RunPayload payload, RunConsole console)
@@ -276,11 +300,11 @@ final class Execution {
         } else if (!supervisor.hasEnteredSandbox()) {
           throw slot.sandboxFailure();
         }
-        return status.orElse(CommandSlot.KILLED);
+        return status.orElse(Supervisor.KILLED);
       }
       if (stop.advance(job, this::signal)) {
         slot.endProcesses(Duration.ZERO);
-        return CommandSlot.KILLED;
+        return Supervisor.KILLED;
       }
       if (payload.yields()) {
         Path temporary = machine.folders().temporary(slot.state().folders().getFirst());
@@ -296,7 +320,7 @@ final class Execution {
         requireWelcome(job, checkpoint);
         if (usesTooMuchMemory(payload)) {
           slot.markOutOfMemory();
-          return CommandSlot.KILLED;
+          return Supervisor.KILLED;
         }
       }
       if (saving != null && saving.isAlive()) {
@@ -430,6 +454,8 @@ final class Execution {
     String program = payload.command().getFirst().replaceFirst("^\\./", "");
     if (slot.isOutOfMemory()) {
       supervisor.note("the command was ended for lack of memory. Ask for more with --memory.");
+    } else if (status != 0 && space.lacksGitHistory() && hasMissedRevision()) {
+      supervisor.note("git has only the current branch here. For the others, add --git-history.");
     } else if (machine.lending().runner() == Runner.WINDOWS) {
       // Neither line ends nor modes matter there, and its supervisor has named the reason.
       return;
@@ -440,51 +466,62 @@ final class Execution {
     }
   }
 
+  /** Whether the end of the output has git's words for a commit that it does not know. */
+  private boolean hasMissedRevision() throws IOException {
+    ByteArrayOutputStream ends = new ByteArrayOutputStream();
+    for (Path output : List.of(supervisor.stdout(), supervisor.stderr())) {
+      try (InputStream in = Files.newInputStream(output)) {
+        in.skipNBytes(Math.max(0, Files.size(output) - 8192));
+        ends.writeBytes(in.readNBytes(8192));
+      }
+    }
+    return UNKNOWN_REVISION.matcher(ends.toString(UTF_8)).find();
+  }
+
   private WorkResult result(
       int status, long nanos, Workspace space, RunPeer peer, RunConsole console, boolean isItem)
       throws IOException {
     BlockStore store = space.store();
-    WorkingCopy.Changes changes = space.changes(isItem);
+    WorkingCopy.Changes changes = space.changes(isItem, nanos);
     for (Map.Entry<String, String> left :
         changes.leftOut().entrySet().stream().limit(20).toList()) {
       supervisor.note(FileNames.printable(left.getKey()) + " is left out: " + left.getValue());
     }
-    ObjectNode result = JsonMapper.shared().createObjectNode().put("exitCode", status);
-    result.put("seconds", TimeUnit.NANOSECONDS.toMillis(nanos) / 1e3);
+    byte[] order = console.output().order();
+    Optional<InlineOutput> small =
+        InlineOutput.read(supervisor.stdout(), supervisor.stderr(), order);
+    Tree outputs =
+        (small.isPresent() ? Tree.EMPTY : storeOutput(order, store)).plus(changes.asOutputs());
     Instant now = Instant.now();
-    result.put("startedAt", now.minusNanos(sinceStart()).toString());
-    result.put("endedAt", now.toString());
-    result.put("machine", peer.name()).put("peerId", peer.id().toString());
-    result
-        .put("bytesFetched", slot.attempt().bytesFetched())
-        .put("outOfMemory", slot.isOutOfMemory());
-    result.put("cold", space.isCold()).put("gitChanged", changes.isGitChanged());
-    if (isItem) {
-      result.put("lastLine", LastLine.of(status, supervisor.stdout(), supervisor.stderr()));
-    }
-    result.set("caches", JsonMapper.shared().valueToTree(space.measure(changes.caches(), nanos)));
-    changes.unmatched().forEach(result.putArray("unmatched")::add);
-    Tree outputs = addOutput(result, console.output().order(), store).plus(changes.asOutputs());
-    if (!outputs.isEmpty()) {
-      result.put("outputs", outputs.write(store).toString());
-    }
+    RunResult result =
+        new RunResult(
+            status,
+            TimeUnit.NANOSECONDS.toMillis(nanos) / 1e3,
+            now.minusNanos(sinceStart()),
+            now,
+            peer.name(),
+            peer.id().toString(),
+            slot.attempt().bytesFetched(),
+            slot.isOutOfMemory(),
+            stop.isForced() && stop.isTimedOut(),
+            space.isCold(),
+            changes.isGitChanged(),
+            isItem ? LastLine.of(status, supervisor.stdout(), supervisor.stderr()) : null,
+            space.measure(changes.caches(), nanos),
+            changes.unmatched(),
+            changes.remarks(),
+            small.filter(output -> !output.isEmpty()).orElse(null),
+            outputs.isEmpty() ? null : outputs.write(store).toString());
+    WorkResult json = WorkResult.json(JsonMapper.shared().valueToTree(result));
     if (stop.isForced()) {
-      return WorkResult.json(result.put("timedOut", stop.isTimedOut()))
-          .asFailure("The command was stopped.");
+      return json.asFailure("The command was stopped.");
     }
     String end = slot.isOutOfMemory() ? "ran out of memory" : "ended with exit code " + status;
-    WorkResult json = WorkResult.json(result);
     return status == 0 ? json : json.asFailure("The command " + end + ".");
   }
 
-  /** Puts small output into the result. Larger output is stored, and returned as a tree. */
-  private Tree addOutput(ObjectNode result, byte[] order, BlockStore store) throws IOException {
-    Optional<InlineOutput> small =
-        InlineOutput.read(supervisor.stdout(), supervisor.stderr(), order);
-    if (small.isPresent()) {
-      small.get().addTo(result);
-      return Tree.EMPTY;
-    }
+  /** Stores output that is too large for the result itself. */
+  private Tree storeOutput(byte[] order, BlockStore store) throws IOException {
     List<Tree.Entry> entries = new ArrayList<>();
     for (Path output : List.of(supervisor.stdout(), supervisor.stderr())) {
       if (Files.size(output) > 0) {

@@ -1,5 +1,7 @@
 package io.grapevine.run.worker;
 
+import io.grapevine.run.folder.Folders;
+import io.grapevine.run.system.InstalledPrograms;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -25,7 +27,7 @@ public final class Gpus {
   /**
    * @param report gives a line for each GPU: its number, a comma, and its load in percent
    */
-  Gpus(Supplier<String> report) {
+  public Gpus(Supplier<String> report) {
     this.report = report;
   }
 
@@ -37,14 +39,14 @@ public final class Gpus {
 
   /** The devices that a run with a GPU needs. CUDA opens those of all GPUs; WSL has {@code dxg}. */
   static List<Path> devices() {
-    return WorkFolders.list(Path.of("/dev")).stream()
+    return Folders.list(Path.of("/dev")).stream()
         .filter(device -> device.getName().matches("nvidia.*|dxg"))
         .map(File::toPath)
         .toList();
   }
 
   /** Finds the GPUs and their load. May take seconds. */
-  void measure() {
+  public void measure() {
     Map<Integer, Integer> found = new TreeMap<>();
     for (MatchResult line : LINE.matcher(report.get()).results().toList()) {
       String percent = Objects.requireNonNullElse(line.group(2), "0");

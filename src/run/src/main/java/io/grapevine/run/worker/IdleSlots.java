@@ -4,6 +4,8 @@ import io.grapevine.job.Client;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.sandbox.Lending;
+import io.grapevine.run.sandbox.SandboxLevel;
 import io.grapevine.work.JobContext;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,6 +37,7 @@ final class IdleSlots implements AutoCloseable {
       Optional<String> path,
       Optional<BlobId> files,
       List<BlobId> with,
+      Optional<BlobId> caches,
       Requirements requirements,
       OptionalInt cpus,
       OptionalInt items,
@@ -53,6 +56,7 @@ final class IdleSlots implements AutoCloseable {
               payload.path(),
               payload.files(),
               payload.with(),
+              payload.caches(),
               payload.requirements(),
               payload.cpus(),
               payload.items(),

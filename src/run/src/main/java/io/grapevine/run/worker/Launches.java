@@ -1,5 +1,14 @@
 package io.grapevine.run.worker;
 
+import io.grapevine.run.sandbox.Sandbox;
+import io.grapevine.run.supervisor.CommandScript;
+import io.grapevine.run.supervisor.ItemShell;
+import io.grapevine.run.supervisor.LinuxPorts;
+import io.grapevine.run.supervisor.Supervisor;
+import io.grapevine.run.system.Confinement;
+import io.grapevine.run.system.ContainerEngine;
+import io.grapevine.run.system.InstalledPrograms;
+import io.grapevine.run.system.Linux;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,12 +23,6 @@ import java.util.stream.Stream;
 
 /** Says how a command starts: what it sees, and with which variables. */
 final class Launches {
-  /** Every JVM reads its options from this variable. */
-  static final String JAVA_OPTIONS = "JAVA_TOOL_OPTIONS";
-
-  /** The engine would take Ctrl+P, which shells and editors need, as the first key to detach. */
-  static final List<String> CONTAINER_TERMINAL =
-      List.of("--tty", "--detach-keys=ctrl-@,ctrl-^,ctrl-_");
 
   /** A second, short path of the temporary directory in a container, for the {@link RunSocket}. */
   private static final Path CONTAINER_SOCKETS = Path.of("/run/grapevine");
@@ -60,6 +63,9 @@ final class Launches {
       RunPayload payload, OptionalInt threads, List<Integer> gpus, Sandbox.Entrance entrance) {
     Map<String, String> variables = variables(payload, threads, entrance.variables());
     variables.putAll(fileVariables(payload, entrance.temporary()));
+    Optional.ofNullable(entrance.variables().get("HOME"))
+        .flatMap(InstalledPrograms::pathWith)
+        .ifPresent(path -> variables.putIfAbsent("PATH", path));
     variables.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
     variables.put("CUDA_VISIBLE_DEVICES", joined(gpus));
     return new CommandScript(payload.command(), variables, payload.umask());
@@ -83,7 +89,7 @@ final class Launches {
                 variables.merge(
                     name,
                     value,
-                    (own, sent) -> name.equals(JAVA_OPTIONS) ? own + " " + sent : sent));
+                    (own, sent) -> name.equals(Sandbox.JAVA_OPTIONS) ? own + " " + sent : sent));
     return variables;
   }
 
@@ -133,7 +139,7 @@ final class Launches {
             "--env-file=" + variableFile,
             "--workdir=" + space.work().resolve(payload.directory())));
     command.add("--shm-size=2g");
-    payload.terminal().ifPresent(_ -> command.addAll(CONTAINER_TERMINAL));
+    payload.terminal().ifPresent(_ -> command.addAll(ContainerEngine.CONTAINER_TERMINAL));
     command.addAll(affinity.containerOptions(engine));
     command.addAll(LinuxPorts.publishing(payload.ports()));
     Stream.of(space.work(), space.temporary(), space.home())
@@ -153,7 +159,7 @@ final class Launches {
     command.add(payload.image().orElseThrow());
     command.addAll(payload.command());
     return new Supervisor.Launch(
-        Sandbox.Entrance.NEW_SESSION,
+        Supervisor.Launch.NEW_SESSION,
         new CommandScript(command, Map.of(), Optional.empty()),
         "/",
         System.getenv(),

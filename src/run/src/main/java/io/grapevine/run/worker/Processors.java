@@ -1,5 +1,6 @@
 package io.grapevine.run.worker;
 
+import io.grapevine.run.system.Linux;
 import java.math.BigInteger;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -4,22 +4,26 @@ import io.grapevine.files.Blocks;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.Tree;
 import io.grapevine.job.data.BlobId;
+import io.grapevine.run.folder.Folders;
 import io.grapevine.work.JobContext;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The trees {@code files} and {@code with} of a payload. All items of a sweep have the same ones,
- * so a {@link CommandSlot} fetches, pins and parses them once. For one thread at a time.
+ * The trees {@code files}, {@code with} and {@code localCaches} of a payload. All items of a sweep
+ * have the same ones, so a {@link CommandSlot} fetches, pins and parses them once. For one thread
+ * at a time.
  */
 final class ProjectTrees implements AutoCloseable {
   private final FileExchange exchange;
   private final Optional<BlobId> filesId;
   private final List<BlobId> withIds;
+  private final Optional<BlobId> cachesId;
   private boolean isFetched;
   private @Nullable Tree files;
   private @Nullable Tree with;
@@ -28,6 +32,7 @@ final class ProjectTrees implements AutoCloseable {
     this.exchange = exchange;
     this.filesId = payload.files();
     this.withIds = payload.with();
+    this.cachesId = payload.caches();
   }
 
   /**
@@ -42,6 +47,7 @@ final class ProjectTrees implements AutoCloseable {
     if (!isFetched) {
       List<BlobId> trees = new ArrayList<>(withIds);
       filesId.ifPresent(trees::add);
+      cachesId.ifPresent(trees::add);
       for (BlobId tree : trees) {
         bytes += fetch(job, tree, this);
       }
@@ -97,6 +103,11 @@ final class ProjectTrees implements AutoCloseable {
       with = all;
     }
     return with;
+  }
+
+  /** The paths of the caches that the user's own project has; null if the payload does not say. */
+  @Nullable Set<String> caches(Blocks blocks) throws IOException {
+    return cachesId.isPresent() ? Folders.pathsOf(Tree.read(blocks, cachesId.get())) : null;
   }
 
   /** Removes the pins. */

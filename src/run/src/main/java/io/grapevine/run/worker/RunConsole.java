@@ -4,6 +4,7 @@ import io.grapevine.coordination.channel.ChannelException;
 import io.grapevine.run.console.OutputCursor;
 import io.grapevine.run.console.OutputLog;
 import io.grapevine.run.console.RunInput;
+import io.grapevine.run.supervisor.Supervisor;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import java.io.IOException;

@@ -15,6 +15,12 @@ import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.folder.Folders;
+import io.grapevine.run.sandbox.Lending;
+import io.grapevine.run.supervisor.Runner;
+import io.grapevine.run.system.InstalledPrograms;
+import io.grapevine.run.workspace.RunDisk;
+import io.grapevine.run.workspace.WorkFolders;
 import io.grapevine.work.BatchPlanner;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.LongRunningHandler;
@@ -122,7 +128,7 @@ public final class RunHandler
     this.attempts = attempts;
     this.machine = machine;
     this.onlyWhenIdle = onlyWhenIdle;
-    for (File left : WorkFolders.list(attempts)) {
+    for (File left : Folders.list(attempts)) {
       CommandSlot.adopt(left.toPath(), machine).ifPresent(this::keepForItsJob);
     }
   }
@@ -244,7 +250,7 @@ public final class RunHandler
 
   @Override
   public Set<String> files() {
-    return Set.of("files", "with", "own", "outputs");
+    return Set.of("files", "with", "own", "localCaches", "outputs");
   }
 
   @Override
@@ -287,7 +293,9 @@ public final class RunHandler
     if (valueOf(Cleanup.ATTRIBUTE, wanted).isPresent()) {
       return new Readiness(null, Attributes.of(Map.of(Cleanup.ATTRIBUTE, "true")));
     }
-    return lack(wanted).or(this::obstacle).orElseGet(() -> new Readiness(null, attributes(wanted)));
+    return lack(wanted, requester)
+        .or(this::obstacle)
+        .orElseGet(() -> new Readiness(null, attributes(wanted)));
   }
 
   private Optional<Readiness> obstacle() {
@@ -316,7 +324,7 @@ public final class RunHandler
   }
 
   /** What this machine lacks for such commands. */
-  private Optional<Readiness> lack(Requirements wanted) {
+  private Optional<Readiness> lack(Requirements wanted, PeerId requester) {
     Lending lending = machine.lending();
     boolean wantsContainer = valueOf(RunPayload.CONTAINERS, wanted).isPresent();
     if (wantsContainer && lending.runner() != Runner.LINUX) {
@@ -335,13 +343,17 @@ public final class RunHandler
       return Optional.of(Lack.NO_GPU.readiness());
     }
     return valueOf(RunPayload.PROGRAM, wanted)
-        .filter(
-            name ->
-                !RunPayload.isProgramName(name)
-                    || !(lending.terms().noSandbox()
-                        ? InstalledPrograms.find(name).isPresent()
-                        : InstalledPrograms.isInSandbox(name, lending.terms().read())))
+        .filter(name -> !RunPayload.isProgramName(name) || !hasProgram(name, requester))
         .map(Lack.NO_PROGRAM::readiness);
+  }
+
+  private boolean hasProgram(String name, PeerId requester) {
+    Lending.Terms terms = machine.lending().terms();
+    return terms.noSandbox()
+        ? InstalledPrograms.find(name).isPresent()
+        : InstalledPrograms.isInSandbox(name, terms.read())
+            || machine.folders().homesOf(requester).stream()
+                .anyMatch(home -> InstalledPrograms.isInHome(name, home));
   }
 
   @Override
@@ -473,7 +485,7 @@ public final class RunHandler
             ? Optional.of("does not lend to the machine that has accepted the job")
             : payload.gpus() > machine.gpus().count()
                 ? Optional.of("has too few GPUs")
-                : lack(payload.requirements()).map(Readiness::obstacle);
+                : lack(payload.requirements(), job.requester()).map(Readiness::obstacle);
     if (payload.socket() && machine.lending().runner() == Runner.WINDOWS) {
       lack = lack.or(() -> Optional.of("runs Windows, where a command gets no Unix socket"));
     }

@@ -5,6 +5,8 @@ import io.grapevine.job.data.BlobId;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.run.supervisor.CommandScript;
+import io.grapevine.run.supervisor.Supervisor;
 import io.grapevine.run.terminal.WindowSize;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +23,7 @@ import tools.jackson.databind.JsonNode;
  * A command and what it needs. The schema in {@code payload.json} describes the members.
  *
  * @param directory where the command starts, in the form of a tree's paths; empty for the root
+ * @param caches the tree with the paths of the caches that the user's own project has
  * @param cpus empty if it books one processor and may use the idle ones
  * @param items the number of items of its sweep
  * @param memoryMb 0 for the share of its processors
@@ -34,6 +37,7 @@ record RunPayload(
     Optional<BlobId> files,
     List<BlobId> with,
     Optional<BlobId> own,
+    Optional<BlobId> caches,
     Map<String, String> env,
     Optional<String> umask,
     List<String> out,
@@ -51,7 +55,7 @@ record RunPayload(
     Optional<String> arch,
     Optional<String> interpreter,
     boolean stdin,
-    Optional<Terminal> terminal,
+    Optional<Supervisor.Terminal> terminal,
     boolean mergeErrors,
     Optional<String> image,
     int retries) {
@@ -64,17 +68,10 @@ record RunPayload(
   /** All peers see an offer. Any other first word may be a whole line with its arguments. */
   private static final Pattern PROGRAM_NAME = Pattern.compile("[\\w.+-]{1,99}|/[\\w.+/-]{1,200}");
 
-  /**
-   * The pseudo-terminal of a command.
-   *
-   * @param hasErrors whether stderr goes there too, and not to an output of its own
-   */
-  record Terminal(WindowSize size, boolean hasErrors) {
-    static Terminal of(JsonNode json) {
-      return new Terminal(
-          text(json, "size").flatMap(WindowSize::parse).orElse(WindowSize.DEFAULT),
-          json.path("stderr").asBoolean(true));
-    }
+  private static Supervisor.Terminal terminalOf(JsonNode json) {
+    return new Supervisor.Terminal(
+        text(json, "size").flatMap(WindowSize::parse).orElse(WindowSize.DEFAULT),
+        json.path("stderr").asBoolean(true));
   }
 
   /**
@@ -104,6 +101,7 @@ record RunPayload(
         text(json, "files").map(BlobId::parse),
         texts(json.path("with")).stream().map(BlobId::parse).distinct().toList(),
         text(json, "own").map(BlobId::parse),
+        text(json, "localCaches").map(BlobId::parse),
         env,
         text(json, "umask"),
         texts(json.path("out")),
@@ -121,7 +119,7 @@ record RunPayload(
         text(json, "arch"),
         text(json, "interpreter"),
         json.path("stdin").asBoolean(false),
-        json.optional("terminal").map(Terminal::of),
+        json.optional("terminal").map(RunPayload::terminalOf),
         json.path("mergeErrors").asBoolean(false),
         text(json, "image"),
         json.path("retries").asInt(0));
@@ -148,7 +146,7 @@ record RunPayload(
 
   /** Whether the errors of the command become part of its standard output. */
   boolean mergesErrors() {
-    return terminal.map(Terminal::hasErrors).orElse(mergeErrors);
+    return terminal.map(Supervisor.Terminal::hasErrors).orElse(mergeErrors);
   }
 
   /** What a worker must have. It has the name of the program, but no argument. */

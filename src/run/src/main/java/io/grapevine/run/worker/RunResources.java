@@ -1,5 +1,7 @@
 package io.grapevine.run.worker;
 
+import io.grapevine.run.sandbox.Lending;
+import io.grapevine.run.workspace.WorkFolders;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

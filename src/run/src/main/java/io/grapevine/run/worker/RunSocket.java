@@ -3,6 +3,8 @@ package io.grapevine.run.worker;
 import io.grapevine.coordination.channel.ChannelException;
 import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.run.ports.Tunnel;
+import io.grapevine.run.supervisor.Supervisor;
+import io.grapevine.run.system.Linux;
 import io.grapevine.work.ChannelHandler;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -58,7 +60,7 @@ final class RunSocket implements ChannelHandler {
    * @param name that of the run's {@link Supervisor}
    */
   static RunSocket of(Path temporary, String name) {
-    return new RunSocket(Linux.IS_HERE ? temporary : RestrictedSandbox.link(name), PATIENCE);
+    return new RunSocket(Linux.IS_HERE ? temporary : Supervisor.link(name), PATIENCE);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.grapevine.run.worker;
 
 import io.grapevine.job.StopSignal;
+import io.grapevine.run.system.Signal;
 import io.grapevine.work.JobContext;
 import java.time.Duration;
 import java.util.function.Consumer;

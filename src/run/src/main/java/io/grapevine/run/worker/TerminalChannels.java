@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.grapevine.coordination.channel.ChannelException;
 import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.run.supervisor.CommandTerminal;
+import io.grapevine.run.supervisor.InnerShells;
+import io.grapevine.run.supervisor.Supervisor;
 import io.grapevine.run.terminal.ShellMessage;
 import io.grapevine.run.terminal.WindowSize;
 import io.grapevine.work.JobContext;

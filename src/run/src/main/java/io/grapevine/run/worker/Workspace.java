@@ -7,19 +7,31 @@ import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Blocks;
+import io.grapevine.files.FileExchange;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.IoAction;
 import io.grapevine.files.Tree;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.os.Platform;
-import io.grapevine.run.folder.WorkingCopy;
-import io.grapevine.run.folder.WorkingCopy.Inputs;
+import io.grapevine.run.folder.FolderIndex;
+import io.grapevine.run.folder.Folders;
+import io.grapevine.run.git.SentRefs;
+import io.grapevine.run.result.InterimResult;
+import io.grapevine.run.result.Remark;
+import io.grapevine.run.result.RunResult;
+import io.grapevine.run.rules.FileRules;
+import io.grapevine.run.sandbox.SandboxLevel;
+import io.grapevine.run.supervisor.Runner;
+import io.grapevine.run.workspace.Inotify;
+import io.grapevine.run.workspace.WorkFolders;
+import io.grapevine.run.workspace.WorkingCopy;
+import io.grapevine.run.workspace.WorkingCopy.Inputs;
+import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
+import java.io.EOFException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -27,7 +39,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,7 +97,7 @@ final class Workspace {
     Set<String> shared = new HashSet<>();
     addShared(with, "", own, payload.directory(), shared);
     return new Inputs(
-        with.plus(own), shared, blocks, payload.out(), payload.commonOut(), origin(payload));
+        with.plus(own), shared, blocks, payload.out(), payload.commonOut(), trees.caches(blocks));
   }
 
   private static Tree read(Blocks blocks, Optional<BlobId> id) throws IOException {
@@ -101,14 +113,6 @@ final class Workspace {
       } else {
         addShared(with, entry.path(), own, directory, shared);
       }
-    }
-  }
-
-  private static @Nullable Path origin(RunPayload payload) {
-    try {
-      return payload.path().map(Path::of).filter(Path::isAbsolute).orElse(null);
-    } catch (InvalidPathException ofAnotherSystem) {
-      return null;
     }
   }
 
@@ -171,14 +175,10 @@ final class Workspace {
           tree.filter(path -> !isKept(path))
               .plus(CheckpointOrigin.remove(saved).filter(this::isKept));
     }
-    Inputs start =
-        new Inputs(tree, sent.shared(), sent.blocks(), sent.out(), sent.commonOut(), sent.origin());
-    if (payload.fresh()) {
-      folders.removeSiblings(name);
-    }
+    Inputs start = sent.with(tree);
     // The owner may have deleted the folder by hand, so what is known of it must go too.
     boolean mayHaveMount = ready.orElse(SandboxLevel.NONE) == SandboxLevel.NONE;
-    isCold = payload.fresh() || !Files.isDirectory(work()) || (mayHaveMount && hasMount());
+    isCold = !Files.isDirectory(work()) || (mayHaveMount && hasMount());
     if (isCold) {
       folders.empty(name);
     } else if (ready.isEmpty() && tree.count() < Inotify.ENTRIES_MIN) {
@@ -200,7 +200,7 @@ final class Workspace {
       return;
     }
     // A crash can leave the temporary files of the last run.
-    WorkFolders.delete(temporary());
+    Folders.deleteOrWarn(temporary());
     Files.createDirectories(temporary());
     Files.createDirectories(home());
   }
@@ -244,19 +244,78 @@ final class Workspace {
    *
    * @param isItem whether the run is an item of a sweep, after which other items still lack its
    *     files
+   * @param runNanos how long the command has run
    */
-  WorkingCopy.Changes changes(boolean isItem) throws IOException {
-    return folders.copy(name).collect(sent, !isItem, store);
+  WorkingCopy.Changes changes(boolean isItem, long runNanos) throws IOException {
+    WorkingCopy copy = folders.copy(name);
+    WorkingCopy.Changes changes = copy.collect(sent, !isItem, store);
+    Set<String> ofUser = sent.requesterCaches();
+    // A look into the caches can take longer than a short item does.
+    if (ofUser != null && (!isItem || runNanos > TimeUnit.SECONDS.toNanos(1))) {
+      List<String> onBothSides =
+          FileRules.worthNaming(changes.caches()).stream()
+              .filter(path -> ofUser.contains(path) && changes.files().entry(path) == null)
+              .toList();
+      changes.remarks().add(Remark.CACHE_CHANGED, copy.changedAmong(onBothSides));
+    }
+    Set<String> missing = folders.cachesOfSiblings(name);
+    changes.caches().forEach(missing::remove);
+    changes
+        .remarks()
+        .byKind()
+        .getOrDefault(Remark.CACHE_DELETED, Set.of())
+        .forEach(missing::remove);
+    missing.removeIf(path -> sent.tree().entry(path) != null);
+    changes.remarks().add(Remark.CACHE_MISSING, FileRules.worthNaming(missing));
+    return changes;
   }
 
-  /** Tells a client what the running command has changed so far. Any thread may call it. */
-  void serveFiles(JobChannel channel, int attempt, Instant started) throws IOException {
-    channel.output().write(ByteBuffer.allocate(Integer.BYTES).putInt(attempt).array());
-    folders.copy(name).snapshots(sent, started).serve(channel.input(), channel.output());
+  /** Whether git was sent with only the current branch. */
+  boolean lacksGitHistory() {
+    return new SentRefs(sent.tree(), sent.blocks()).lacksHistory();
+  }
+
+  /**
+   * Answers a requester's questions for what the running command has changed so far, until the
+   * channel ends. Any thread may call it.
+   */
+  void serveFiles(JobChannel channel, JobContext job, FileExchange exchange, Instant started)
+      throws IOException {
+    // The pin of the last tree keeps the blocks of all files that this index has.
+    FolderIndex stored = new FolderIndex(null);
+    Object pin = new Object();
+    Tree last = null;
+    try {
+      while (true) {
+        Set<String> paths = InterimResult.Request.read(channel.input()).paths();
+        WorkingCopy.Changes changes = folders.copy(name).peek(sent, paths, stored, store);
+        Tree now = changes.asOutputs();
+        if (last == null || !Tree.diff(last, now).isEmpty()) {
+          Object next = new Object();
+          exchange.shareTree(next, now.write(store));
+          exchange.allow(next, job.requester());
+          exchange.release(pin);
+          pin = next;
+          last = now;
+        }
+        new InterimResult(
+                job.attempt().number(),
+                last.id().toString(),
+                TimeUnit.MILLISECONDS.toNanos(started.toEpochMilli()),
+                WorkingCopy.nowNanos(),
+                changes.isGitChanged(),
+                changes.leftOut().keySet())
+            .send(channel.output());
+      }
+    } catch (EOFException _) {
+      // The requester has all that it wanted.
+    } finally {
+      exchange.release(pin);
+    }
   }
 
   /** The largest of the caches that stay for the next run, with their sizes. */
-  List<CacheSizes.Cache> measure(List<String> caches, long runNanos) throws IOException {
+  List<RunResult.Cache> measure(List<String> caches, long runNanos) throws IOException {
     return payload.project().isEmpty()
         ? List.of()
         : folders.caches(name).update(work(), caches, runNanos);

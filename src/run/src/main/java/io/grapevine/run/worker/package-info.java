@@ -1,9 +1,7 @@
 /**
  * The built-in work type {@code run}: a command of another machine runs here.
  *
- * <p>{@link io.grapevine.run.worker.Lending} says for which peers. On Linux and macOS a small shell
- * script supervises a command, and all its state is in files. So it survives a restart of the peer.
- * {@code Runner} and {@code Supervisor} are the seam behind which the systems differ.
+ * <p>{@link io.grapevine.run.sandbox.Lending} says for which peers.
  *
  * <p>To read the code, begin with {@code Execution}, which takes one attempt from its start to its
  * result. It runs in a {@code Slot}, which has the workspace, the sandbox and the {@code

@@ -7,7 +7,7 @@ import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.rest.FakeMembers;
 import io.grapevine.rest.RestTest;
-import io.grapevine.run.worker.Lending;
+import io.grapevine.run.sandbox.Lending;
 import java.net.http.HttpResponse;
 import java.time.Instant;
 import java.util.List;

@@ -18,6 +18,20 @@ class LendCommandTest {
     assertThat(LendCommand.losingTheSandboxUnnamed(lent(true), Set.of("attic"))).isEmpty();
   }
 
+  @Test
+  void lendWarnsOnlyWhenItAddsASecondPersonAtRestricted() {
+    assertThat(warns("restricted", List.of("ada"), "ada", "bob")).isTrue();
+    assertThat(warns("restricted", List.of(), "ada")).isFalse();
+    assertThat(warns("restricted", List.of("ada", "bob"), "ada", "bob")).isFalse();
+    assertThat(warns("isolated", List.of("ada"), "ada", "bob")).isFalse();
+  }
+
+  private static boolean warns(String level, List<String> before, String... after) {
+    JsonNode lending =
+        JsonMapper.shared().valueToTree(Map.of("to", before, "sandbox", Map.of("level", level)));
+    return LendCommand.isSharedAtRestricted(lending, Set.of(after), List.of());
+  }
+
   private static JsonNode lent(boolean noSandbox) {
     return JsonMapper.shared()
         .valueToTree(Map.of("to", List.of("laptop", "nas"), "noSandbox", noSandbox));

@@ -9,6 +9,7 @@ import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** In the texts of this test, C is Ctrl+C, Z is Ctrl+Z, and a slash is Enter. */
 class KeystrokeFilterTest {
@@ -36,6 +37,16 @@ class KeystrokeFilterTest {
     type(keys);
 
     assertThat(effects).hasToString(expected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a/~.b", "a/~~b", "aCZ"})
+  void pastedTextHasNoSpecialKeysButWhatFollowsHas(String text) {
+    String paste = "\33[200~" + text + "\33[201~";
+
+    type(paste + "/~.");
+
+    assertThat(effects).hasToString(paste + "/(leave)");
   }
 
   @Test

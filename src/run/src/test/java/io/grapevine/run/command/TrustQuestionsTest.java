@@ -17,8 +17,8 @@ import io.grapevine.run.FakeRuns;
 import io.grapevine.run.api.RunSlice;
 import io.grapevine.run.consent.Consent;
 import io.grapevine.run.job.Machines;
+import io.grapevine.run.sandbox.Lending;
 import io.grapevine.run.store.Run;
-import io.grapevine.run.worker.Lending;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -78,7 +78,8 @@ class TrustQuestionsTest extends RestTest {
         .singleElement()
         .asString()
         .contains(BOX.toString())
-        .endsWith("box would get the files of this project. Trust it?");
+        .contains("every project", "can change these files", "can run code here")
+        .endsWith("Trust box?");
     assertThat(consent.trusted()).contains(BOX);
   }
 

@@ -8,19 +8,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.ByteBuffer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ObjectNode;
 
 class InlineOutputTest {
   @Test
   void resultKeepsAnyBytesAndTheirOrder() {
     byte[] stdout = "a\0é".getBytes(UTF_8);
     byte[] stderr = {-1};
-    ObjectNode result = JsonMapper.shared().createObjectNode();
 
-    InlineOutput.of(stdout, stderr, order(2, 1)).orElseThrow().addTo(result);
+    JsonNode result = InlineOutput.of(stdout, stderr, order(2, 1)).orElseThrow().toJson();
 
-    assertThat(result.path("console").toString().replace('"', '\''))
+    assertThat(result.toString().replace('"', '\''))
         .isEqualTo(
             "[{'stream':'stdout','text':'a\\u0000'},{'stream':'stderr','base64':'/w=='},"
                 + "{'stream':'stdout','text':'é'}]");
@@ -43,8 +42,8 @@ class InlineOutputTest {
   @Test
   void malformedTurnsAreSkipped() {
     String result =
-        "{'console':[7,{'stream':'../x','text':'a'},{'stream':'stdout','base64':'?'},"
-            + "{'stream':'stdout','text':{}},{'stream':'stdout','text':'b'}]}";
+        "[7,{'stream':'../x','text':'a'},{'stream':'stdout','base64':'?'},"
+            + "{'stream':'stdout','text':{}},{'stream':'stdout','text':'b'}]";
 
     InlineOutput read = InlineOutput.of(JsonMapper.shared().readTree(result.replace('\'', '"')));
 

@@ -4,10 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grapevine.files.BlockStore;
 import io.grapevine.files.TransferProgress;
+import io.grapevine.files.Tree;
 import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -27,35 +30,34 @@ class FolderTest {
   @Test
   void unchangedFolderHasTheSameTreeAndAnEditWithTheOldTimeIsSeen() throws Exception {
     sh("echo a > here/f; touch -d @1000 here/f");
-    byte[] first = snapshot().tree().toBytes();
+    byte[] first = tree().toBytes();
 
-    assertThat(snapshot().tree().toBytes()).isEqualTo(first);
+    assertThat(tree().toBytes()).isEqualTo(first);
     sh("echo b > here/f; touch -d @1000 here/f");
-    assertThat(snapshot().tree().toBytes()).isNotEqualTo(first);
+    assertThat(tree().toBytes()).isNotEqualTo(first);
     sh("truncate -s -9 here.index");
-    assertThat(snapshot().tree().entries()).hasSize(1);
+    assertThat(tree().entries()).hasSize(1);
   }
 
   @Test
   void fileThatChangesAfterItsSnapshotIsNamed() throws Exception {
     sh("echo a > here/f");
-    Snapshot snapshot = snapshot();
+    List<FolderScan.Found> files = Listing.of(top.resolve("here")).files();
+    Snapshot snapshot =
+        new Snapshot(files, new FolderIndex(null), Digest::of, TransferProgress.NONE);
+    BlockStore empty = new BlockStore(top.resolve("blocks"));
     sh("echo bb > here/f");
 
     assertThatThrownBy(
-            () -> snapshot.readAgain(snapshot.tree().blobs(), Digest::of, TransferProgress.NONE))
+            () -> snapshot.store(snapshot.tree(List.of()), empty, empty, TransferProgress.NONE))
         .isInstanceOf(FileChangedException.class)
         .hasMessageStartingWith("f changed");
   }
 
-  /** A new object each time, so the index comes from its file. */
-  private Folder folder(String name) {
-    return new Folder(top.resolve(name), top.resolve(name + ".index"));
-  }
-
-  private Snapshot snapshot() throws IOException {
-    return folder("here")
-        .snapshot(folder("here").list(_ -> false), Digest::of, TransferProgress.NONE);
+  /** The index is a new object each time, so it comes from its file. */
+  private Tree tree() throws IOException {
+    return FolderTrees.of(
+        top.resolve("here"), new FolderIndex(top.resolve("here.index")), Digest::of);
   }
 
   private String sh(String script) {

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
@@ -50,7 +51,8 @@ class SnapshotTest {
               return store(block);
             });
 
-    assertThat(Blobs.read(this::read, snapshot.tree().blobs().getFirst())).hasContent("first\n");
+    assertThat(Blobs.read(this::read, snapshot.tree(List.of()).blobs().getFirst()))
+        .hasContent("first\n");
   }
 
   @Test
@@ -66,7 +68,8 @@ class SnapshotTest {
               return store(block);
             });
 
-    assertThat(Blobs.read(this::read, snapshot.tree().blobs().getFirst())).hasContent("newer");
+    assertThat(Blobs.read(this::read, snapshot.tree(List.of()).blobs().getFirst()))
+        .hasContent("newer");
   }
 
   @Test
@@ -82,7 +85,7 @@ class SnapshotTest {
               return store(block);
             });
 
-    assertThat(snapshot.tree().entries()).isEmpty();
+    assertThat(snapshot.tree(List.of()).entries()).isEmpty();
     assertThat(snapshot.unsteady()).containsExactly("f");
   }
 
@@ -91,15 +94,17 @@ class SnapshotTest {
     Files.writeString(Files.createDirectory(here.resolve("d")).resolve("f"), "1");
     Files.writeString(here.resolve("gone"), "2");
     Files.writeString(here.resolve("stays"), "3");
-    Listing listing = Listing.of(here, _ -> false);
+    Listing listing = Listing.of(here);
     for (String path : new String[] {"d/f", "d", "gone"}) {
       Files.delete(here.resolve(path));
     }
 
     Snapshot snapshot =
-        new Snapshot(listing, new FolderIndex(null), this::store, TransferProgress.NONE);
+        new Snapshot(listing.files(), new FolderIndex(null), this::store, TransferProgress.NONE);
 
-    assertThat(snapshot.tree().entries()).extracting(Tree.Entry::path).containsOnly("d", "stays");
+    assertThat(snapshot.tree(listing.others()).entries())
+        .extracting(Tree.Entry::path)
+        .containsOnly("d", "stays");
     assertThat(snapshot.unsteady()).isEmpty();
   }
 
@@ -108,10 +113,7 @@ class SnapshotTest {
     Path file = Files.writeString(here.resolve("f"), "1");
     FolderIndex index = new FolderIndex(file.resolve("index"));
 
-    Snapshot snapshot =
-        new Snapshot(Listing.of(here, _ -> false), index, this::store, TransferProgress.NONE);
-
-    assertThat(snapshot.tree().count()).isOne();
+    assertThat(FolderTrees.of(here, index, this::store).count()).isOne();
   }
 
   @Test
@@ -121,17 +123,17 @@ class SnapshotTest {
     for (int i = 0; i < 1000; i++) {
       files.put("f" + i, hashed(i));
     }
-    new FolderIndex(file).replace(files);
+    save(file, files);
     byte[] first = Files.readAllBytes(file);
 
-    new FolderIndex(file).add(Map.of("f1", hashed(-1)));
+    save(file, Map.of("f1", hashed(-1)));
 
     byte[] second = Files.readAllBytes(file);
     assertThat(second).startsWith(first).hasSizeBetween(first.length + 1, first.length + 150);
     assertThat(new FolderIndex(file).find("f1", hashed(-1).stamp())).isEqualTo(hashed(-1));
     Files.write(file, Arrays.copyOf(second, second.length - 1));
     assertThat(new FolderIndex(file).find("f1", hashed(-1).stamp())).isNull();
-    new FolderIndex(file).add(Map.of("f3", hashed(-3)));
+    save(file, Map.of("f3", hashed(-3)));
     assertThat(new FolderIndex(file).find("f2", hashed(2).stamp())).isEqualTo(hashed(2));
     assertThat(new FolderIndex(file).find("f3", hashed(-3).stamp())).isEqualTo(hashed(-3));
   }
@@ -161,6 +163,12 @@ class SnapshotTest {
     }
   }
 
+  private static void save(Path file, Map<String, Hashed> files) {
+    FolderIndex index = new FolderIndex(file);
+    files.forEach(index::put);
+    index.save();
+  }
+
   private static Hashed hashed(int number) {
     FileStamp stamp = new FileStamp(0100644, 0, number, number, number, 1);
     return new Hashed(stamp, new BlobId(Digest.of(new byte[0]), 0));
@@ -168,7 +176,7 @@ class SnapshotTest {
 
   private Snapshot snapshot(Blocks.Sink sink) throws IOException {
     return new Snapshot(
-        Listing.of(here, _ -> false), new FolderIndex(null), sink, TransferProgress.NONE);
+        Listing.of(here).files(), new FolderIndex(null), sink, TransferProgress.NONE);
   }
 
   private Digest store(byte[] block) {

@@ -257,6 +257,7 @@ class GitCopiesTest {
         "ln -s ../origin/.git .git",
         "git init -q; ln -s $PWD/../origin/.git/refs/heads/main .git/refs/heads/main",
         "git init -q; echo ../../origin/.git >.git/commondir",
+        "git init -q; echo ../../origin/.git >pointer; ln -s ../pointer .git/commondir",
         "git init -q; ln -s ../../origin/.git/index .git/index"
       })
   void repositoryOfAnotherWorkTreeIsRefused(String script) throws Exception {

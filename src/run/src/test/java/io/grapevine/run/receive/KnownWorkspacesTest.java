@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.cli.client.Json;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.run.folder.Project;
+import io.grapevine.run.result.RunResult;
+import io.grapevine.run.rules.Project;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,14 +60,14 @@ class KnownWorkspacesTest {
   }
 
   private String learn(String peer, boolean isCold, int seconds, String caches) throws IOException {
-    return known().learn(result(peer, isCold, seconds, caches), false);
+    return known().learn(result(peer, isCold, seconds, caches));
   }
 
-  private static CommandResult result(String peer, boolean isCold, int seconds, String caches)
+  private static RunResult result(String peer, boolean isCold, int seconds, String caches)
       throws IOException {
     String json =
-        "{'machine':'box','peerId':'%s','cold':%b,'seconds':%d,'caches':[%s]}"
+        "{'exitCode':0,'machine':'box','peerId':'%s','cold':%b,'seconds':%d,'caches':[%s]}"
             .formatted(peer, isCold, seconds, caches);
-    return CommandResult.of(Json.read(json.replace('\'', '"').getBytes(UTF_8)));
+    return RunResult.of(Json.read(json.replace('\'', '"').getBytes(UTF_8)));
   }
 }

@@ -8,9 +8,9 @@ import io.grapevine.files.Tree.Change;
 import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.job.data.Digest;
-import io.grapevine.run.folder.Conflict;
-import io.grapevine.run.folder.FolderMerge.Outcome;
-import io.grapevine.run.folder.Project;
+import io.grapevine.run.merge.Conflict;
+import io.grapevine.run.merge.FolderMerge.Outcome;
+import io.grapevine.run.rules.Project;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +18,8 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The last lines of a run whose user stands in the directory "api". */
 class MergeReportTest {
@@ -62,6 +64,25 @@ class MergeReportTest {
 
     assertThat(report(List.of(), Map.of(), List.of(conflict)).warnings())
         .containsExactly("changed here meanwhile, and not touched: a (see a.run-7)");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"700, 755, true", "700, 710, true", "700, 500, false", "750, 755, false"})
+  void privateEntryThatARunOpensToOthersIsNamed(String before, String after, boolean isNamed) {
+    int from = Integer.parseInt(before, 8);
+    int to = Integer.parseInt(after, 8);
+    BlobId content = new BlobId(Digest.of(new byte[0]), 0);
+    List<Change> changes =
+        List.of(
+            new Change("api/d", Entry.folder("api/d", from), Entry.folder("api/d", to)),
+            new Change(
+                "api/f",
+                new Entry("api/f", Tree.Type.FILE, from, 0, content, null),
+                new Entry("api/f", Tree.Type.FILE, to, 0, content, null)));
+
+    assertThat(String.join("\n", report(changes, Map.of(), List.of()).warnings()))
+        .isEqualTo(
+            isNamed ? "was private, and is now open to other users of this machine: d, f" : "");
   }
 
   @Test

@@ -2,7 +2,7 @@ package io.grapevine.run.receive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.run.folder.Project;
+import io.grapevine.run.rules.Project;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

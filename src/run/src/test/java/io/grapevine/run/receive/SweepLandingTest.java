@@ -10,12 +10,13 @@ import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.job.data.Digest;
 import io.grapevine.run.FakeRuns;
-import io.grapevine.run.folder.FileRules;
-import io.grapevine.run.folder.FolderMerge.Outcome;
-import io.grapevine.run.folder.RunChanges;
-import io.grapevine.run.folder.SweepMerge;
-import io.grapevine.run.folder.SweepMerge.ItemResult;
+import io.grapevine.run.merge.FolderMerge.Outcome;
+import io.grapevine.run.merge.SweepMerge;
+import io.grapevine.run.merge.SweepMerge.ItemResult;
 import io.grapevine.run.request.Items;
+import io.grapevine.run.result.Remarks;
+import io.grapevine.run.result.RunChanges;
+import io.grapevine.run.rules.FileRules;
 import io.grapevine.run.send.ProjectFiles;
 import io.grapevine.run.store.ItemRow;
 import io.grapevine.run.store.Run;
@@ -178,12 +179,12 @@ class SweepLandingTest {
     submit(List.of("a", "b"));
     results =
         """
-        {"item":1,"result":{"exitCode":0,"caches":[{"path":"node_modules"},{"path":".turbo"}]}}
-        {"item":2,"result":{"exitCode":1,"caches":[{"path":".turbo"}]}}
+        {"item":1,"result":{"exitCode":0,"remarks":{"CACHE_MISSING":[".turbo"]}}}
+        {"item":2,"result":{"exitCode":1,"remarks":{"CACHE_MISSING":["node_modules"]}}}
         """;
 
     assertThat(finish())
-        .contains("b failed with exit code 1\nits workspace lacks node_modules, which");
+        .contains("lacks what another one of the project has there: node_modules\nitem b failed");
   }
 
   @Test
@@ -227,7 +228,7 @@ class SweepLandingTest {
     Items machines = new Items(Map.of("machine", List.of("attic", "box")));
     run = peer.create(List.of("run", "--on", "all", "true"), machines, List.of("1", "2"), Map.of());
     var result =
-        new ItemRow.Result(2, 0, 1, "box", "2", "", List.of(), List.of(), List.of(), false);
+        new ItemRow.Result(2, 0, 1, "box", "2", List.of(), List.of(), new Remarks(), false);
     List<ItemRow> rows =
         List.of(
             new ItemRow(0, "batch", ItemRow.Status.NOT_LENT, "", null),

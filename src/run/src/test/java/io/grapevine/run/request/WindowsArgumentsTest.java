@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.cli.commands.Arguments;
-import io.grapevine.run.folder.Project;
+import io.grapevine.run.rules.Project;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

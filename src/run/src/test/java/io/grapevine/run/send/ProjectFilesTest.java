@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.cli.client.FakeTerminal;
 import io.grapevine.cli.commands.Arguments;
-import io.grapevine.run.folder.Project;
 import io.grapevine.run.request.Items;
+import io.grapevine.run.rules.Project;
 import io.grapevine.run.store.ProjectCache;
 import io.grapevine.run.store.User;
 import java.io.IOException;

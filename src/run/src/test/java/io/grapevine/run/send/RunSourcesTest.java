@@ -4,20 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.cli.client.FakeTerminal;
-import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
-import io.grapevine.job.data.Digest;
-import io.grapevine.run.folder.Folder;
-import io.grapevine.run.folder.Listing;
-import io.grapevine.run.folder.Project;
-import io.grapevine.run.folder.Selection;
-import io.grapevine.run.folder.SendMemory;
 import io.grapevine.run.git.Shell;
 import io.grapevine.run.git.TrackedFiles;
-import io.grapevine.run.request.Items;
+import io.grapevine.run.rules.Project;
+import io.grapevine.run.rules.SendMemory;
 import io.grapevine.run.store.User;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -87,10 +80,10 @@ class RunSourcesTest {
     return scanIn("", with).sizes().keySet();
   }
 
-  /** The first line of a run, which the next run then remembers. */
+  /** What the first line of a run says is left out, which the next run then remembers. */
   private String firstLine() throws IOException {
     RunSources sources = scanIn("");
-    String line = sources.describeSent(false) + "; " + sources.describeLeftOut();
+    String line = sources.describeLeftOut();
     sources.memory().save(home.resolve("memory"));
     return line;
   }
@@ -218,15 +211,20 @@ class RunSourcesTest {
     assertThat(sources.sizes()).containsOnlyKeys("a");
     assertThat(sources.project().listing().others()).isEmpty();
     assertThat(sources.describeLeftOut())
-        .startsWith("left out docs (is a link that leads outside), p (");
+        .startsWith(
+            "left out docs (is a link to an absolute path), p (is a link that leads outside)");
   }
 
   @Test
-  void absoluteSymlinkThatStaysInsideBecomesRelative() throws Exception {
-    sh("put d/a; ln -s project ../alias; ln -s $PWD/d/a d/one; ln -s ~/alias/d two");
+  void absoluteSymlinkIsNamedAndNotSentEvenIfItStaysInside() throws Exception {
+    sh("put d/a; ln -s $PWD/d/a one; ln -s ./d/ two");
 
-    assertThat(scanIn("").project().listing().others())
-        .contains(Tree.Entry.link("d/one", "a"), Tree.Entry.link("two", "d"));
+    RunSources sources = scanIn("");
+
+    assertThat(sources.project().listing().others())
+        .extracting(Tree.Entry::path)
+        .containsOnly("d", "two");
+    assertThat(sources.describeLeftOut()).isEqualTo("left out one (is a link to an absolute path)");
   }
 
   @Test
@@ -279,18 +277,6 @@ class RunSourcesTest {
   }
 
   @Test
-  void firstLineCountsAReturnedFileOnlyAfterAnEdit() throws Exception {
-    sh("put a.c");
-    firstLine();
-    sh("put a.o b.o");
-
-    SendMemory.addReturned(home.resolve("memory"), root, List.of("a.o", "b.o", "gone"));
-    sh("echo more >>b.o");
-
-    assertThat(firstLine()).isEqualTo("sent 1 file, 7 B; ");
-  }
-
-  @Test
   void firstLineNamesTheCacheInWhichTheUserStands() throws Exception {
     sh("put a.c build/CMakeCache.txt");
 
@@ -300,12 +286,12 @@ class RunSourcesTest {
   @Test
   void firstLineTellsOnlyWhatHasChangedSinceTheLastRun() throws Exception {
     sh("put a b .env node_modules/x");
-    assertThat(firstLine()).isEqualTo("sent 2 files, 4 B; left out .env, node_modules");
-    assertThat(firstLine()).isEqualTo("sent no files; ");
+    assertThat(firstLine()).isEqualTo("left out .env, node_modules");
+    assertThat(firstLine()).isEmpty();
 
     sh("echo more >>a; put .env.local");
 
-    assertThat(firstLine()).isEqualTo("sent 1 file, 7 B; left out .env.local");
+    assertThat(firstLine()).isEqualTo("left out .env.local");
   }
 
   @Test
@@ -326,23 +312,5 @@ class RunSourcesTest {
               .env (a secret)
             """
                 .formatted(root));
-  }
-
-  @Test
-  void fileOfAnItemIsSharedIfALinkTheCommandOrAnotherItemNamesIt() throws Exception {
-    sh("put in/v1 in/v2 in/base in/own in/d/x; ln -s v2 in/latest");
-    TrackedFiles tracked = new TrackedFiles(root, home.resolve("cache"), shell.environment());
-    Listing listing = new Selection(root, tracked, Map.of(), SendMemory.empty()).list();
-    Tree all = new Folder(root, null).snapshot(listing, Digest::of, TransferProgress.NONE).tree();
-    Items items =
-        Items.parse(List.of("./own,v2,latest,base,d,d/x"), InputStream.nullInputStream(), '\n');
-
-    ItemFiles files =
-        new ItemFiles(new Project(root, "in"), items, List.of("diff", "base", "{}"), all, listing);
-
-    assertThat(files.of(0)).extracting(Tree.Entry::path).containsExactly("in/own", "in");
-    assertThat(files.shared().entries())
-        .extracting(Tree.Entry::path)
-        .containsExactly("in", "in/base", "in/d", "in/d/x", "in/latest", "in/v1", "in/v2");
   }
 }

@@ -8,6 +8,8 @@ import io.grapevine.job.StopSignal;
 import io.grapevine.run.FakeRuns;
 import io.grapevine.run.console.StandardStream;
 import io.grapevine.run.request.Items;
+import io.grapevine.run.result.Remark;
+import io.grapevine.run.result.Remarks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,6 +53,8 @@ class RunStoreTest {
     Run run = peer.create(words, new Items(lists), List.of(), Map.of());
     peer.submit(run);
     run.markStopped(StopSignal.INTERRUPT);
+    Remarks remarks = new Remarks();
+    remarks.add(Remark.CACHE_CHANGED, List.of("build"));
     var result =
         new ItemRow.Result(
             2,
@@ -58,10 +62,9 @@ class RunStoreTest {
             1.5,
             "box",
             "id",
-            "",
             List.of(StandardStream.STDERR),
             List.of(NOT_UTF8),
-            List.of("build"),
+            remarks,
             true);
     List<ItemRow> rows =
         List.of(
@@ -80,7 +83,7 @@ class RunStoreTest {
     assertThat(found)
         .extracting(Run::launch, Run::sent, Run::job, Run::signal, Run::ending)
         .containsExactly(run.launch(), run.sent(), run.job(), run.signal(), run.ending());
-    assertThat(found.rows().values()).containsExactlyElementsOf(rows);
+    assertThat(List.copyOf(found.rows().values())).usingRecursiveComparison().isEqualTo(rows);
     assertThat(found.unfinished()).containsExactly(0, 2, 3);
     assertThat(peer.reopenStore().named(NOT_UTF8)).containsExactly(run.number());
     assertThat(peer.reopenStore().launchedBy(run.launch().key())).contains(run.number());

@@ -21,11 +21,26 @@ import io.grapevine.job.data.BlobId;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.os.Platform;
-import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.OutputRecord;
 import io.grapevine.run.console.StandardStream;
-import io.grapevine.run.worker.ListeningSockets.Listener;
-import io.grapevine.run.worker.WorkFolders.Freed;
+import io.grapevine.run.folder.Folders;
+import io.grapevine.run.result.InterimResult;
+import io.grapevine.run.result.Remark;
+import io.grapevine.run.result.RunResult;
+import io.grapevine.run.sandbox.Lending;
+import io.grapevine.run.sandbox.Lendings;
+import io.grapevine.run.sandbox.SandboxLevel;
+import io.grapevine.run.sandbox.SandboxLevels;
+import io.grapevine.run.sandbox.SandboxProbe;
+import io.grapevine.run.supervisor.LinuxSupervisor;
+import io.grapevine.run.supervisor.ListeningSockets.Listener;
+import io.grapevine.run.supervisor.Runner;
+import io.grapevine.run.supervisor.Supervisor;
+import io.grapevine.run.system.ContainerEngine;
+import io.grapevine.run.system.InstalledPrograms;
+import io.grapevine.run.workspace.RunDisk;
+import io.grapevine.run.workspace.WorkFolders;
+import io.grapevine.run.workspace.WorkFolders.Freed;
 import io.grapevine.testing.FakeChannels;
 import io.grapevine.testing.NoFiles;
 import io.grapevine.work.ChannelHandler;
@@ -34,6 +49,7 @@ import io.grapevine.work.WorkException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -45,6 +61,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -282,13 +299,87 @@ class RunHandlerTest {
   }
 
   @Test
+  void runNamesTheCacheThatOnlyASiblingHas() throws Exception {
+    Context first = new Context(sh("echo up; cat").put("project", "a").put("stdin", true));
+    Future<JsonNode> running = start(first);
+    lines(first, 1);
+
+    JsonNode sibling = run(sh("mkdir .venv __pycache__").put("project", "a"));
+    run(sh("mkdir node_modules").put("project", "b"));
+    type(first, "", true);
+
+    assertThat(RunResult.of(sibling).remarks().byKind()).isEmpty();
+    assertThat(RunResult.of(running.get()).remarks().byKind())
+        .isEqualTo(Map.of(Remark.CACHE_MISSING, Set.of(".venv")));
+  }
+
+  @Test
+  void runNamesAChangedCacheOnlyIfTheUserHasItToo() throws Exception {
+    BlobId caches = Folders.asTree(List.of("node_modules"), new byte[0]).write(store);
+    // The clock of a file system has steps, so the command waits for the next one.
+    String tick = "touch a b; until [ b -nt a ]; do touch b; done; ";
+    ObjectNode payload = sh(tick + "mkdir -p node_modules .venv").put("project", "a");
+    payload.put("localCaches", caches.toString());
+
+    assertThat(RunResult.of(run(payload)).remarks().byKind())
+        .isEqualTo(Map.of(Remark.CACHE_CHANGED, Set.of("node_modules")));
+    assertThat(RunResult.of(run(payload)).remarks().byKind()).isEmpty();
+  }
+
+  @Test
+  void freshRunSharesNothingAndLeavesNothing() throws Exception {
+    run(sh("mkdir .venv; touch ~/earlier").put("project", "a"));
+    List<File> before = Folders.list(data.resolve("runs"));
+    ObjectNode fresh = sh("ls -A; ls -A ~; mkdir node_modules; touch ~/planted made");
+    fresh.put("project", "a").put("fresh", true).putArray("with").add(tree("data", "shared"));
+
+    assertThat(outputs(run(fresh))).isEqualTo(Map.of("stdout", "data\n", "files/made", ""));
+
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(() -> assertThat(Folders.list(data.resolve("runs"))).isSubsetOf(before));
+    assertThat(stdout(sh("ls -A; ls -A ~").put("project", "a"))).isEqualTo(".venv\nearlier\n");
+  }
+
+  @Test
+  void programThatARunHasInstalledInTheHomeIsFound() throws Exception {
+    assertThat(obstacle(command("own-tool"))).isEqualTo("has no program own-tool");
+
+    run(
+        sh(
+            "mkdir -p ~/.local/bin; cd ~/.local/bin; printf '#!/bin/sh\\n"
+                + "echo found' >own-tool; chmod +x *"));
+
+    assertThat(obstacle(command("own-tool"))).isNull();
+    assertThat(stdout(command("own-tool"))).isEqualTo("found\n");
+  }
+
+  @Test
+  void runningCommandAnswersWithItsFilesSoFar() throws Exception {
+    Context job = new Context(sh("echo 1 | tee log other; cat").put("stdin", true));
+    Future<?> running = start(job);
+    lines(job, 1);
+
+    try (JobChannel channel = open(job, InterimResult.CHANNEL)) {
+      InterimResult.Request request = new InterimResult.Request(Set.of("log"));
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () -> files(BlobId.parse(request.call(channel.input(), channel.output()).outputs())),
+              Map.of("files/log", "1\n")::equals);
+    }
+    type(job, "", true);
+    running.get();
+  }
+
+  @Test
   void diskThatNeedsRoomLosesOnlyTheOldestWorkspace() throws Exception {
     for (String project : List.of("old", "new")) {
       run(sh("mkdir .venv").put("project", project));
     }
     Path borrower = data.resolve("runs").resolve(WorkFolders.nameOf(LAPTOP, "admin"));
-    int before = WorkFolders.list(borrower).size();
-    free = () -> WorkFolders.list(borrower).size() < before ? ROOMY : FULL;
+    int before = Folders.list(borrower).size();
+    free = () -> Folders.list(borrower).size() < before ? ROOMY : FULL;
 
     Path runs = data.resolve("runs");
     assertThat(new WorkFolders(runs, new RunDisk(runs, free)).makeRoom(null, 0)).isTrue();
@@ -369,8 +460,10 @@ class RunHandlerTest {
 
   @Test
   void linkToTheKeyBringsNoKeyBack() throws Exception {
-    assertThat(outputs(run(attack("ln -s $DATA/peer.key key; ln -s $DATA .grapevineignore"))))
-        .containsOnlyKeys("stderr");
+    JsonNode result = run(attack("ln -s $DATA/peer.key key; ln -s $DATA .grapevineignore"));
+
+    assertThat(outputs(result)).isEmpty();
+    assertThat(RunResult.of(result).remarks().byKind()).containsOnlyKeys(Remark.LINK_STAYS);
   }
 
   @Test
@@ -395,7 +488,7 @@ class RunHandlerTest {
     await().atMost(Duration.ofMinutes(1)).until(() -> sleepers().isEmpty());
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(() -> WorkFolders.list(data.resolve("runs/attempts")).isEmpty());
+        .until(() -> Folders.list(data.resolve("runs/attempts")).isEmpty());
   }
 
   @Test
@@ -486,7 +579,7 @@ class RunHandlerTest {
     ProcessHandle process = awaitSleeper();
     suspend(job, first);
     process.destroy();
-    Path attempt = WorkFolders.list(data.resolve("runs/attempts")).getFirst().toPath();
+    Path attempt = Folders.list(data.resolve("runs/attempts")).getFirst().toPath();
     await()
         .atMost(Duration.ofMinutes(1))
         .until(() -> new LinuxSupervisor(attempt, 0, 0).status().isPresent());
@@ -1166,7 +1259,7 @@ class RunHandlerTest {
       texts.putAll(files(BlobId.parse(result.path("outputs").asString())));
     }
     for (StandardStream stream : StandardStream.values()) {
-      byte[] bytes = InlineOutput.of(result).bytes(stream);
+      byte[] bytes = RunResult.of(result).inlineOutput().bytes(stream);
       if (bytes.length > 0) {
         texts.put(stream.fileName(), new String(bytes, UTF_8));
       }

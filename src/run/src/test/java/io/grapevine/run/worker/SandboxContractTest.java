@@ -4,6 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.grapevine.run.sandbox.SandboxLevel;
+import io.grapevine.run.system.InstalledPrograms;
+import io.grapevine.run.system.Landlock;
+import io.grapevine.run.system.Linux;
+import io.grapevine.run.system.ReadablePaths;
+import io.grapevine.run.system.Signal;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.ProcessBuilder.Redirect;

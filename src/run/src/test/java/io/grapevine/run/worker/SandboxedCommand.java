@@ -4,6 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.grapevine.run.sandbox.Sandbox;
+import io.grapevine.run.sandbox.SandboxLevel;
+import io.grapevine.run.sandbox.SandboxLevels;
+import io.grapevine.run.supervisor.LinuxSupervisor;
+import io.grapevine.run.supervisor.Processes;
+import io.grapevine.run.supervisor.Supervisor;
+import io.grapevine.run.system.ReadablePaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,15 +25,15 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /** A shell script that runs at one level, without a peer. Closing it ends its processes. */
-final class SandboxedCommand implements AutoCloseable {
-  static final Duration PATIENCE = Duration.ofMinutes(2);
+public final class SandboxedCommand implements AutoCloseable {
+  public static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final Map<SandboxLevel, Optional<String>> FAULTS = new ConcurrentHashMap<>();
 
-  final LinuxSupervisor supervisor;
-  final Processes processes;
+  public final LinuxSupervisor supervisor;
+  public final Processes processes;
 
   /** The directories below {@code run} are created, or used as an earlier command has left them. */
-  SandboxedCommand(
+  public SandboxedCommand(
       SandboxLevel level, Path run, Optional<String> path, ReadablePaths readable, String script)
       throws IOException {
     this(level, run, path, readable, payload(script));
@@ -37,14 +44,14 @@ final class SandboxedCommand implements AutoCloseable {
     return FAULTS.computeIfAbsent(level, SandboxLevels.ofThisMachine(false)::fault);
   }
 
-  static ObjectNode payload(String script) {
+  public static ObjectNode payload(String script) {
     ObjectNode payload = JsonMapper.shared().createObjectNode();
     payload.putArray("command").add("sh").add("-c").add(script);
     payload.putObject("env").put("JAVA_HOME", System.getProperty("java.home"));
     return payload;
   }
 
-  SandboxedCommand(
+  public SandboxedCommand(
       SandboxLevel level, Path run, Optional<String> path, ReadablePaths readable, JsonNode payload)
       throws IOException {
     Optional<String> fault = fault(level);
@@ -61,8 +68,8 @@ final class SandboxedCommand implements AutoCloseable {
     supervisor.release();
   }
 
-  static Sandbox.Layout layout(String name, Path run, Optional<String> path, ReadablePaths readable)
-      throws IOException {
+  public static Sandbox.Layout layout(
+      String name, Path run, Optional<String> path, ReadablePaths readable) throws IOException {
     return new Sandbox.Layout(
         name,
         Files.createTempDirectory(Files.createDirectories(run), "attempt"),
@@ -74,7 +81,7 @@ final class SandboxedCommand implements AutoCloseable {
         List.of());
   }
 
-  int exitStatus() {
+  public int exitStatus() {
     return await()
         .atMost(PATIENCE)
         .pollInterval(Duration.ofMillis(5))
@@ -83,7 +90,7 @@ final class SandboxedCommand implements AutoCloseable {
   }
 
   /** Waits until the command has succeeded, and returns what it has printed. */
-  String output() throws IOException {
+  public String output() throws IOException {
     int status = exitStatus();
     processes.end(PATIENCE);
     String output = Files.readString(supervisor.stdout());
@@ -91,7 +98,7 @@ final class SandboxedCommand implements AutoCloseable {
     return output;
   }
 
-  void awaitOutput(String text) {
+  public void awaitOutput(String text) {
     await()
         .atMost(PATIENCE)
         .pollInterval(Duration.ofMillis(5))

@@ -7,6 +7,13 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.run.sandbox.SandboxLevel;
+import io.grapevine.run.supervisor.CommandTerminal;
+import io.grapevine.run.supervisor.InnerShells;
+import io.grapevine.run.system.InstalledPrograms;
+import io.grapevine.run.system.Linux;
+import io.grapevine.run.system.ReadablePaths;
+import io.grapevine.run.system.Signal;
 import io.grapevine.run.terminal.ShellMessage;
 import io.grapevine.run.terminal.ShellMessage.Kind;
 import io.grapevine.run.terminal.TerminalMode;

@@ -1,0 +1,98 @@
+package io.grapevine.run.supervisor;
+
+import com.sun.management.OperatingSystemMXBean;
+import io.grapevine.os.OperatingSystem;
+import io.grapevine.run.system.InstalledPrograms;
+import io.grapevine.run.system.Linux;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.util.OptionalLong;
+import java.util.concurrent.ThreadLocalRandom;
+
+/** The way in which an operating system runs commands. Everything above it is the same for all. */
+public enum Runner {
+  /** With sandboxes, containers, CPU affinity and shells inside a run. */
+  LINUX,
+
+  /**
+   * For macOS, and for Linux on other processors. It has no sandbox, and reads no {@code /proc}.
+   */
+  POSIX,
+
+  /** With a job object for each run. It has no sandbox, and its commands end with the peer. */
+  WINDOWS;
+
+  /** That of this machine. With {@code -Drunner=posix}, Linux behaves like macOS, for tests. */
+  public static final Runner HERE = ofThisMachine();
+
+  /** Stands for the boot on a system whose commands do not outlive this process. */
+  private static final String THIS_PROCESS = Long.toString(ThreadLocalRandom.current().nextLong());
+
+  private static Runner ofThisMachine() {
+    if (OperatingSystem.WINDOWS.isCurrent()) {
+      return WINDOWS;
+    }
+    return Linux.IS_HERE ? LINUX : POSIX;
+  }
+
+  /**
+   * The supervisor of a slot.
+   *
+   * @param mark as {@link Supervisor#newMark} has given it
+   * @param process what {@link Supervisor#start} has returned to an earlier peer, or 0
+   */
+  public Supervisor supervisor(Path folder, long mark, int process) {
+    return switch (this) {
+      case LINUX -> new LinuxSupervisor(folder, mark, process);
+      case POSIX -> new PosixSupervisor(folder, mark, process);
+      case WINDOWS -> new WindowsSupervisor(folder, mark);
+    };
+  }
+
+  /** An id that changes whenever all commands are lost, as at a restart of the machine. */
+  public String boot() {
+    return switch (this) {
+      case LINUX -> Processes.boot();
+      case POSIX -> Sessions.boot();
+      case WINDOWS -> THIS_PROCESS;
+    };
+  }
+
+  /** Whether the commands will not outlive the peer, which is stopping. */
+  public boolean isEndingCommands() {
+    String[] query = {"-c", "systemctl is-system-running || true"};
+    return switch (this) {
+      case LINUX -> InstalledPrograms.ask("sh", query).orElse("").startsWith("stopping");
+      case POSIX -> false;
+      case WINDOWS -> true;
+    };
+  }
+
+  /**
+   * The memory of the machine in bytes, if less than a twentieth of it is available. On macOS
+   * little is ever free, since it fills memory with caches, so it never counts as short.
+   */
+  public OptionalLong memoryIfShort() {
+    return switch (this) {
+      case LINUX ->
+          Processes.isMemoryShort() ? OptionalLong.of(Processes.memory()) : OptionalLong.empty();
+      case POSIX -> OptionalLong.empty();
+      case WINDOWS -> {
+        var system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+        long total = system.getTotalMemorySize();
+        yield system.getFreeMemorySize() < total / 20
+            ? OptionalLong.of(total)
+            : OptionalLong.empty();
+      }
+    };
+  }
+
+  /** A text that has the path of each mount point. */
+  public String mounts() {
+    return switch (this) {
+      case LINUX -> Linux.read(Path.of("/proc/self/mounts"));
+      case POSIX -> InstalledPrograms.ask("mount").orElse("");
+      case WINDOWS -> "";
+    };
+  }
+}
