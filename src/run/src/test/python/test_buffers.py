@@ -12,6 +12,7 @@ import unittest
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import Any
 from unittest import mock
 
 from grapevine import _buffer_cache, _buffer_store, _buffers
@@ -43,6 +44,10 @@ def split(value: object) -> Split:
     return parts
 
 
+def load(pickled: bytes) -> Any:
+    return _buffers.unpickler(pickled).load()
+
+
 class SplitTest(unittest.TestCase):
     def test_small_value_is_a_plain_pickle(self) -> None:
         value = [1, b"x" * 100_000]
@@ -53,7 +58,7 @@ class SplitTest(unittest.TestCase):
         for value in bytes(content()), content(), "ä" * LARGE, list(range(LARGE // 2)):
             with self.subTest(type(value).__name__):
                 pickled = split((1, value, value)).by_reference()
-                loaded = pickle.loads(pickled)
+                loaded = load(pickled)
 
                 self.assertLess(len(pickled), 500)
                 self.assertTrue(loaded == (1, value, value))
@@ -65,16 +70,16 @@ class SplitTest(unittest.TestCase):
         array.data[1] = 255  # No sample sees this byte.
         after = split(array).by_reference()
 
-        self.assertEqual((pickle.loads(before).data[1], pickle.loads(after).data[1]), (0, 255))
+        self.assertEqual((load(before).data[1], load(after).data[1]), (0, 255))
 
     def test_pickle_keeps_its_buffers_and_no_longer(self) -> None:
         pickled = split(Array(content(7))).by_reference()
         _buffers.store.forget_recent()
-        self.assertEqual(pickle.loads(pickled).data[0], 7)
+        self.assertEqual(load(pickled).data[0], 7)
 
         pickled = bytes(pickled)
         gc.collect()
-        self.assertRaises(pickle.UnpicklingError, pickle.loads, pickled)
+        self.assertRaises(pickle.UnpicklingError, load, pickled)
 
     def test_chunks_assemble_to_the_value_after_an_incomplete_one(self) -> None:
         assembly = Assembly()

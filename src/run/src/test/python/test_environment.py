@@ -107,7 +107,7 @@ class MachineCase(unittest.TestCase):
         workspace = Path(tempfile.mkdtemp(dir=self.root))
         write(workspace, environment.files())
         process = subprocess.Popen(
-            environment.command(["-c", code]),
+            [*environment.command()[:-2], "-c", code],
             cwd=workspace,
             env=self.variables,
             stdin=subprocess.PIPE,
@@ -137,25 +137,25 @@ class MachineCase(unittest.TestCase):
         with self.as_worker():
             return _environment.advice(module)
 
-    def note(self) -> str:
+    def note(self, *imported: str) -> str:
         with self.as_worker():
-            return _environment.note()
+            return _environment.note(imported)
 
 
 class DescriptionTest(MachineCase):
     def test_python_and_image_replace_the_callers_environment(self) -> None:
-        self.assertEqual(Environment("uv run 'my python'").command(["a.py"]), ["uv", "run", "my python", "a.py"])
-        self.assertEqual(Environment(image="tools").command(["a.py"]), ["python3", "a.py"])
+        self.assertEqual(Environment("uv run 'my python'").command()[:-2], ["uv", "run", "my python"])
+        self.assertEqual(Environment(image="tools").command()[:-2], ["python3"])
         self.assertEqual(Environment(image="tools").files(), {})
 
     def test_key_follows_the_content_and_the_index_but_not_the_installer(self) -> None:
         self.install("apple", "red")
-        first = self.describe().command([])
+        first = self.describe().command()
         self.install("apple", "red", installer="uv")
-        self.assertEqual(self.describe(variables={"MODE": "fast"}).command([]), first)
-        self.assertNotEqual(self.describe(variables={"UV_INDEX": "elsewhere"}).command([]), first)
+        self.assertEqual(self.describe(variables={"MODE": "fast"}).command(), first)
+        self.assertNotEqual(self.describe(variables={"UV_INDEX": "elsewhere"}).command(), first)
         self.install("apple", "green")
-        self.assertNotEqual(self.describe().command([]), first)
+        self.assertNotEqual(self.describe().command(), first)
 
     def test_credentials_stay_here(self) -> None:
         self.install("apple", "red", origin={"url": "https://sam:hunter2@example.org/a.whl"})
@@ -163,7 +163,7 @@ class DescriptionTest(MachineCase):
         with mock.patch.dict(os.environ, UV_INDEX="https://sam:hunter2@example.org"):
             environment = self.describe()
         sent = [it.read_bytes() if isinstance(it, Path) else it for it in environment.files().values()]
-        self.assertNotIn(b"hunter2", b"".join(sent) + " ".join(environment.command([])).encode())
+        self.assertNotIn(b"hunter2", b"".join(sent) + " ".join(environment.command()).encode())
 
     def test_distributions_that_no_index_has_are_refused_by_name(self) -> None:
         self.install("apple", "", origin={"url": "https://example.org/apple.git", "vcs_info": {}})
@@ -172,6 +172,11 @@ class DescriptionTest(MachineCase):
         self.assertRegex(self.advice("apple.core"), "^apple did not come along, since it was installed from a URL")
         self.assertRegex(self.advice("pear"), r"^pear .* 2\.5\+cu121.* python= or image=")
         self.assertRegex(self.advice("prunus"), "^plum .* packages of a system")
+
+    def test_refused_library_is_named_only_if_the_caller_has_imported_it(self) -> None:
+        self.install("apple", "", origin={"url": "https://example.org/apple.git", "vcs_info": {}})
+        self.assertRegex(self.note("apple"), r"missing there: apple \(since it was installed from a URL")
+        self.assertNotIn("missing there", self.note("os"))
 
     def test_local_wheel_travels_as_files_with_its_metadata(self) -> None:
         self.install("apple", "mine", origin={"url": "file:///wheels/apple.whl", "archive_info": {}})
@@ -287,6 +292,12 @@ class BuildTest(MachineCase):
             environment = self.describe()
         with mock.patch.object(self, "describe", lambda: environment):
             self.assertEqual(self.run_there(code)[0], "linux locked None")
+
+    def test_build_of_conda_comes_along_although_its_metadata_is_rewritten(self) -> None:
+        metadata = {"pear-1.0.dist-info/METADATA": f"Metadata-Version: 2.4\nName: pear\nVersion: 1.0\n{PADDING}"}
+        self.install("pear", "green", installer="conda", more=metadata)
+        self.publish("pear", "green")
+        self.assertEqual(self.run_there("import pear; print(pear.text)")[0], "green")
 
     def test_failed_build_shows_the_error_of_uv_and_is_tried_again(self) -> None:
         file = next(self.index.glob("apple/*.whl"))

@@ -5,6 +5,7 @@ The machine `box` lends, perhaps only one slot.
 
 from __future__ import annotations
 
+import collections
 import concurrent.futures
 import contextlib
 import gc
@@ -94,6 +95,10 @@ class WarmWorkerTest(unittest.TestCase):
 
     def test_initializer_has_run_before_the_call(self) -> None:
         self.assertEqual(self.pool.submit(subprocess.getoutput, "echo $GREETING").result(PATIENCE), "hello")
+
+    def test_executor_inside_a_call_is_refused(self) -> None:
+        future = self.pool.submit(lambda: Executor())
+        self.assertRaisesRegex(GrapevineError, "inside a call is not supported", future.result, PATIENCE)
 
     def test_arguments_are_pickled_at_submit(self) -> None:
         items = [1]
@@ -223,13 +228,13 @@ class ExecutorTest(unittest.TestCase):
             self.assertRaisesRegex(GrapevineError, "folder of secrets", executor, files=[folder / ".aws"])
             with executor(files=[folder]) as pool:
                 self.assertEqual(pool.submit(os.listdir, "input").result(PATIENCE), ["a.csv"])
-                self.assertFalse(pool._has_old_files())
                 (folder / "a.csv").write_text("newer")
-                self.assertTrue(pool._has_old_files())
                 with warnings.catch_warnings(record=True) as shown:
                     warnings.simplefilter("always")
                     wait_until(lambda: pool.submit(int) and any("a.csv" in str(it.message) for it in shown))
                 self.assertEqual(pool.submit(Path("input/a.csv").read_text).result(PATIENCE), "old")
+                pool.restart()
+                self.assertEqual(pool.submit(Path("input/a.csv").read_text).result(PATIENCE), "newer")
 
     def test_home_directory_stays_here_and_a_named_file_goes(self) -> None:
         with mock.patch.dict(os.environ, HOME=os.getcwd()), executor(files=["data.txt"]) as pool:
@@ -328,6 +333,111 @@ class ExecutorTest(unittest.TestCase):
             self.assertRaises(ZeroDivisionError, joblib.Parallel(), [joblib.delayed(divide)(0)])
         self.assertEqual([n for n, _ in results], list(range(100)))
         self.assertNotIn(os.getpid(), [process for _, process in results])
+
+
+class ProjectTest(unittest.TestCase):
+    """Each test has a project of its own, with the module `rates`."""
+
+    def setUp(self) -> None:
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(folder.name)
+        sys.path.append(folder.name)
+        self.addCleanup(sys.path.remove, folder.name)
+        self.edit(1)
+        self.rates = importlib.import_module("rates")
+        self.addCleanup(sys.modules.pop, "rates")
+        stack = contextlib.ExitStack()
+        self.addCleanup(stack.close)
+        self.errors = stack.enter_context(contextlib.redirect_stderr(io.StringIO()))
+        self.warned = stack.enter_context(warnings.catch_warnings(record=True))
+        warnings.simplefilter("always", UserWarning)
+        # The pool then looks for changed files at each submit.
+        stack.enter_context(mock.patch("grapevine._project._WATCH_SHARE", float("inf")))
+
+    def edit(self, rate: int) -> None:
+        Path("rates.py").write_text(f"def rate(): return {rate}")
+
+    def rate(self, pool: Executor) -> object:
+        return pool.submit(self.rates.rate).result(PATIENCE)
+
+    def warnings(self) -> list[str]:
+        return [str(it.message).partition(". ")[0] for it in self.warned if it.category is UserWarning]
+
+    def test_edited_module_gets_one_warning_and_runs_after_restart(self) -> None:
+        with executor() as pool:
+            self.edit(22)
+            self.assertEqual([self.rate(pool), self.rate(pool)], [1, 1])
+            pool.restart()
+            self.assertEqual([self.rate(pool), self.rate(pool)], [22, 22])
+        expected = ["Changed since the pool took the project: rates.py", "Changed since you imported it: rates.py"]
+        self.assertEqual(self.warnings(), expected)
+        self.assertRaises(RuntimeError, pool.restart)
+
+    def test_reload_in_a_script_replaces_the_workers_once(self) -> None:
+        with executor() as pool:
+            self.assertEqual(self.rate(pool), 1)
+            self.edit(22)
+            importlib.reload(self.rates)
+            self.assertEqual([self.rate(pool), self.rate(pool)], [22, 22])
+        self.assertEqual((self.errors.getvalue().count("rates was reloaded"), self.warnings()), (1, []))
+
+    def test_initializer_of_a_reloaded_module_is_the_new_one(self) -> None:
+        source = "def load():\n  global loaded\n  loaded = {}\ndef rate(): return loaded"
+        Path("rates.py").write_text(source.format(1))
+        with executor(initializer=importlib.reload(self.rates).load) as pool:
+            Path("rates.py").write_text(source.format(22))
+            importlib.reload(self.rates)
+            self.assertEqual(self.rate(pool), 22)
+
+    def test_edit_in_a_notebook_replaces_the_workers_only_when_no_call_is_open(self) -> None:
+        with mock.patch.object(sys, "ps1", ">>> ", create=True), executor() as pool:
+            held = pool.submit(time.sleep, 3600)
+            self.edit(22)
+            behind = pool.submit(self.rates.rate)
+            pool.abort(held)
+            self.assertEqual(behind.result(PATIENCE), 1)
+            concurrent.futures.wait([held], PATIENCE)
+            self.assertEqual(self.rate(pool), 22)
+        self.assertEqual(self.errors.getvalue().count("rates.py has changed"), 1)
+
+    def test_restart_waits_for_the_calls_and_their_files(self) -> None:
+        with executor() as pool:
+            pool.submit(Path("result.txt").write_text, "written")
+            pool.restart()
+            self.assertEqual(Path("result.txt").read_text(), "written")
+            self.assertEqual(pool.submit(Path("result.txt").read_text).result(PATIENCE), "written")
+
+    def test_max_tasks_per_child_replaces_the_process_and_keeps_its_files(self) -> None:
+        with executor(max_tasks_per_child=2) as pool:
+            results = pool.map(lambda name: Path(name).write_text("") or os.getpid(), "abcde", timeout=PATIENCE)
+            self.assertEqual(max(collections.Counter(results).values()), 2)
+        self.assertCountEqual(os.listdir(), [*"abcde", "rates.py"])
+
+    def test_files_come_back_from_a_worker_that_is_terminated(self) -> None:
+        with executor() as pool:
+            pool.submit(Path("checkpoint").write_text, "saved").result(PATIENCE)
+            wait_until(pool.submit(time.sleep, 3600).running)
+            pool.terminate_workers()
+        self.assertEqual(Path("checkpoint").read_text(), "saved")
+
+    def test_file_that_several_workers_write_is_named_and_not_merged(self) -> None:
+        with executor() as pool:
+            assert pool._pool
+            for text in ("first", "second"):
+                pool.submit(Path("journal").write_text, text).result(PATIENCE)
+                pool._pool.dismiss_workers()
+        self.assertRegex(self.errors.getvalue(), "written by several workers and not merged.*: journal")
+        self.assertCountEqual([it.read_text() for it in Path().glob("py-*/*/journal")], ["first", "second"])
+
+    def test_file_that_the_caller_has_changed_meanwhile_stays_and_is_named(self) -> None:
+        Path("notes").write_text("old")
+        with executor() as pool:
+            pool.submit(Path("notes").write_text, "theirs").result(PATIENCE)
+            Path("notes").write_text("mine")
+        self.assertEqual(Path("notes").read_text(), "mine")
+        self.assertIn("notes", self.errors.getvalue())
 
 
 class LocalTest(unittest.TestCase):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import importlib.util
 import inspect
 import multiprocessing
+import os
 import threading
 import unittest
 from collections.abc import Callable
@@ -13,6 +14,7 @@ from typing import Any
 from unittest import mock
 
 from grapevine import Executor
+from grapevine._environment import IN_CALL_VARIABLE
 
 if not importlib.util.find_spec("joblib"):
     raise unittest.SkipTest("needs joblib")
@@ -38,13 +40,11 @@ class FakeExecutor:
         self.futures: list[Future[Any]] = []
         self.aborted: list[Future[Any]] = []
         self.error: Exception | None = None
-        self.has_old_files = self.has_old_initializer = False
+        self._project = mock.Mock(**{"newer_file.return_value": None})
+        self.restarts = 0
 
-    def _has_old_initializer(self) -> bool:
-        return self.has_old_initializer
-
-    def _has_old_files(self) -> bool:
-        return self.has_old_files
+    def _restart_if(self, find_reason: Callable[[], str | None]) -> None:
+        self.restarts += bool(find_reason())
 
     def submit(self, _: object, batch: Callable[[], Any]) -> Future[Any]:
         if self.error:
@@ -123,21 +123,15 @@ class BackendTest(unittest.TestCase):
             thread_names(Parallel(backend="grapevine", env={"A": value}))
         self.assertEqual([it.options["env"]["A"] for it in self.executors], ["a", "b"])
 
-    def test_changed_file_gets_a_new_executor(self) -> None:
+    def test_changed_file_restarts_the_executor(self) -> None:
         thread_names(Parallel(backend="grapevine"))
-        self.executors[0].has_old_files = True
+        self.executors[0]._project.newer_file.return_value = "data.csv has changed"
         thread_names(Parallel(backend="grapevine"))
-        self.assertEqual(len(self.executors), 2)
+        self.assertEqual([it.restarts for it in self.executors], [1])
 
     def test_edited_initializer_gets_a_new_executor(self) -> None:
         for initializer in (lambda: 1, lambda: 2):
             thread_names(Parallel(backend="grapevine", initializer=initializer))
-        self.assertEqual(len(self.executors), 2)
-
-    def test_reloaded_initializer_gets_a_new_executor(self) -> None:
-        thread_names(Parallel(backend="grapevine", initializer=int))
-        self.executors[0].has_old_initializer = True
-        thread_names(Parallel(backend="grapevine", initializer=int))
         self.assertEqual(len(self.executors), 2)
 
     def test_broken_executor_fails_one_call_and_is_replaced(self) -> None:
@@ -165,7 +159,8 @@ class BackendTest(unittest.TestCase):
         self.assertEqual(thread_names(Parallel(2, backend="grapevine")), {"worker_0"})
 
     def test_backend_inside_a_worker_uses_threads(self) -> None:
-        names = grapevine.joblib._run_batch(lambda: thread_names(Parallel(2, backend="grapevine")))
+        with mock.patch.dict(os.environ, {IN_CALL_VARIABLE: "1"}):
+            names = thread_names(Parallel(2, backend="grapevine"))
         self.assertNotIn(threading.current_thread().name, names)
         self.assertEqual(self.executors, [])
 

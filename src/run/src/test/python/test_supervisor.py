@@ -11,7 +11,7 @@ import unittest
 from pathlib import Path
 
 from grapevine import _protocol as protocol
-from grapevine._protocol import Message, Session
+from grapevine._protocol import Message, Session, Setup
 
 PATIENCE = 60
 NEVER = 3600
@@ -38,12 +38,12 @@ _supervisor.Supervisor(socket.socket(fileno=int(sys.argv[1])), sys.argv[2], limi
 
 
 class SupervisorTest(unittest.TestCase):
-    def start(self, initializer: str = "", **limits: float) -> None:
+    def start(self, initializer: str = "", calls_max: int | None = None, **limits: float) -> None:
         folder = tempfile.TemporaryDirectory(dir="/tmp")
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
         self.session = Session()
-        self.session.send(Message(protocol.SETUP, (), initializer.encode()))
+        self.session.send(Message(protocol.SETUP, (Setup(None, b"", calls_max=calls_max),), initializer.encode()))
         self.arrived: list[Message] = []
         limits = {"idle": NEVER, "turn": NEVER, "queued": NEVER, "lease": NEVER, **limits}
         with socket.create_server(f"{self.folder}/socket", family=socket.AF_UNIX) as listener:
@@ -100,6 +100,12 @@ class SupervisorTest(unittest.TestCase):
         self.call("os.write(2, b'!'); os.kill(os.getpid(), signal.SIGKILL)", "")
         self.assertEqual(self.expect(protocol.CRASHED).fields, (0, -9, "!"))
         self.assertEqual((self.expect(protocol.RETURNED).fields, self.printed()), ((1,), "i!i"))
+
+    def test_runner_is_replaced_after_its_last_call_and_repeats_the_initializer(self) -> None:
+        self.start("os.write(1, b'i')", calls_max=2)
+        self.call(*["os.write(1, b'c')"] * 5)
+        self.assertEqual([self.expect(protocol.RETURNED).fields[0] for _ in range(5)], [0, 1, 2, 3, 4])
+        self.assertEqual(self.printed(), "icciccic")
 
     def test_crash_is_seen_although_a_child_of_the_call_lives_on(self) -> None:
         self.start()

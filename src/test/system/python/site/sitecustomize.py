@@ -15,8 +15,7 @@ class GrapevineExecutor(grapevine.Executor):
     """Takes the arguments with which CPython's tests create a process pool."""
 
     def __init__(self, max_workers: int | None = None, mp_context: object = None, **options: Any) -> None:
-        # The workers import this module too, and warn if they lack a variable that it reads.
-        super().__init__(max_workers, python=PYTHON, env={"SUITE": "CPython"}, **options)
+        super().__init__(max_workers, python=PYTHON, **options)
 
     @property
     def _broken(self) -> bool:

@@ -22,6 +22,9 @@ Content = Union[bytes, bytearray, mmap.mmap]
 #: From this many bytes on, a buffer travels apart from its pickle.
 LARGE = 1 << 20
 
+#: Begins the lists of a large pickle's pieces and buffers. No pickle begins with this byte.
+_OUTLINE = b"\0"
+
 #: The buffers of all pools of this process.
 store = BufferStore()
 if hasattr(os, "register_at_fork"):
@@ -56,7 +59,7 @@ class Split:
         return None if self._pieces or self._buffers or len(self._rest) >= LARGE else bytes(self._rest)
 
     def by_reference(self) -> bytes:
-        """Returns a small pickle of the value as it is now, which `pickle.loads` reads in a worker.
+        """Returns a small form of the pickle as it is now, which `unpickler` reads in a worker.
 
         Equal content gives equal bytes. Keep this very object for as long as a worker may load it.
 
@@ -72,7 +75,7 @@ class Split:
             return kept[-1].reference
 
         stream = [bytes(piece) if len(piece) < LARGE else refer(piece) for piece in self._stream()]
-        pickled = _Pickled(pickle.dumps(_Outline(stream, [refer(view) for view in self._buffers]), 5))
+        pickled = _Pickled(_OUTLINE + pickle.dumps((stream, [refer(view) for view in self._buffers]), 5))
         pickled.buffers = kept
         return pickled
 
@@ -129,14 +132,6 @@ class _Pickled(bytes):
         return bytes, (bytes(self),)
 
 
-class _Outline:
-    def __init__(self, stream: list[bytes | Reference], buffers: list[Reference]) -> None:
-        self._arguments = stream, buffers
-
-    def __reduce__(self) -> tuple[Any, ...]:
-        return _load, self._arguments
-
-
 def _copy_from_store(reference: Reference) -> Content:
     buffer = store.find(reference.digest)
     if buffer is None:
@@ -148,11 +143,18 @@ def _copy_from_store(reference: Reference) -> Content:
 resolve: Callable[[Reference], Content] = _copy_from_store
 
 
-def _load(stream: list[bytes | Reference], buffers: list[Reference]) -> Any:
-    pieces = [piece if isinstance(piece, bytes) else resolve(piece) for piece in stream]
-    # joblib would take an array whose base is a mapping for a `numpy.memmap`.
-    views = [memoryview(resolve(buffer)) for buffer in buffers]
-    return pickle.load(io.BufferedReader(_Joined(pieces)), buffers=views)
+def unpickler(*pickles: bytes) -> pickle.Unpickler:
+    """Returns an unpickler that reads what `Split.by_reference` has returned, one after the other."""
+    if not any(it.startswith(_OUTLINE) for it in pickles):
+        return pickle.Unpickler(io.BytesIO(b"".join(pickles)))
+    pieces: list[Content] = []
+    views: list[memoryview] = []
+    for it in pickles:
+        stream, buffers = pickle.loads(it[1:]) if it.startswith(_OUTLINE) else ([it], [])
+        pieces += (piece if isinstance(piece, bytes) else resolve(piece) for piece in stream)
+        # joblib would take an array whose base is a mapping for a `numpy.memmap`.
+        views += (memoryview(resolve(buffer)) for buffer in buffers)
+    return pickle.Unpickler(io.BufferedReader(_Joined(pieces)), buffers=views)
 
 
 class _Joined(io.RawIOBase):

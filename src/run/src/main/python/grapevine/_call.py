@@ -15,7 +15,7 @@ from typing import Any
 
 from . import _protocol as protocol
 from ._buffers import references
-from ._code import Replica, Snapshot
+from ._code import Code
 from ._peer import GrapevineError
 from ._protocol import Message
 from ._scheduler import Task
@@ -45,12 +45,12 @@ class Call(Task):
         withdraw: Tells the pool that the user wants to cancel the call.
     """
 
-    def __init__(self, kind: Hashable, snapshot: Snapshot, arguments: bytes, withdraw: Callable[[int], None]) -> None:
-        buffers = references(snapshot.function) + references(arguments)
-        size = len(snapshot.function) + len(arguments) + sum(it.size for it in buffers)
+    def __init__(self, kind: Hashable, code: Code, arguments: bytes, withdraw: Callable[[int], None]) -> None:
+        buffers = references(code.function) + references(arguments)
+        size = len(code.function) + len(arguments) + sum(it.size for it in buffers)
         super().__init__(kind, size, [it.digest for it in buffers if it.size >= _RESERVED_BYTES_MIN])
         self.number = next(_numbers)
-        self.snapshot = snapshot
+        self.code = code
         self.arguments = arguments
         self.future = CallFuture(self.number, withdraw)
         #: How often its machine was lost while it ran.
@@ -62,8 +62,11 @@ class Call(Task):
     def claim(self) -> bool:
         return self.future._claim()
 
-    def message(self, levels: bytes, replica: Replica) -> Message:
-        return Message(protocol.CALL, (self.number, levels, replica.update(self.snapshot)), self.arguments)
+    def message(self, levels: bytes, previous: Code | None) -> Message:
+        """The message for a worker whose last call had this code."""
+        return Message(
+            protocol.CALL, (self.number, levels, None if self.code == previous else self.code), self.arguments
+        )
 
 
 class CallFuture(Future[Any]):
@@ -171,7 +174,7 @@ def remote_error(failure: Message, machine: str) -> BaseException:
         advice = f"{machine} lacks this module, and no other machine could run the call. {remedy_for_module}"
     elif isinstance(error, FileNotFoundError):
         advice = (
-            "Calls have the project as it was when the executor was made, without caches and secrets."
+            "Calls have the project as it was when the pool last took it, without caches and secrets."
             " Name other files: Executor(files=[…])"
         )
     if advice and sys.version_info >= (3, 11):

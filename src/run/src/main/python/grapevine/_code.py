@@ -1,230 +1,163 @@
-"""In the caller: captures the code that a call must run, and tells each worker only what it lacks.
+"""Decides which code a call runs.
 
-At `submit`, `Code.capture` pickles the call and returns a `Snapshot`: the user's modules (see `_modules`), and those
-globals of `__main__` that the call can reach. Snapshots share all that is unchanged. When the call goes to a worker,
-that worker's `Replica` turns the snapshot into an update for its `_mirror.Mirror`, which is usually empty.
+1. Modules are files. A worker imports them from its copy of the project.
+2. The functions and globals of a script or a notebook travel with each call, by cloudpickle. A worker unpickles them
+   anew for each call, so no call sees what another one has changed in them.
+3. Globals that the initializer has assigned override those that a call brings.
+
+A call is two pickles that share their memo: one of the function, and one of its arguments. So an object that is both a
+global and an argument stays one object, and yet `map` pickles and sends its function only once.
 """
 
 from __future__ import annotations
 
+import builtins
+import dis
 import os
 import pickle
 import sys
-import threading
 import types
-from collections.abc import Iterable, Iterator
-from typing import Any, NamedTuple, Protocol
+from collections.abc import Callable
+from typing import Any, NamedTuple
 
-from ._mirror import Global, Layout, Module, Update
-from ._modules import Modules
-from ._pickling import MAIN, CallPickler, is_definition, is_importable
-from ._sources import is_installed
-
-_IMMUTABLE = (type(None), bool, int, float, complex, str, bytes, types.ModuleType)
-_DYNAMIC_LOOKUPS = ("eval", "exec", "globals")
+from . import _buffers
+from ._pickling import MAIN, CallPickler
 
 
-class Files(Protocol):
-    """What this module needs of a `Project`."""
+class Layout(NamedTuple):
+    """Where the caller stands and imports from. All paths but those in `places` are the caller's."""
 
-    places: tuple[tuple[str, str], ...]
+    #: Pairs of an absolute path at the caller and a path from where the worker starts. The first match counts.
+    places: tuple[tuple[str, str], ...] = ()
+    #: The entries of `sys.path` that are not installed libraries.
+    path: tuple[str, ...] = ()
+    #: A module that parses `sys.argv` at import would otherwise silently take its defaults.
+    argv: tuple[str, ...] = ()
+    directory: str = ""
 
-    def is_withheld(self, file: str) -> bool: ...
+    def place(self, path: str) -> str | None:
+        """Returns the path from where a worker starts, or None if a worker does not have that path."""
+        path = _with_slashes(path)
+        for there, here in self.places:
+            there = _with_slashes(there).rstrip("/")
+            if (path + "/").startswith(there + "/"):
+                return here + path[len(there) :]
+        return None
 
-    def warn_of_changes(self, modules: Iterable[Module]) -> None: ...
+
+def _with_slashes(path: str) -> str:
+    """Turns an absolute path of a caller on Windows into one that any system can split."""
+    return path if path.startswith("/") else path.replace("\\", "/")
 
 
-class Snapshot(NamedTuple):
-    """A pickled function, and the code that it and the arguments of its call need. It never changes."""
+class Code(NamedTuple):
+    """The part of a call that a worker gets only if it differs from that of the previous call."""
 
     function: bytes
     layout: Layout
-    modules: dict[str, Module]
-    #: In the order in which a worker must load them.
-    globals: dict[str, Global]
 
 
-class _Pickled(NamedTuple):
-    """One global on its own."""
+class Function:
+    """In the caller: a function as it is now, with the globals that it uses.
 
-    data: bytes
-    needs: dict[str, None]
-    named: list[str]
-    references: dict[tuple[str, bool], None]
-    imports: set[str]
-    #: The order of loading: 0 for simple data, 1 for a function or class, and 2 for data that contains those.
-    rank: int
-    #: The mutable objects in it, by their ids.
-    objects: dict[int, object]
+    Raises:
+        Exception: Whatever pickle raises.
+    """
 
-
-#: Stands for a global that workers have got, and that the caller has deleted since.
-_DELETED = _Pickled(pickle.dumps({}), {}, [], {}, set(), 0, {})
-
-
-class Code:
-    """The caller's code as one pool sees it. Safe for several threads."""
-
-    def __init__(self, files: Files) -> None:
-        self._files = files
-        self._lock = threading.RLock()
-        self._modules = Modules(files.is_withheld)
-        self._path: list[str] | None = None
-        self._layout = Layout()
-        self._latest: dict[str, Global] = {}
-        #: The globals that cannot change in place, each with its value and its code.
-        self._constants: dict[str, tuple[object, object, _Pickled]] = {}
-
-    def capture(self, function: object, arguments: object, earlier: Snapshot | None = None) -> tuple[Snapshot, bytes]:
-        """Returns the snapshot and the pickled arguments. Mutable globals are pickled for each call, like arguments.
-
-        Args:
-            earlier: The snapshot of the previous item of a `map`, which is used again if it is enough.
-
-        Raises:
-            Exception: Whatever pickle raises, also for a global that the function uses.
-        """
-        with self._lock:
-            if self._modules.refresh():
-                self._constants.clear()
-            second = self._pickler()
-            pickled_arguments = second.dumps(arguments)
-            if earlier and earlier.modules is self._modules.current and not second.imports:
-                if second.needs.keys() <= earlier.globals.keys():
-                    return earlier, pickled_arguments
-            first = self._pickler()
-            pickled_function = first.dumps(function)
-            pickled = self._pickle_globals([*first.needs, *second.needs, *self._modules.needs])
-            self._modules.include(first.imports.union(second.imports, *(it.imports for it in pickled.values())))
-            snapshot = Snapshot(pickled_function, self._current_layout(), self._modules.current, self._group(pickled))
-            self._files.warn_of_changes(snapshot.modules.values())
-            return snapshot, pickled_arguments
-
-    def module_files(self) -> set[str | None]:
-        """The files of the modules that travel with calls, so that their copies in the workspace do not matter."""
-        with self._lock:
-            self._modules.refresh()
-            self._constants.clear()
-            return {module.file for module in self._modules.current.values()}
-
-    def has_changed_modules(self, snapshot: Snapshot) -> bool:
-        """Whether a module of that snapshot was reloaded or patched since."""
-        with self._lock:
-            if self._modules.refresh():
-                self._constants.clear()
-            return any(self._modules.current.get(name) != it for name, it in snapshot.modules.items())
-
-    def _pickler(self, names_globals: bool = True) -> CallPickler:
-        return CallPickler(self._modules.current, names_globals=names_globals)
-
-    def _current_layout(self) -> Layout:
-        argv = tuple(map(str, sys.argv))
-        if sys.path != self._path or self._layout.places is not self._files.places or self._layout.argv != argv:
-            self._path = list(sys.path)
-            folders = (os.path.realpath(entry) for entry in self._path)
-            self._layout = Layout(self._files.places, tuple(it for it in folders if not is_installed(it)), argv)
-        return self._layout
-
-    def _pickle_globals(self, names: list[str]) -> dict[str, _Pickled]:
-        """Pickles these globals, and those that they need in turn. The other names are builtins, or a worker's own."""
-        namespace = vars(sys.modules[MAIN])
-        pickled = {}
-        for name in names:
-            if name in namespace and name not in pickled and name != "__builtins__":
-                pickled[name] = self._pickle_global(name, namespace[name])
-                names.extend(pickled[name].needs)
-            elif name in self._latest and name not in pickled:
-                pickled[name] = _DELETED
-            if name in _DYNAMIC_LOOKUPS:
-                # The call may read any global, so none that a worker already has may be out of date.
-                names.extend(it for it in self._latest if it not in _DYNAMIC_LOOKUPS)
-        return pickled
-
-    def _pickle_global(self, name: str, value: Any) -> _Pickled:
-        is_plain_function = type(value) is types.FunctionType and not (
-            value.__closure__ or value.__defaults__ or value.__kwdefaults__ or value.__dict__
-        )
-        code = value.__code__ if is_plain_function else None
-        known = self._constants.get(name)
-        if known and known[0] is value and known[1] is code:
-            return known[2]
-        is_named = is_definition(value) and value.__qualname__ == name and is_importable(value)
-        pickler = self._pickler(names_globals=not is_named)
+    def __init__(self, function: object, layout: Layout) -> None:
+        self._pickler = CallPickler()
         try:
-            data = pickler.dumps({name: value})
+            self.code = Code(self._pickler.dumps(function), layout)
         except (TypeError, pickle.PicklingError) as error:
-            advice = "Create it in the call, or in an initializer."
-            raise type(error)(f"The call uses the global {name}, which cannot be pickled: {error}. {advice}") from None
-        is_constant = is_plain_function or type(value) in _IMMUTABLE
-        memo = {} if is_named or is_constant else pickler.memo.copy()
-        objects = {key: it for key, (_, it) in memo.items() if _is_mutable(it)}
-        rank = 1 if is_named else 2 if pickler.needs else 0
-        pickled = _Pickled(data, pickler.needs, pickler.named, pickler.references, pickler.imports, rank, objects)
-        if is_constant:
-            self._constants[name] = value, code, pickled
-        return pickled
+            if name := _unpicklable_global(function):
+                advice = "Create it in the call, in an initializer or in a module."
+                message = f"The call uses the global {name}, which cannot be pickled: {error}. {advice}"
+                raise type(error)(message) from None
+            raise
 
-    def _group(self, pickled: dict[str, _Pickled]) -> dict[str, Global]:
-        """Globals that share an object are pickled together, so that an optimizer still changes its model."""
-        namespace = vars(sys.modules[MAIN])
-        found = {}
-        groups = _sharing({name: it.objects for name, it in pickled.items() if it.objects})
-        for name in sorted(pickled, key=lambda it: max(pickled[member].rank for member in groups.get(it, [it]))):
-            names = groups.get(name, [name])
-            if name not in found:
-                data = self._pickler().dumps({it: namespace[it] for it in names}) if names[1:] else pickled[name].data
-                new = Global(data, tuple(it for member in names for it in self._versions(pickled[member], pickled)))
-                same = self._latest.get(name)
-                found.update(dict.fromkeys(names, same if same is not None and same == new else new))
-        self._latest.update(found)
-        return found
-
-    def _versions(self, own: _Pickled, pickled: dict[str, _Pickled]) -> Iterator[int]:
-        """A name has the same pickle after a reload, although a worker must look it up again."""
-        for name in own.named:
-            yield hash(pickled[name].data)
-        for name, is_function in own.references:
-            if module := self._modules.current.get(name):
-                # A patch replaces a function, but changes a class in place.
-                yield hash((module.reloads, module.source, module.patches if is_function else b""))
+    def pickle_arguments(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> bytes:
+        """Returns a pickle that `Loader.load` can read after that of the function."""
+        pickler = CallPickler(after=self._pickler)
+        pickler.dump((args, kwargs))
+        # cloudpickle gives all functions of one module a new dictionary for their globals.
+        return pickler.dumps(list(pickler.globals_ref.values()))
 
 
-def _is_mutable(value: object) -> bool:
-    """Guesses by the hash: only immutable types define their own."""
-    is_code = is_definition(value) or isinstance(value, (types.ModuleType, types.BuiltinFunctionType))
-    return not is_code and type(value).__hash__ in (None, object.__hash__)
+def _unpicklable_global(function: object) -> str | None:
+    namespace = getattr(function, "__globals__", {})
+    for name in getattr(getattr(function, "__code__", None), "co_names", ()):
+        try:
+            CallPickler().dump(namespace.get(name))
+        except Exception:
+            return str(name)
+    return None
 
 
-def _sharing(objects: dict[str, dict[int, object]]) -> dict[str, list[str]]:
-    """Returns for each name the sorted names of its connected component."""
-    components: list[tuple[list[str], set[int]]] = []
-    for name, own in objects.items():
-        names, ids = [name], set(own)
-        for other in [it for it in components if not ids.isdisjoint(it[1])]:
-            components.remove(other)
-            names += other[0]
-            ids |= other[1]
-        components.append((sorted(names), ids))
-    return {name: names for names, _ in components for name in names}
+class Loader:
+    """In a worker: unpickles calls, and puts the process where their caller stood. One for a process."""
 
+    def __init__(self, path: list[str]) -> None:
+        """The path has the folders with modules from outside the project, relative to where the worker starts."""
+        self._start = os.getcwd()
+        self._outside = [os.path.join(self._start, it) for it in path]
+        self._code = Code(b"", Layout())
+        self._directory = self._start
+        self._python_path = os.environ.get("PYTHONPATH")
+        #: What the initializer has assigned, by the name of the module.
+        self._assigned: dict[str, dict[str, object]] = {}
+        # Without a file, the processes that a call spawns do not run the worker's script again.
+        self._script = sys.modules[MAIN]
+        sys.modules[MAIN] = types.ModuleType(MAIN)
+        # C code that imports, as that of numpy does, looks for this name in the globals of its caller.
+        vars(sys.modules[MAIN])["__builtins__"] = builtins
 
-class Replica:
-    """What one worker has been told. Not thread-safe."""
+    def initialize(self, code: Code, arguments: bytes) -> None:
+        """Runs the initializer, which may be None, and keeps the globals that it assigns."""
+        initializer, _, _, namespaces = self._load(code, arguments)
+        before = [dict(it) for it in namespaces]
+        if initializer is not None:
+            initializer()
+        # A comparison alone would miss `rate = 1` where the script's own value is 1 too.
+        function = getattr(initializer, "func", initializer)
+        steps = dis.get_instructions(function) if isinstance(function, types.FunctionType) else ()
+        stored = {it.argval for it in steps if it.opname == "STORE_GLOBAL"}
+        for old, new in zip(before, namespaces):
+            same = {name for name, it in old.items() if name not in stored and new.get(name) is it}
+            assigned = {name: it for name, it in new.items() if name not in same}
+            self._assigned[new.get("__name__", "")] = assigned
 
-    def __init__(self) -> None:
-        self._latest: Snapshot | None = None
-        self._globals: dict[str, Global] = {}
+    def load(self, code: Code | None, arguments: bytes) -> tuple[Callable[..., Any], tuple[Any, ...], dict[str, Any]]:
+        """Returns a new copy of a call. Without code, it has that of the previous one."""
+        function, args, kwargs, namespaces = self._load(code, arguments)
+        for namespace in namespaces:
+            namespace.update(self._assigned.get(namespace.get("__name__", ""), {}))
+        return function, args, kwargs
 
-    def update(self, snapshot: Snapshot) -> Update | None:
-        """Returns what the worker must get with the call, or None if the previous call had the same snapshot."""
-        if snapshot == self._latest:
-            return None
-        known = self._latest.modules if self._latest else {}
-        modules: dict[str, Module | None] = {}
-        if snapshot.modules is not known:
-            modules.update((name, None) for name in known if name not in snapshot.modules)
-            modules.update((name, it) for name, it in snapshot.modules.items() if known.get(name) != it)
-        changed = {name: it for name, it in snapshot.globals.items() if self._globals.get(name) != it}
-        self._latest = snapshot
-        self._globals.update(changed)
-        return Update(snapshot.function, tuple(snapshot.globals), snapshot.layout, modules, changed)
+    def _load(self, code: Code | None, arguments: bytes) -> tuple[Any, Any, Any, list[dict[str, Any]]]:
+        if code:
+            previous, self._code = self._code, code
+            if code.layout != previous.layout:
+                self._arrange(code.layout)
+        try:
+            os.chdir(self._directory)
+        except FileNotFoundError:
+            os.makedirs(self._directory)
+            os.chdir(self._directory)
+        unpickler = _buffers.unpickler(self._code.function, arguments)
+        function, (args, kwargs), namespaces = unpickler.load(), unpickler.load(), unpickler.load()
+        for namespace in namespaces:
+            if isinstance(file := namespace.get("__file__"), str):
+                namespace["__file__"] = self._locate(file) or file
+        return function, args, kwargs, namespaces
+
+    def _arrange(self, layout: Layout) -> None:
+        self._directory = self._locate(layout.directory) or self._start
+        sys.argv[:] = layout.argv
+        folders = list(dict.fromkeys([*filter(None, map(self._locate, layout.path)), *self._outside]))
+        sys.path[1:] = [*folders, *(it for it in sys.path[1:] if it not in folders)]
+        # The processes that a call starts need the same modules. The first entry has cloudpickle.
+        os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, [sys.path[0], *folders, self._python_path]))
+
+    def _locate(self, path: str) -> str | None:
+        place = self._code.layout.place(path)
+        return None if place is None else os.path.normpath(os.path.join(self._start, place))

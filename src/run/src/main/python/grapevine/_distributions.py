@@ -88,7 +88,10 @@ class Distribution:
 
     def pin(self) -> Pin:
         """Describes this distribution for another machine."""
-        sources = [line for line in self.content if ".py,sha" in line or "/METADATA,sha" in line]
+        sources = [line for line in self.content if ".py,sha" in line]
+        # conda rewrites METADATA, so for its builds that file counts only if there is no other evidence.
+        if self.installer != "conda" or not sources:
+            sources += [line for line in self.content if "/METADATA,sha" in line]
         largest = sorted(sources, key=lambda line: int(line.rpartition(",")[2]))[-_SAMPLE_FILES:]
         rows = (line.rsplit(",", 2) for line in largest)
         sample = {path: digest for path, digest, size in rows if int(size) >= _SAMPLE_BYTES_MIN}

@@ -14,19 +14,32 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
+import importlib.util
 import json
 import os
 import re
 import shlex
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 
 from ._description import REPORT_VARIABLE, Description, Report, this_platform
 from ._distributions import Distribution, installed, normalize
-from ._local import files_of
+from ._local import editable_here, files_of
 
-_FOLDER = ".grapevine/environment"
+#: The folder with the files that a worker gets besides the project, relative to where it starts.
+OWN = ".grapevine"
+_FOLDER = OWN + "/environment"
+
+#: The folder that a worker puts first on `sys.path`, to import this package and cloudpickle.
+LIBRARY = OWN + "/lib"
+
+#: The folders for the user's modules and packages from outside the project.
+MODULES = OWN + "/modules"
+PACKAGES = ".grapevine-packages"
+
+#: Is set in a worker, and so in the processes that its calls start.
+IN_CALL_VARIABLE = "GRAPEVINE_IN_CALL"
 
 #: The first three come along with the project as far as a worker needs them, and it has no use for the installers.
 _SKIPPED = {"grapevine-client", "grapevine-run", "cloudpickle", "pip", "uv"}
@@ -48,9 +61,14 @@ if ! { [ -e "$kept/ready.json" ] && [ -x "$python" ]; }; then
   if command -v uv >/dev/null; then
     # Like pip, uv should trust the certificates that the machine's owner has added. The setting has had two names.
     [ -d /etc/ssl/certs ] && export UV_NATIVE_TLS="${UV_NATIVE_TLS:-1}" UV_SYSTEM_CERTS="${UV_SYSTEM_CERTS:-1}"
-    # PATH begins with the owner's ~/.local/bin. uv has another home here, and would download the owner's Python again.
-    search=$PATH first=${PATH%%:*}
-    for bin in "${first%/bin}/share/uv/python/cpython-$version".*/bin; do search=$search:$bin; done
+    # PATH has the owner's ~/.local/bin. uv has another home here, and would download the owner's Python again.
+    search=$PATH IFS=:
+    for entry in $PATH; do
+      for bin in "${entry%/bin}/share/uv/python/cpython-$version".*/bin; do
+        [ -d "$bin" ] && search=$search:$bin
+      done
+    done
+    unset IFS
     where='import sys; print(sys.executable)'
     python=$(cd / && PATH=$search uv run --quiet --no-project --python "$version" python -c "$where")
   fi
@@ -86,10 +104,13 @@ class Environment:
         variables: Mapping[str, str] | None = None,
     ) -> None:
         self._files: dict[str, bytes | Path] = {}
+        #: The editable packages and modules that are part of the project.
+        self.editable: list[Path] = []
         if python or image:
             self._command = shlex.split(python) if isinstance(python, str) else list(python or ["python3"])
             return
         description, local = _describe()
+        self.editable = [source for distribution in local for source in editable_here(distribution)]
         self._command = ["sh", f"{_FOLDER}/start.sh", description["python"], _key(description, variables or {})]
         own: dict[str, bytes | Path] = {
             "start.sh": _START,
@@ -101,9 +122,9 @@ class Environment:
         }
         self._files = {f"{_FOLDER}/{path}": content for path, content in own.items()}
 
-    def command(self, script_and_arguments: Sequence[str]) -> list[str]:
-        """Returns the command that runs a script in this environment, from the root of the workspace."""
-        return [*self._command, *script_and_arguments]
+    def command(self) -> list[str]:
+        """Returns the command that starts a worker in this environment."""
+        return [*self._command, LIBRARY + "/grapevine/_worker.py", "{}.{}".format(*sys.version_info)]
 
     def files(self) -> dict[str, bytes | Path]:
         """Returns the files that the command needs, by their paths from the root of the workspace."""
@@ -126,10 +147,26 @@ def advice(module: str | None) -> str:
     return report["remedy"]
 
 
-def note() -> str:
-    """In a worker: says how its environment differs from the caller's. The text is empty if that needs no word."""
+def note(imported: Collection[str]) -> str:
+    """In a worker: says how its environment differs from the caller's. The text is empty if that needs no word.
+
+    Args:
+        imported: The top-level modules that the caller has imported.
+    """
     report = _report()
-    return report["note"] if report else ""
+    if not report:
+        return ""
+    description: Description = json.loads(Path(report["description"]).read_bytes())
+    reasons = {**description["refused"], **report["refused"]}
+    # Code with `try: import` would silently take another way.
+    absent = [
+        f"{name} (since {reasons[name]})" if name in reasons else name
+        for name, modules in description["modules"].items()
+        if any(it in imported and it not in sys.modules and not importlib.util.find_spec(it) for it in modules)
+    ]
+    absent.sort(key=lambda it: "(" not in it)
+    listed = ", ".join(absent[:5]) + (f" and {len(absent) - 5} more" if absent[5:] else "")
+    return f"{report['note']}\n{listed and f'Imported here, but missing there: {listed}.'}".strip()
 
 
 def _report() -> Report | None:

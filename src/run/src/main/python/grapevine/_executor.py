@@ -20,12 +20,14 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from ._buffers import store
 from ._call import Call, CallFuture
-from ._code import Code, Snapshot
-from ._environment import Environment
+from ._code import Function
+from ._environment import IN_CALL_VARIABLE, Environment
 from ._peer import GrapevineError, Peer
+from ._pickling import by_name
 from ._pool import Pool, open_pools
 from ._progress import Progress
-from ._project import LIBRARY, Project
+from ._project import Project
+from ._protocol import Setup
 from ._run import Launcher
 
 if TYPE_CHECKING:
@@ -41,18 +43,20 @@ _WORKERS_MAX = 256
 class Executor(concurrent.futures.Executor):
     """Runs calls in living workers on the machines that lend to this one.
 
-    Workers start as calls need them, and keep their imports and globals from call to call. One ends after 30 idle
+    Workers start as calls need them, and keep their imports from call to call. One ends after 30 idle
     seconds, or between two calls when other jobs wait for its slot. A call whose machine is lost starts again on
     another one, so it must be safe to repeat. Results are unpickled here, so the machines can run code in this process.
 
-    Calls start in a copy of the project as it is now, and the files that they write stay there. They run the code that
-    this process has at `submit`.
+    Workers import modules from a copy of the project as it is now, until `restart`. The functions and globals of a
+    script or a notebook travel with each call. Only what a module or the initializer has made stays in a worker. The
+    files that calls write come back when their worker ends.
 
     Args:
         max_workers: Most workers, and so most calls at once. By default as many as there is room for, up to 256.
         initializer: Each worker calls it before its first call. If it fails, the executor is broken: its futures and
             `submit` raise `BrokenExecutor`.
         initargs: The arguments of the initializer.
+        max_tasks_per_child: After this many calls a worker starts a new Python, which frees all that calls have leaked.
         on: The name of the only machine to use, or several names.
         cpus: Processors for each worker.
         gpu: GPUs for each worker.
@@ -66,7 +70,8 @@ class Executor(concurrent.futures.Executor):
         local: For debugging: `submit` makes the call itself, in this thread. No peer is needed.
 
     Raises:
-        GrapevineError: The peer is not running, the key lacks the right `run`, or `on` names an unknown machine.
+        GrapevineError: The peer is not running, the key lacks the right `run`, `on` names an unknown machine, or
+            this is itself a call in a worker.
         FileNotFoundError: `files` names a path that does not exist.
         ValueError: A number or `memory` is not valid.
     """
@@ -79,6 +84,7 @@ class Executor(concurrent.futures.Executor):
         *,
         initializer: Callable[..., object] | None = None,
         initargs: Iterable[Any] = (),
+        max_tasks_per_child: int | None = None,
         on: str | Iterable[str] = (),
         cpus: int = 1,
         gpu: int = 0,
@@ -91,6 +97,10 @@ class Executor(concurrent.futures.Executor):
     ) -> None:
         if max_workers is not None and max_workers < 1:
             raise ValueError("max_workers must be greater than 0")
+        if max_tasks_per_child is not None and not isinstance(max_tasks_per_child, int):
+            raise TypeError("max_tasks_per_child must be an integer")
+        if max_tasks_per_child is not None and max_tasks_per_child < 1:
+            raise ValueError("max_tasks_per_child must be >= 1")
         if cpus < 1 or gpu < 0:
             raise ValueError("cpus must be at least 1, and gpu at least 0")
         if initializer is not None and not callable(initializer):
@@ -98,27 +108,33 @@ class Executor(concurrent.futures.Executor):
         needs = {"cpus": cpus, "gpus": int(gpu), "memoryMb": memory and _megabytes(memory), "image": image}
         # Libraries such as dask read this attribute of the standard executors.
         self._max_workers = max_workers or _WORKERS_MAX
-        self._initializer = initializer and functools.partial(initializer, *initargs)
+        self._initializer = initializer and functools.partial(by_name(initializer), *initargs)
         self._is_shut_down = False
         self._pool: Pool | None = None
         if local:
             return
-        environment = Environment(python, image, env)
-        version = "{}.{}".format(*sys.version_info)
-        payload = {"command": environment.command([LIBRARY + "/grapevine/_worker.py", version]), "env": dict(env or {})}
-        self._payload = {name: it for name, it in {**payload, **needs}.items() if it}
+        if IN_CALL_VARIABLE in os.environ:
+            raise GrapevineError(
+                "An Executor inside a call is not supported, since a worker has no peer. Submit all calls from your own"
+                " program, or use a ThreadPoolExecutor or a ProcessPoolExecutor in the call."
+            )
+        self._calls_max = max_tasks_per_child
+        self._payload = {name: it for name, it in {"env": dict(env or {}), **needs}.items() if it}
         self._on = [on] if isinstance(on, str) else list(on)
         self._peer = Peer()
         if "run" not in self._peer.json("GET", "session", patience=0)["rights"]:
             raise GrapevineError("Your key lacks the right run. A peer that asks for no key runs no commands.")
-        self._project = Project(self._peer, files, environment.files())
-        self._code = Code(self._project)
-        self._setup, _ = self._code.capture(self._initializer, None)
+        self._project = Project(self._peer, files, functools.partial(Environment, python, image, env))
         self._open_pool()
 
+    def _setup(self) -> Setup:
+        initializer = Function(self._initializer, self._project.layout())
+        imported = frozenset(name for name in list(sys.modules) if "." not in name)
+        return Setup(initializer.code, initializer.pickle_arguments((), {}), imported, self._calls_max)
+
     def _open_pool(self) -> Pool:
-        launcher = Launcher(self._peer, self._project, self._payload, self._on)
-        self._pool = Pool(launcher, self._max_workers, self._setup)
+        setup = self._setup()
+        self._pool = Pool(Launcher(self._peer, self._project, self._payload, self._on), self._max_workers, setup)
         # Calls of an executor that is garbage collected still finish, and then its workers end.
         weakref.finalize(self, _shut_down_own, self._pool).atexit = False
         return self._pool
@@ -164,13 +180,29 @@ class Executor(concurrent.futures.Executor):
         deadline = None if timeout is None else time.monotonic() + timeout
         sizes = [len(it) for it in iterables if isinstance(it, Sized)]
         display = Progress(min(sizes) if sizes and len(sizes) == len(iterables) else None) if progress else None
-        futures = self._submit_each(fn, zip(*iterables), chunksize, display)
+        submit = self._submitter(fn if chunksize == 1 else functools.partial(_call_each, fn))
+        futures = _submit_each(submit, zip(*iterables), chunksize, display)
         # Other iterables, and local calls, run code between two items that may change an array.
         is_fixed = self._pool and all(type(it) in (list, tuple, range, itertools.repeat) for it in iterables)
         with store.at_one_moment() if is_fixed else contextlib.nullcontext():
             submitted = collections.deque(itertools.islice(futures, buffersize))
         results = _results(submitted, futures, deadline, display)
         return cast("Iterator[_T]", results if chunksize == 1 else _flatten(results))
+
+    def restart(self) -> None:
+        """Replaces the workers by new ones, which get the project and the libraries as they are now.
+
+        It first waits for the open calls, and for the files that the workers have written.
+
+        Raises:
+            RuntimeError: The executor is shut down.
+        """
+        if pool := self._usable_pool():
+            pool.dismiss_workers()
+            self._project.take()
+            pool.setup = self._setup()
+            # Another thread may have submitted a call meanwhile, whose worker has the old files.
+            pool.dismiss_workers()
 
     def abort(self, future: Future[Any]) -> None:
         """Cancels a call of this executor, even if it is running. It does not wait.
@@ -215,29 +247,22 @@ class Executor(concurrent.futures.Executor):
         else:
             self.terminate_workers()
 
-    def _submit_each(
-        self, fn: Callable[..., Any], items: Iterator[tuple[Any, ...]], chunksize: int, display: Progress | None
-    ) -> Iterator[Future[Any]]:
-        submit = self._submitter(fn if chunksize == 1 else functools.partial(_call_each, fn))
-        while chunk := list(itertools.islice(items, chunksize)):
-            future = submit(chunk[0] if chunksize == 1 else (chunk,), {})
-            if display:
-                display.track(future, len(chunk))
-            yield future
-
     def _submitter(self, fn: Callable[..., _T]) -> Callable[[tuple[Any, ...], dict[str, Any]], Future[_T]]:
         """Returns a function that submits calls of `fn`, which it pickles only once."""
         kind = _kind(fn)
-        snapshot: Snapshot | None = None
+        function: Function | None = None
+        if self._usable_pool():
+            self._restart_if(self._project.newer_module)
+            self._project.warn_of_changes()
 
         def submit(args: tuple[Any, ...], kwargs: dict[str, Any]) -> Future[_T]:
-            nonlocal snapshot
+            nonlocal function
             pool = self._usable_pool()
             if pool is None:
                 return self._call_here(fn, args, kwargs)
             try:
-                snapshot, arguments = self._code.capture(fn, (args, kwargs), snapshot)
-                call = Call(kind, snapshot, arguments, pool.withdraw)
+                function = function or Function(fn, self._project.layout())
+                call = Call(kind, function.code, function.pickle_arguments(args, kwargs), pool.withdraw)
             except Exception as unpicklable:
                 failed: Future[_T] = Future()
                 failed.set_exception(unpicklable)
@@ -247,13 +272,11 @@ class Executor(concurrent.futures.Executor):
 
         return submit
 
-    def _has_old_files(self) -> bool:
-        """Whether a new executor would give its calls other files."""
-        return self._project.has_changed(self._code.module_files())
-
-    def _has_old_initializer(self) -> bool:
-        """Whether the initializer of a new executor might run other code."""
-        return self._initializer is not None and self._code.has_changed_modules(self._setup)
+    def _restart_if(self, find_reason: Callable[[], str | None]) -> None:
+        """Does nothing while a call is open, since calls that were submitted together should run the same code."""
+        if self._pool and not self._pool.has_open_calls and (reason := find_reason()):
+            print(f"grapevine: {reason}, so new workers get the project as it is now", file=sys.stderr)
+            self.restart()
 
     def _usable_pool(self) -> Pool | None:
         if self._is_shut_down:
@@ -278,6 +301,19 @@ class Executor(concurrent.futures.Executor):
         except Exception as error:
             future.set_exception(error)
         return future
+
+
+def _submit_each(
+    submit: Callable[[tuple[Any, ...], dict[str, Any]], Future[Any]],
+    items: Iterator[tuple[Any, ...]],
+    chunksize: int,
+    display: Progress | None,
+) -> Iterator[Future[Any]]:
+    while chunk := list(itertools.islice(items, chunksize)):
+        future = submit(chunk[0] if chunksize == 1 else (chunk,), {})
+        if display:
+            display.track(future, len(chunk))
+        yield future
 
 
 def _results(

@@ -54,7 +54,7 @@ def main() -> NoReturn:
             remedy = f"Your environment could not be built there: {failed}"
             note = f"The machine's own libraries are used. {remedy}\n{_differences(description)}".rstrip()
         else:
-            remedy = "It was not installed here when you created the executor. Install it, or name it in files=."
+            remedy = "The pool did not get it when it took the project. Install or import it, and call restart()."
             python = str(folder / "venv/bin/python")
             _prepend("PATH", folder / "venv/bin")
     if (own / "site").is_dir():

@@ -17,17 +17,31 @@ _TOOLING = {"setup.py", "conftest.py", "noxfile.py", "tests", "test", "docs"}
 def files_of(distribution: Distribution) -> Iterator[tuple[str, Path]]:
     """Yields its files with the paths that they would have in site-packages after an ordinary installation."""
     site = distribution.info.parent
-    is_editable = re.search(r'"editable":\s*true', distribution.read("direct_url.json"))
+    is_editable = _is_editable(distribution)
     for path in distribution.paths:
         is_metadata = path.startswith(distribution.info.name + "/")
         if (is_metadata or not is_editable) and not path.endswith("/direct_url.json") and (site / path).is_file():
             yield path, site / path
     if is_editable:
         for name, source in _editable_modules(distribution).items():
-            if source.resolve().is_relative_to(Path.cwd()):
-                continue  # It goes along with the project, whose rules may leave some of its files out.
+            if _is_in_project(name, source):
+                continue
             for file in _walk(source) if source.is_dir() else [source]:
                 yield Path(name, file.relative_to(source)).as_posix(), file
+
+
+def editable_here(distribution: Distribution) -> list[Path]:
+    """Its packages and modules that go along with the project, whose rules may leave some of their files out."""
+    sources = _editable_modules(distribution) if _is_editable(distribution) else {}
+    return [source.resolve() for name, source in sources.items() if _is_in_project(name, source)]
+
+
+def _is_editable(distribution: Distribution) -> bool:
+    return bool(re.search(r'"editable":\s*true', distribution.read("direct_url.json")))
+
+
+def _is_in_project(name: str, source: Path) -> bool:
+    return source.name == name and source.resolve().parent.is_relative_to(Path.cwd())
 
 
 def _editable_modules(distribution: Distribution) -> dict[str, Path]:

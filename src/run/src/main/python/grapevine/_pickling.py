@@ -1,8 +1,4 @@
-"""Pickles calls and results, so that functions have the same globals there as here.
-
-cloudpickle gives each function that it sends by value a private copy of its globals. An initializer could then not
-leave a model for later calls. Here such a function is attached to the namespace of its module instead, which lives as
-long as the worker. The pickler only notes which globals of `__main__` the function needs; `_code` sends them.
+"""Pickles calls and results with cloudpickle, and with a few additions.
 
 A class that was sent by value returns as a key. So a result is an instance of the caller's own class, and the
 worker's copy never overwrites that class.
@@ -19,10 +15,11 @@ import importlib
 import io
 import linecache
 import marshal
+import random
 import sys
 import types
 import weakref
-from collections.abc import Callable, Container, Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, cast
 
 import cloudpickle
@@ -32,18 +29,7 @@ from ._buffers import Split
 MAIN = "__main__"
 
 _CACHED_FUNCTION = type(functools.lru_cache(abs))
-_IMPORT_MACHINERY = ("__builtins__", "__loader__", "__spec__")
 _DISPATCHER_CODE = cast(types.FunctionType, functools.singledispatch(abs)).__code__
-_ATTRIBUTES = (
-    "__name__",
-    "__qualname__",
-    "__module__",
-    "__doc__",
-    "__defaults__",
-    "__kwdefaults__",
-    "__annotations__",
-    "__dict__",
-)
 
 #: In the caller: the classes that went by value. They are kept, since a result can name them at any time.
 _sent_classes: dict[int, type] = {}
@@ -68,11 +54,12 @@ def try_dumps(value: object) -> bytes:
 
 
 def dumps_error(error: BaseException) -> bytes:
-    """As `try_dumps`, with None for each attribute that cannot be pickled."""
+    """As `try_dumps`, with the repr of each argument and None for each attribute that cannot be pickled."""
     if whole := try_dumps(error):
         return whole
     with contextlib.suppress(Exception):
-        stripped = _make_exception(*_exception_parts(error))
+        cls, arguments, fields = _exception_parts(error)
+        stripped = _make_exception(cls, tuple(it if try_dumps(it) else repr(it) for it in arguments), fields)
         _fill_exception(stripped, {name: it if try_dumps(it) else None for name, it in vars(error).items()})
         return dumps(stripped)
     return b""
@@ -92,183 +79,93 @@ class _ResultPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         if isinstance(value, types.CodeType):
             # cloudpickle drops the name of the file.
             return marshal.loads, (marshal.dumps(value),)
-        if type(value) is types.FunctionType and value.__globals__ is vars(sys.modules[MAIN]):
-            return _reduce_function(value, MAIN)
         if issubclass(type(value), BaseException) and not _restores_itself(value):
             return _make_exception, _exception_parts(value), vars(value), None, None, _fill_exception
         return super().reducer_override(value)
 
 
 class CallPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
-    """Pickles one value in the caller.
+    """Pickles values in the caller.
 
     Args:
-        modules: The names of the modules whose state the workers mirror.
-        is_missing: Tells whether a function or a class must go by value although it can be imported here.
-        names_globals: Whether a function or class that is a global of `__main__` is pickled as its name. Such
-            a global is itself pickled without this, since two of them can refer to each other.
+        after: A pickler that has finished. The new one refers to the objects that it has pickled, so one unpickler
+            must read both.
     """
 
-    def __init__(
-        self,
-        modules: Container[str],
-        *,
-        is_missing: Callable[[Any], bool] | None = None,
-        names_globals: bool = False,
-    ) -> None:
+    def __init__(self, after: CallPickler | None = None) -> None:
         self._parts = Split()
         super().__init__(self._parts, 5, self._parts.stays_in_band)
-        self._modules = modules
-        self._is_missing = is_missing
-        self._names_globals = names_globals
-        #: The globals of `__main__` that the value needs.
-        self.needs: dict[str, None] = {}
-        #: Those of them that it contains by name.
-        self.named: list[str] = []
-        #: The mirrored modules whose functions (True) or classes (False) it contains by name.
-        self.references: dict[tuple[str, bool], None] = {}
-        #: The modules that its functions import when they run.
-        self.imports: set[str] = set()
+        if after:
+            self.memo: Any = after.memo
+            self.globals_ref.update(after.globals_ref)
 
     def dumps(self, value: object) -> bytes:
-        """Returns a pickle as `Split.by_reference` does."""
+        """Adds a last value, and returns all as `Split.by_reference` does."""
         self.dump(value)
         return self._parts.by_reference()
 
     def reducer_override(self, value: Any) -> Any:
         kind = type(value)
+        # With copies of a global generator, all workers would draw the same numbers.
+        if kind is random.Random and value is vars(random)["_inst"]:
+            return _find, ("random", "_inst")
+        if kind.__name__ == "RandomState" and value is getattr(sys.modules.get("numpy.random.mtrand"), "_rand", None):
+            return _find, ("numpy.random.mtrand", "_rand")
         if kind is types.CodeType:
             return _load_code, _pack_code(value, value.co_filename)
-        if kind is types.ModuleType and value.__name__ in self._modules and is_superseded(value):
-            state = {name: it for name, it in vars(value).items() if name not in _IMPORT_MACHINERY}
-            return types.ModuleType, (value.__name__,), state
-        if kind is not types.ModuleType and _is_module(value) and sys.modules.get(name := value.__name__) is value:
+        if issubclass(kind, types.ModuleType) and value is sys.modules.get(name := value.__name__):
             # cloudpickle knows no subclasses, by which libraries import their members lazily.
-            return _module, (name,)
+            return importlib.import_module, (name,)
         if kind is functools.cached_property:
             # Before Python 3.12 it holds a lock.
             return kind, (value.func,), {"attrname": value.attrname}
-        if not is_definition(value):
-            return NotImplemented
-        if getattr(value, "__module__", None) == __name__:
-            return NotImplemented
-        is_named = is_importable(value)
-        is_missing = self._is_missing is not None and self._is_missing(value)
-        if is_named and value.__module__ != MAIN and not is_missing:
-            if value.__module__ not in self._modules:
-                return super().reducer_override(value)
-            self.references[value.__module__, not isinstance(value, type)] = None
-            return NotImplemented
-        if is_named and self._names_globals:
-            self.named.append(value.__qualname__.partition(".")[0])
-            self.needs[self.named[-1]] = None
-            return _find, (MAIN, value.__qualname__)
-        if kind is types.FunctionType and value.__code__ is _DISPATCHER_CODE:
+        if kind is _CACHED_FUNCTION and not _is_importable(value):
+            return _make_cached, (value.__wrapped__, value.cache_parameters())
+        if kind is types.FunctionType and value.__code__ is _DISPATCHER_CODE and not _is_importable(value):
             # Its closure holds weak references.
             return functools.singledispatch, (value.__wrapped__,), dict(value.registry), None, None, _fill_dispatcher
-        if kind is types.FunctionType:
-            return self._reduce_function(value, is_named and is_missing)
-        if kind is _CACHED_FUNCTION:
-            return _make_cached, (value.__wrapped__, value.cache_parameters())
-        return self._reduce_class(value, is_named and is_missing)
-
-    def _reduce_function(self, function: types.FunctionType, is_forced: bool) -> Any:
-        home = function.__globals__.get("__name__", "")
-        self.imports.update(imported_by(function.__code__, function.__globals__.get("__package__")))
-        is_mirrored = home == MAIN or home in self._modules
-        if not is_mirrored or getattr(sys.modules.get(home), "__dict__", None) is not function.__globals__:
-            return self._reduce_as_usual(function, is_forced)
-        if home == MAIN:
-            self.needs.update(_global_names(function.__code__))
-        return _reduce_function(function, home)
-
-    def _reduce_as_usual(self, value: Any, is_forced: bool) -> Any:
-        with _by_value(sys.modules[value.__module__]) if is_forced else contextlib.nullcontext():
-            return super().reducer_override(value)
-
-    def _reduce_class(self, cls: type, is_forced: bool) -> Any:
-        reduced = self._reduce_as_usual(cls, is_forced)
-        if reduced is NotImplemented or len(reduced) == 2:
+        reduced = super().reducer_override(value)
+        if not issubclass(kind, type) or reduced is NotImplemented or len(reduced) == 2:
             return reduced
-        _sent_classes[id(cls)] = cls
+        _sent_classes[id(value)] = value
         make, arguments, *rest = reduced
-        return (_make_class, (id(cls), make, arguments), *rest)
+        return (_make_class, (id(value), make, arguments), *rest)
 
 
-@contextlib.contextmanager
-def _by_value(module: types.ModuleType) -> Iterator[None]:
-    if module.__name__ in cloudpickle.list_registry_pickle_by_value():
-        yield
-        return
-    cloudpickle.register_pickle_by_value(module)
+def by_name(function: Callable[..., object]) -> Callable[..., object]:
+    """Returns a stand-in that calls a module's function by its name. Other callables are returned as they are.
+
+    After a reload, the old function would travel by value, and would assign the globals of a copy of its module.
+    """
+    if _is_importable(function):
+        return functools.partial(_call_by_name, function.__module__, function.__qualname__)
+    return function
+
+
+def _call_by_name(module: str, qualified_name: str, *args: object) -> object:
+    return cast("Callable[..., object]", _find(module, qualified_name))(*args)
+
+
+def _is_importable(function: Any) -> bool:
+    """Whether a worker finds a function by its names. After a reload they lead to its successor."""
     try:
-        yield
-    finally:
-        cloudpickle.unregister_pickle_by_value(module)
-
-
-def is_definition(value: object) -> bool:
-    """Whether a value is a function or a class, which pickle sends by name if it can."""
-    kind = type(value)
-    return kind is types.FunctionType or kind is _CACHED_FUNCTION or issubclass(kind, type)
-
-
-def is_importable(value: Any) -> bool:
-    """Whether the names of a function or class still lead to it. After a reload they lead to its successor."""
-    try:
-        return functools.reduce(getattr, value.__qualname__.split("."), sys.modules[value.__module__]) is value
-    except (AttributeError, KeyError, TypeError):
+        is_loaded = function.__module__ != MAIN and function.__module__ in sys.modules
+        return is_loaded and _find(function.__module__, function.__qualname__) is function
+    except (AttributeError, TypeError):
         return False
 
 
-def is_superseded(value: object) -> bool:
-    """Whether a value is a module whose name now leads to another one, as after `del sys.modules[name]`."""
-    return type(value) is types.ModuleType and sys.modules.get(value.__name__) is not value
-
-
-def codes_in(code: types.CodeType) -> Iterator[types.CodeType]:
-    """Yields a code object and all that are nested in it."""
+def _codes_in(code: types.CodeType) -> Iterator[types.CodeType]:
     yield code
     for constant in code.co_consts:
         if isinstance(constant, types.CodeType):
-            yield from codes_in(constant)
-
-
-def names_in(code: types.CodeType, *operations: str) -> Iterator[str]:
-    """Yields the operands of these bytecode instructions, without those of nested code."""
-    return (it.argval for it in dis.get_instructions(code) if it.opname in operations)
-
-
-@functools.lru_cache(maxsize=4096)
-def _global_names(code: types.CodeType) -> dict[str, None]:
-    operations = ("LOAD_GLOBAL", "STORE_GLOBAL", "DELETE_GLOBAL", "LOAD_NAME")
-    names = [name for inner in codes_in(code) for name in names_in(inner, *operations)]
-    # A relative import reads this global without an instruction.
-    return dict.fromkeys([*names, "__package__"] if imported_by(code, None) else names)
-
-
-@functools.lru_cache(maxsize=4096)
-def imported_by(code: types.CodeType, package: str | None) -> frozenset[str]:
-    """The modules that the code may import. For `from a.b import c` these are `a`, `a.b` and `a.b.c`."""
-    names: set[str] = set()
-    for inner in codes_in(code):
-        level: Any = 0
-        members: Any = None
-        for it in dis.get_instructions(inner):
-            if it.opname in ("LOAD_CONST", "LOAD_SMALL_INT"):
-                level, members = members, it.argval
-            elif it.opname == "IMPORT_NAME":
-                base = (package or "").rsplit(".", level - 1)[0] if level else ""
-                parts = f"{base}.{it.argval}".strip(".").split(".")
-                names.update(".".join(parts[: end + 1]) for end in range(len(parts)))
-                names.update(".".join([*parts, member]) for member in members or () if member != "*")
-    return frozenset(filter(None, names))
+            yield from _codes_in(constant)
 
 
 @functools.lru_cache(maxsize=4096)
 def _pack_code(code: types.CodeType, file: str) -> tuple[bytes, int, tuple[str, ...]]:
     """Adds the source lines for tracebacks, since a script or a notebook's cell may not exist there."""
-    last = max(line or 0 for inner in codes_in(code) for _, line in [(0, 0), *dis.findlinestarts(inner)])
+    last = max(line or 0 for inner in _codes_in(code) for _, line in [(0, 0), *dis.findlinestarts(inner)])
     return marshal.dumps(code), code.co_firstlineno, tuple(linecache.getlines(file)[code.co_firstlineno - 1 : last])
 
 
@@ -281,45 +178,6 @@ def _load_code(marshalled: bytes, first: int, lines: tuple[str, ...]) -> types.C
     known[first - 1 : first - 1 + len(lines)] = lines
     linecache.cache[code.co_filename] = (0, None, known, code.co_filename)
     return code
-
-
-def _reduce_function(function: types.FunctionType, home: str) -> Any:
-    """The state follows the function, because a closure can contain its own function."""
-    cells = {}
-    for index, cell in enumerate(function.__closure__ or ()):
-        with contextlib.suppress(ValueError):  # The cell is empty.
-            cells[index] = cell.cell_contents
-    code = function.__code__
-    reachable = [*cells.values(), *map(function.__globals__.get, _global_names(code))]
-    submodules = [it for value in reachable if _is_module(value) for it in _submodules(value, code)]
-    state = [getattr(function, name) for name in _ATTRIBUTES], cells, submodules
-    return _make_function, (code, home), state, None, None, _fill_function
-
-
-def _is_module(value: object) -> bool:
-    """Unlike `isinstance`, this does not wake a proxy."""
-    return issubclass(type(value), types.ModuleType)
-
-
-def _submodules(module: Any, code: types.CodeType) -> Iterator[types.ModuleType]:
-    """After `import xml.dom`, the global is `xml`. A worker that imports only that would lack `xml.dom`."""
-    for name in (name for inner in codes_in(code) for name in inner.co_names):
-        member: Any = vars(module).get(name)
-        if _is_module(member) and member.__name__ == f"{module.__name__}.{name}":
-            yield member
-            yield from _submodules(member, code)
-
-
-def _make_function(code: types.CodeType, home: str) -> types.FunctionType:
-    closure = tuple(types.CellType() for _ in code.co_freevars)
-    return types.FunctionType(code, vars(_module(home)), closure=closure)
-
-
-def _fill_function(function: Any, state: tuple[list[object], dict[int, object], object]) -> None:
-    for name, value in zip(_ATTRIBUTES, state[0]):
-        setattr(function, name, value)
-    for index, value in state[1].items():
-        function.__closure__[index].cell_contents = value
 
 
 def _fill_dispatcher(dispatcher: Any, registry: dict[type, object]) -> None:
@@ -384,9 +242,5 @@ def _sent_class(key: int) -> type:
     return _sent_classes[key]
 
 
-def _module(name: str) -> types.ModuleType:
-    return sys.modules.get(name) or importlib.import_module(name)
-
-
 def _find(module: str, qualified_name: str) -> object:
-    return functools.reduce(getattr, qualified_name.split("."), _module(module))
+    return functools.reduce(getattr, qualified_name.split("."), importlib.import_module(module))

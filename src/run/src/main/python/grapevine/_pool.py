@@ -23,9 +23,9 @@ from typing import Any
 from . import _buffers
 from . import _protocol as protocol
 from ._call import Call, CallFuture, log_levels, remote_error, show
-from ._code import Replica, Snapshot
+from ._code import Code
 from ._peer import GrapevineError
-from ._protocol import Message
+from ._protocol import Message, Setup
 from ._remote import Cause, Ended, Event, Placed, RemoteWorker, Waiting
 from ._run import Launcher
 from ._scheduler import Scheduler, Worker
@@ -48,13 +48,13 @@ class Pool:
     """Runs calls on workers that it starts and stops.
 
     Args:
-        initializer: The function that each worker calls first. It may be None.
+        setup: What each worker does first.
     """
 
-    def __init__(self, launcher: Launcher, max_workers: int, initializer: Snapshot) -> None:
+    def __init__(self, launcher: Launcher, max_workers: int, setup: Setup) -> None:
         self.pid = os.getpid()
         self._launcher = launcher
-        self._initializer = initializer
+        self.setup = setup
         self._inbox: queue.SimpleQueue[Callable[[], object]] = queue.SimpleQueue()
         self._deliveries: queue.SimpleQueue[Callable[[], object] | None] = queue.SimpleQueue()
         self._calls: dict[int, Call] = {}
@@ -66,7 +66,10 @@ class Pool:
         # Only the manager thread uses these.
         self._scheduler: Scheduler[Call] = Scheduler(max_workers)
         self._remotes: dict[Worker[Call], RemoteWorker] = {}
-        self._replicas: dict[Worker[Call], Replica] = {}
+        #: The code of the last call that each worker was sent.
+        self._codes: dict[Worker[Call], Code] = {}
+        #: The threads that wait until no worker is left.
+        self._dismissals: list[threading.Event] = []
         self._names: dict[str | None, str] = {}
         self._noted: set[str] = set()
         self._reserved_at: dict[str, float] = {}
@@ -105,6 +108,17 @@ class Pool:
             self._post(self._carry_out_plan)
             self._post(planned.set)
             planned.wait(1)
+
+    @property
+    def has_open_calls(self) -> bool:
+        return bool(self._calls)
+
+    def dismiss_workers(self) -> None:
+        """Waits until no call is open, all workers have ended, and their files are here. Later calls get new ones."""
+        done = threading.Event()
+        self._post(self._dismissals.append, done)
+        while not done.wait(1) and not self._closed.is_set():
+            pass
 
     def shutdown(self, *, cancel_futures: bool = False) -> None:
         """Takes no more calls, and stops the workers when the calls are done."""
@@ -165,12 +179,17 @@ class Pool:
             else:
                 levels = levels or log_levels()
                 self._begin_first(action.worker)
-                replica = self._replicas[action.worker]
-                self._remotes[action.worker].send([call.message(levels, replica) for call in action.tasks])
+                previous = [self._codes.get(action.worker), *(call.code for call in action.tasks)]
+                self._codes[action.worker] = action.tasks[-1].code
+                self._remotes[action.worker].send(
+                    [it.message(levels, code) for it, code in zip(action.tasks, previous)]
+                )
                 self._send_aborts(action.worker, action.tasks)
-        if self._is_draining and not self._scheduler.has_work:
+        if (self._is_draining or self._dismissals) and not self._scheduler.has_work:
             for worker in list(self._scheduler.workers):
                 self._dismiss(worker)
+            while self._dismissals and not self._remotes:
+                self._dismissals.pop().set()
 
     def _end_reservations(self) -> None:
         """After a buffer has arrived, its calls wait for that machine about as long as a second transfer would take."""
@@ -188,8 +207,7 @@ class Pool:
         delay = self._backlog_since + _GROWTH_DELAY_SECONDS - time.monotonic() if is_growth else 0
         remote = RemoteWorker(self._launcher, worker.avoided, max(delay, 0), functools.partial(self._report, worker))
         self._remotes[worker] = remote
-        replica = self._replicas[worker] = Replica()
-        remote.send([Message(protocol.SETUP, (replica.update(self._initializer), log_levels()))])
+        remote.send([Message(protocol.SETUP, (self.setup, log_levels()))])
 
     def _enqueue(self, call: Call) -> None:
         if not self._scheduler.has_work:
@@ -254,7 +272,8 @@ class Pool:
 
     def _handle(self, worker: Worker[Call], event: Event) -> None:
         if isinstance(event, Ended):
-            del self._remotes[worker], self._replicas[worker]
+            del self._remotes[worker]
+            self._codes.pop(worker, None)
             if not self._remotes:
                 _buffers.store.forget_recent()
         if isinstance(event, list):

@@ -1,6 +1,7 @@
-"""The files that the workers of a pool get: the project by the rules of `grapevine run`, and this package.
+"""The files that the workers of a pool get, and those that they bring back.
 
-The peer has the one implementation of those rules, so it scans the files itself; see UploadCommand.java.
+The peer has the one implementation of the rules of `grapevine run`, so it scans and merges the files itself; see
+UploadCommand.java and PoolLanding.java.
 """
 
 from __future__ import annotations
@@ -8,30 +9,23 @@ from __future__ import annotations
 import itertools
 import os
 import sys
+import threading
 import time
-import types
+import uuid
 import warnings
-from collections.abc import Container, Iterable, Mapping
-from importlib.machinery import ModuleSpec
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import cloudpickle
 
-from ._mirror import Module
-from ._modules import stamp
+from . import _modules
+from ._code import Layout
+from ._environment import LIBRARY, MODULES, OWN, PACKAGES, Environment
+from ._modules import Stamp, stamp
 from ._peer import GrapevineError, Peer
-from ._sources import is_users
 from ._staging import stage
 
-#: The folder with this package and the files of the environment, relative to where a worker starts.
-OWN = ".grapevine"
-
-#: The folder that a worker puts first on `sys.path`, to import this package and cloudpickle.
-LIBRARY = OWN + "/lib"
-
-#: The folder for the user's packages from outside the project, which may have data files or compiled modules.
-_PACKAGES = ".grapevine-packages"
 _PACKAGES_MAX = 16
 
 #: These change all the time, and calls do not read them.
@@ -41,12 +35,22 @@ _UNWATCHED = (".ipynb", ".log", ".out", ".err", ".swp")
 _WATCH_SHARE = 0.05
 
 
+class Upload(NamedTuple):
+    """The project at one moment. The workers that start from it are like the items of one sweep."""
+
+    #: The members of a job's payload that bring the files along and start Python.
+    payload: dict[str, Any]
+    #: The arguments of the command `--land` that are the same for all its workers.
+    landing: list[str]
+    numbers: Iterator[int]
+
+
 class Project:
-    """Uploads the project around the current directory.
+    """The project around the current directory, as a pool last took it.
 
     Args:
         files: Further paths, as for `--with`. Naming the current directory confirms a project of any size.
-        own: Files below `OWN`, by their paths from where a worker starts.
+        describe: Returns the environment as it is now.
 
     Raises:
         FileNotFoundError: A named path does not exist.
@@ -54,9 +58,10 @@ class Project:
     """
 
     def __init__(
-        self, peer: Peer, files: Iterable[str | os.PathLike[str]], own: Mapping[str, bytes | Path] | None = None
+        self, peer: Peer, files: Iterable[str | os.PathLike[str]], describe: Callable[[], Environment]
     ) -> None:
         self._peer = peer
+        self._describe = describe
         self._here = Path.cwd()
         self._named = [
             Path(os.path.abspath(it)) for it in ([files] if isinstance(files, (str, os.PathLike)) else files)
@@ -64,80 +69,132 @@ class Project:
         for path in self._named:
             if not path.exists():
                 raise FileNotFoundError(f"files names {path}, which does not exist. Check the path.")
-        self._own: dict[str, bytes | Path] = {OWN + "/.gitignore": b"*\n", **(own or {})}
-        for package in (Path(__file__).parent, Path(cloudpickle.__file__).parent):
-            self._own.update((f"{LIBRARY}/{package.name}/{file.name}", file) for file in package.glob("*.py"))
-        #: Pairs of a folder here and its path from where a worker starts.
-        self.places: tuple[tuple[str, str], ...] = ((str(self._here), "."),)
-        self._payload: dict[str, Any] = {}
-        self._left_out: set[Path] = set()
-        self._stamps: dict[str, object] = {}
-        self._folders: dict[str, set[str]] = {}
-        self._has_warned = False
+        self._is_omitted = False
+        self._landing_lock = threading.Lock()
+        self._reported: set[str] = set()
+        self.take()
+
+    def take(self) -> None:
+        """Uploads the project as it is now, and watches for changes from then on."""
+        self._modules = _modules.imported()
+        answer = self.upload_again()
+        if answer["omitted"] and not self._is_omitted:
+            self._is_omitted = True
+            answer = self.upload_again()
+            if not self._named:
+                reason = f"The files of {self._root} stay here, since {answer['omitted']}. Your modules go along."
+                warnings.warn(f"{reason} Name the data that calls need: Executor(files=[…])", stacklevel=4)
+        script = os.path.abspath(getattr(sys.modules["__main__"], "__file__", None) or "")
+        # On Windows, the command's paths have both kinds of separator.
+        files = [*map(os.path.normpath, answer["files"]), *(it.file for it in self._modules.values())]
+        stamps = {it: stamp(it) for it in files if it != script and not it.endswith(_UNWATCHED)}
+        outputs = {stamp(descriptor) for descriptor in (1, 2)}
+        self._stamps: dict[str, Stamp] = {
+            file: it for file, it in stamps.items() if it not in outputs and not file.startswith(self._staged)
+        }
+        self._folders = {it: _names(it) for it in answer["folders"] if not it.startswith(self._staged)}
+        self._warned: set[str] = set()
         self._next_look = 0.0
-        self.upload()
+        self._layout = Layout()
+        self._path: list[str] = []
 
-    def payload(self) -> dict[str, Any]:
-        """Returns the fields of a job's payload that bring the files along."""
-        return self._payload
-
-    def upload(self) -> None:
-        """Uploads the files again. The peer refuses a job with status 422 if no job has named them for an hour."""
-        packages = _packages_outside(self._here)
+    def upload_again(self) -> Any:
+        """The peer refuses a job with status 422 if no job has named its files for an hour."""
+        environment = self._describe()
+        own: dict[str, bytes | Path] = {OWN + "/.gitignore": b"*\n", **environment.files()}
+        for package in (Path(__file__).parent, Path(cloudpickle.__file__).parent):
+            own.update((f"{LIBRARY}/{package.name}/{file.name}", file) for file in package.glob("*.py"))
+        tops = sorted({_modules.top_level(it.spec).resolve() for it in _modules.imported().values()})
+        outside = [it for it in tops if self._is_omitted or not it.is_relative_to(self._here)]
+        own.update((f"{MODULES}/{it.name}", it) for it in outside if it.is_file())
+        folders = [it for it in outside if it.is_dir() and not self._here.is_relative_to(it)][:_PACKAGES_MAX]
+        self._staged = str(stage(own) / OWN)
         words = ["--upload", *(f"--with={path}" for path in self._named)]
-        own = stage(self._own) / OWN
         if any(self._here.is_relative_to(path) for path in self._named):
             words.append("--yes")
-        words += [f"{OWN}={own}", *(f"{place}={folder}" for folder, place in packages.items())]
+        words += [f"{OWN}={self._staged}", *{it.name: f"{PACKAGES}/{it.name}={it}" for it in folders}.values()]
         try:
             answer = self._peer.command(words, self._here)
         except GrapevineError as failed:
             raise GrapevineError("The files were not sent: " + str(failed).replace("--with ", "")) from None
-        self._payload = answer["payload"]
-        root = Path(self._payload["path"])
-        self.places = (*packages.items(), (str(root), Path(os.path.relpath(root, self._here)).as_posix()))
-        self._left_out = {root / path for path in answer["leftOut"]}
-        # On Windows, the command's paths have both kinds of separator.
-        self._watch(file for file in map(os.path.normpath, answer["files"]) if not file.startswith(str(own)))
-        self._folders = {it: _names(it) for it in answer["folders"] if not it.startswith(str(own))}
-        if answer["omitted"] and not self._named:
-            reason = f"The files of {root} stay here, since {answer['omitted']}. Your modules go along."
-            warnings.warn(f"{reason} Name the data that calls need: Executor(files=[…])", stacklevel=4)
+        payload = {**answer["payload"], "command": environment.command()}
+        self._root = Path(payload["path"])
+        # An editable package is found by a hook, which a worker does not have.
+        self._parents = [str(it.parent) for it in [*tops, *environment.editable] if it.is_relative_to(self._here)]
+        landing = ["py-" + uuid.uuid4().hex[:8], payload.get("files", "-"), str(answer["scannedNanos"])]
+        self.upload = Upload(payload, landing, itertools.count())
+        return answer
 
-    def _watch(self, files: Iterable[str]) -> None:
-        """After a second upload the first stamps still count, since some workers may have those files."""
-        script = os.path.abspath(getattr(sys.modules["__main__"], "__file__", None) or "")
-        stamps = {it: stamp(it) for it in files if it != script and not it.endswith(_UNWATCHED)}
-        outputs = {stamp(descriptor) for descriptor in (1, 2)}
-        self._stamps = {**{file: it for file, it in stamps.items() if it and it not in outputs}, **self._stamps}
+    def layout(self) -> Layout:
+        """Where this process stands and imports from now."""
+        argv, directory = tuple(map(str, sys.argv)), os.getcwd()
+        layout = self._layout
+        if sys.path != self._path or layout.argv != argv or layout.directory != directory:
+            self._path = list(sys.path)
+            folders = [it for it in map(os.path.realpath, self._path) if not _modules.is_installed(it)]
+            places = ((str(self._root), Path(os.path.relpath(self._root, self._here)).as_posix()),)
+            layout = self._layout = Layout(places, (*folders, *self._parents), argv, directory)
+            if layout.place(directory) is None:
+                advice = f"Calls start in their copy of {self._here}."
+                warnings.warn(f"The current directory is outside the project. {advice}", stacklevel=4)
+        return layout
 
-    def is_withheld(self, file: str) -> bool:
-        """Whether the rules have left out a file or a folder around it, and the user has not named it."""
-        paths = [Path(file), *Path(file).parents]
-        return not self._left_out.isdisjoint(paths) and not any(
-            named in paths and self._left_out.isdisjoint(paths[: paths.index(named)]) for named in self._named
-        )
+    def newer_module(self) -> str | None:
+        """Says why a pool should take the project again: a notebook has edited a module, or a script reloaded one."""
+        is_notebook = _modules.is_notebook()
+        for name, module in _modules.imported().items():
+            known = self._modules.get(name)
+            is_reloaded = known is not None and known.spec is not module.spec
+            if is_reloaded and not is_notebook:
+                return f"{name} was reloaded"
+            if is_notebook and self._stamps.get(module.file) != stamp(module.file):
+                return f"{self._shown([module.file])} has changed"
+        return None
 
-    def has_changed(self, module_files: Container[str | None]) -> bool:
-        """Whether a file was changed, added or removed since the upload, other than those of these modules."""
-        changed = (file for file, known in self._stamps.copy().items() if stamp(file) != known)
-        added = (os.path.join(it, name) for it, known in self._folders.items() for name in _names(it) - known)
-        return self._has_warned or any(file not in module_files for file in itertools.chain(changed, added))
+    def newer_file(self) -> str | None:
+        """As `newer_module`, and also if any file was changed, added or removed."""
+        changed = self._changed_files()
+        return f"{self._shown(changed)} has changed" if changed else self.newer_module()
 
-    def warn_of_changes(self, modules: Iterable[Module]) -> None:
-        """Warns once of each file that has changed since the upload. In a burst of calls it looks now and then."""
+    def _changed_files(self) -> list[str]:
+        changed = [file for file, known in self._stamps.items() if stamp(file) != known]
+        return changed + [os.path.join(it, name) for it, known in self._folders.items() for name in _names(it) - known]
+
+    def warn_of_changes(self) -> None:
+        """Warns once of each file in which calls differ from this process. In a burst it looks only now and then."""
         began = time.monotonic()
         if began < self._next_look:
             return
-        changed = [file for file, known in self._stamps.items() if stamp(file) != known]
+        changed = set(self._changed_files()) - self._warned
+        # IPython's autoreload brings a module up to date without an import.
+        modules = {} if "IPython.extensions.autoreload" in sys.modules else _modules.imported()
+        edited = {it.file for it in modules.values() if it.stamp != stamp(it.file)} - changed - self._warned
+        self._warned |= changed | edited
         self._next_look = began + (time.monotonic() - began) / _WATCH_SHARE
-        for file in changed:
-            del self._stamps[file]
-        if changed and (stale := sorted(set(changed) - {it.file for it in modules})):
-            self._has_warned = True
-            names = ", ".join(os.path.relpath(it, self._here) for it in stale[:5]) + (", …" if stale[5:] else "")
-            advice = "Calls still see the old content. For the new one, make a new executor."
-            warnings.warn(f"Changed since the executor was made: {names}. {advice}", stacklevel=5)
+        if changed:
+            advice = "Calls do not see that until you call restart()."
+            warnings.warn(f"Changed since the pool took the project: {self._shown(changed)}. {advice}", stacklevel=4)
+        if edited:
+            advice = "Calls run the code in the file, and this process runs the old code until you reload it."
+            warnings.warn(f"Changed since you imported it: {self._shown(edited)}. {advice}", stacklevel=4)
+
+    def _shown(self, files: Iterable[str]) -> str:
+        names = sorted(
+            str(Path(it).relative_to(self._here)) if Path(it).is_relative_to(self._here) else it for it in files
+        )
+        return ", ".join(names[:5]) + (", …" if names[5:] else "")
+
+    def land(self, upload: Upload, job: str) -> list[str]:
+        """Merges the files that a worker has written. Returns what the user has not been told yet. Thread-safe."""
+        with self._landing_lock:
+            try:
+                words = ["--land", *upload.landing, str(next(upload.numbers)), job]
+                lines = self._peer.command(words, self._here)["report"]
+            except GrapevineError as failed:
+                lines = [f"the files that a worker has written did not come back: {failed}"]
+            news = [it for it in lines if it not in self._reported]
+            self._reported.update(news)
+            return news
 
 
 def _names(folder: str) -> set[str]:
@@ -148,15 +205,3 @@ def _names(folder: str) -> set[str]:
         }
     except OSError:
         return set()
-
-
-def _packages_outside(here: Path) -> dict[str, str]:
-    """The folders of the user's imported packages that are not below the current directory, with their places."""
-    packages = {}
-    for name, module in list(sys.modules.items()):
-        spec = vars(module).get("__spec__") if "." not in name and type(module) is types.ModuleType else None
-        if isinstance(spec, ModuleSpec) and spec.origin and spec.submodule_search_locations and is_users(spec):
-            folder = Path(spec.origin).parent
-            if not folder.resolve().is_relative_to(here) and not here.is_relative_to(folder.resolve()):
-                packages[str(folder)] = f"{_PACKAGES}/{name}"
-    return dict(sorted(packages.items())[:_PACKAGES_MAX])

@@ -16,8 +16,8 @@ from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 # From the pool to the worker.
-SETUP = "setup"  #: (update of the code with the initializer, pickled log levels).
-CALL = "call"  #: (call id, pickled log levels, update of the code or None), and the pickled arguments.
+SETUP = "setup"  #: (`Setup`, pickled log levels).
+CALL = "call"  #: (call id, pickled log levels, code or None if it is unchanged), and the pickled arguments.
 RECALL = "recall"  #: Asks for the calls that have not started.
 CHUNK = "chunk"  #: (digest, offset), and that chunk of a large buffer. It answers NEED.
 ABORT = "abort"  #: (call id,). Interrupts that call if it is running.
@@ -60,6 +60,18 @@ class Message(NamedTuple):
     body: bytes = b""
     #: In the pool, the assembled parts of a large value. They are not encoded.
     parts: Sequence[bytearray] = ()
+
+
+class Setup(NamedTuple):
+    """What a worker does before its first call."""
+
+    #: The `Code` of the initializer, and the pickle that follows it.
+    code: Any
+    arguments: bytes
+    #: The top-level modules that the caller has imported.
+    imported: frozenset[str] = frozenset()
+    #: After this many calls the worker starts a new Python.
+    calls_max: int | None = None
 
 
 def encode(message: Message, number: int = 0, acknowledged: int = 0) -> list[bytes]:

@@ -19,8 +19,12 @@ from ._transfers import PoolTransfers
 
 _T = TypeVar("_T")
 
-#: How long a worker that was told to stop may take, before its job is cancelled.
+#: How long a worker that was told to stop may take to exit.
 _STOP_SECONDS = 5
+
+#: How long the files of a worker may take to arrive: after it has exited, and after it was killed.
+_RESULT_SECONDS = 3600
+_KILLED_RESULT_SECONDS = 10
 
 
 class Placed(NamedTuple):
@@ -89,6 +93,7 @@ class RemoteWorker:
         self._process_id: bytes | None = None
         self._attempt = 0
         self._stopped = threading.Event()
+        self._is_killed = False
         threading.Thread(target=self._live, args=(avoided, delay), name="grapevine-worker", daemon=True).start()
 
     def send(self, messages: Iterable[Message]) -> None:
@@ -102,6 +107,7 @@ class RemoteWorker:
         """Lets the worker exit, so that its job succeeds, or cancels the job at once."""
         with self._changed:
             self._stopped.set()
+            self._is_killed |= at_once
             if self._channel and (at_once or not self._process_id):
                 self._process_id = None
                 self._channel.close()
@@ -124,9 +130,19 @@ class RemoteWorker:
             ended = Ended(Cause.LOST if self._process_id else Cause.REFUSED, error)
         try:
             if run:
-                run.close()
+                self._close(run, ended.cause)
         finally:
             self._report(ended)
+
+    def _close(self, run: Run, cause: Cause) -> None:
+        """Ends the job, and brings back the files that its calls have written."""
+        if cause is Cause.STOPPED and self._attempt and run.is_open and run.cancel("KILL"):
+            self._await_end(run, lambda: _KILLED_RESULT_SECONDS)
+        run.close()
+        if run.has_files:
+            lines = self._launcher.project.land(run.upload, run.id)
+            if lines:
+                self._report([Message(protocol.PRINTED, ("stderr", f"grapevine: {it}\n")) for it in lines])
 
     def _serve(self, run: Run) -> Ended:
         """Connects to the process, and reconnects until it has ended."""
@@ -146,7 +162,7 @@ class RemoteWorker:
                 return Ended(Cause.LOST)
             if run.is_running and self._converse(run):
                 if self._stopped.is_set():
-                    self._await_end(run)
+                    self._await_end(run, lambda: 0 if self._is_killed else _RESULT_SECONDS)
                 began = time.monotonic()
             elif not self._process_id:
                 self._describe_start(run, _age(began))
@@ -227,12 +243,12 @@ class RemoteWorker:
                 channel.sendall(data)
         channel.close()
 
-    def _await_end(self, run: Run) -> None:
-        """Gives the job of a worker that has exited a moment to succeed, and to free its slot."""
+    def _await_end(self, run: Run, seconds: Callable[[], float]) -> None:
+        """Gives the job of a worker that has exited the time to deliver its result, and to free its slot."""
         began = time.monotonic()
         with contextlib.suppress(PeerError):
-            while self._process_id and run.is_open and _age(began) < _STOP_SECONDS:
-                time.sleep(max(_age(began) / 4, 0.02))
+            while run.is_open and not run.has_abandoned(self._attempt) and _age(began) < seconds():
+                time.sleep(min(max(_age(began) / 4, 0.02), 0.5))
                 run.refresh()
 
     def _retry(self, request: Callable[[], _T]) -> _T:

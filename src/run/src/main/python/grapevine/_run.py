@@ -8,11 +8,12 @@ import os
 import sys
 import time
 import uuid
+import warnings
 from collections.abc import Collection, Mapping
 from typing import Any
 
 from ._peer import GrapevineError, Peer, PeerError, PoolConnection
-from ._project import Project
+from ._project import Project, Upload
 
 _OPEN = {"SCHEDULED", "QUEUED", "SOLICITING", "DIALING", "RUNNING"}
 _OTHER_PYTHON = "Calls need the same version of Python there. Install it, or choose one with python= or image=."
@@ -59,16 +60,18 @@ class Launcher:
             if refused.status != 422:
                 raise
         # The peer may drop files that no job has named for an hour.
-        self.project.upload()
+        self.project.upload_again()
+        warnings.warn("The pool's files have expired, so new workers get the project as it is now.", stacklevel=1)
         return self._post(workers, uuid.uuid4().hex)
 
     def close(self) -> None:
         self._connection.close()
 
     def _post(self, workers: list[str], key: str) -> Run:
-        payload = {**self._payload, **self.project.payload()}
+        upload = self.project.upload
+        payload = {**self._payload, **upload.payload}
         request = {"type": "run", "payload": payload, "labels": self._labels, "workers": workers}
-        return Run(self.peer, self.peer.json("POST", "jobs", request, key=key, patience=0))
+        return Run(self.peer, self.peer.json("POST", "jobs", request, key=key, patience=0), upload)
 
     def _resolve(self, names: Collection[str]) -> list[str]:
         members = self.peer.json("GET", "network/members")["items"]
@@ -99,7 +102,8 @@ def _program_name() -> str:
 class Run:
     """A job that was submitted. For one thread. Requests are tried once, and raise `PeerError`."""
 
-    def __init__(self, peer: Peer, job: dict[str, Any]) -> None:
+    def __init__(self, peer: Peer, job: dict[str, Any], upload: Upload) -> None:
+        self.upload = upload
         self.id: str = job["id"]
         self._peer = peer
         self._job = job
@@ -192,10 +196,15 @@ class Run:
         text = f"Python ended with exit code {result['exitCode']} on {self.machine}.\n{self._errors_tail}"
         return GrapevineError(text.rstrip())
 
-    def cancel(self) -> bool:
-        """Returns whether the job is over now. Any thread may call it."""
+    @property
+    def has_files(self) -> bool:
+        """Whether the job is over, and its result may have files."""
+        return "outputs" in ((self._job.get("result") or {}).get("json") or {})
+
+    def cancel(self, signal: str = "NONE") -> bool:
+        """Returns whether the peer has accepted that. After a signal, the files come back. Any thread may call it."""
         try:
-            self._peer.request("POST", self._path + "/cancel?signal=NONE", patience=0)
+            self._peer.request("POST", f"{self._path}/cancel?signal={signal}", patience=0)
         except PeerError as failed:
             return failed.status in (404, 409)
         return True

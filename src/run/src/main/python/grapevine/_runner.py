@@ -22,7 +22,7 @@ from typing import Any
 from . import _buffers, _environment, _pickling
 from . import _protocol as protocol
 from ._buffer_cache import BufferCache
-from ._mirror import Mirror
+from ._code import Loader
 from ._protocol import Decoder, Message
 from ._transfers import WorkerTransfers, send_value
 
@@ -58,7 +58,8 @@ class _Runner:
         self._supervisor = supervisor
         self._lock = threading.RLock()
         self._pid = os.getpid()
-        self._mirror = Mirror()
+        os.environ[_environment.IN_CALL_VARIABLE] = "1"
+        self._loader = Loader([_environment.PACKAGES, _environment.MODULES])
         self._levels = b""
         self._streams = [it for it in (sys.stdout, sys.stderr) if isinstance(it, io.TextIOWrapper)]
         for stream in self._streams:
@@ -90,22 +91,20 @@ class _Runner:
         return True
 
     def _set_up(self, message: Message) -> Message:
-        update, levels = message.fields
+        setup, levels = message.fields
         try:
             self._set_levels(levels)
-            if (initializer := self._mirror.load_function(update)) is not None:
-                initializer()
+            self._loader.initialize(setup.code, setup.arguments)
         except BaseException as error:
             return self._failure(protocol.BROKEN, (), error)
-        return Message(protocol.READY, (_environment.note(),))
+        return Message(protocol.READY, (_environment.note(setup.imported),))
 
     def _call(self, message: Message) -> Message:
-        number, levels, update = message.fields
+        number, levels, code = message.fields
         began = time.perf_counter()
         try:
             self._set_levels(levels)
-            function = self._mirror.load_function(update)
-            args, kwargs = pickle.loads(message.body)
+            function, args, kwargs = self._loader.load(code, message.body)
             value = send_value(_pickling.split(self._run(function, args, kwargs)), self.send)
         except _Abort:
             return self._failure(protocol.RAISED, (number,), CancelledError())

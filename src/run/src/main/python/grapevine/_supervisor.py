@@ -19,7 +19,6 @@ from typing import NamedTuple
 
 from . import _protocol as protocol
 from . import _runner
-from ._mirror import Backlog
 from ._protocol import Decoder, Message, Outbox, Session
 
 _READ_BYTES = 1 << 18
@@ -67,7 +66,8 @@ class Supervisor:
         self._session = Session()
         self._connection: socket.socket | None = None
         self._setup: Message | None = None
-        self._backlog = Backlog()
+        #: The code of the last call that has arrived. The pool does not repeat it.
+        self._code: object = None
         self._child: _Child | None = None
         self._queue: collections.deque[tuple[Message, float]] = collections.deque()
         self._running: int | None = None
@@ -160,14 +160,15 @@ class Supervisor:
                 self._setup = message
                 self._fork()
             else:
-                self._queue.append((message, time.monotonic()))
+                number, levels, code = message.fields
+                self._code = code or self._code
+                self._queue.append((message._replace(fields=(number, levels, self._code)), time.monotonic()))
                 self._start_next()
 
     def _fork(self) -> _Child:
         assert self._setup
         self._child = _Child([it for it in (self._listener, self._connection) if it])
         self._child.outbox.add(protocol.encode(self._setup))
-        self._backlog.rewind()
         self._is_initializing = True
         return self._child
 
@@ -181,11 +182,13 @@ class Supervisor:
             self._leave(now)
             return
         call, _ = self._queue.popleft()
-        self._running, levels, update = call.fields
+        self._running, levels, code = call.fields
         self._aborted_at = None
         child = self._child or self._fork()
-        self._backlog.add(update)
-        child.outbox.add(protocol.encode(call._replace(fields=(self._running, levels, self._backlog.take()))))
+        fields = (self._running, levels, None if code is child.code else code)
+        child.code = code
+        child.calls += 1
+        child.outbox.add(protocol.encode(call._replace(fields=fields)))
 
     def _read_child(self, child: _Child) -> None:
         data = _receive(child.socket)
@@ -198,7 +201,11 @@ class Supervisor:
             if message.kind in (protocol.RETURNED, protocol.RAISED):
                 self._running = None
                 self._active_at = time.monotonic()
+                if self._setup and child.calls == self._setup.fields[0].calls_max:
+                    self._end_child(child)
                 self._start_next()
+                if self._child is not child:
+                    return
             elif message.kind in (protocol.READY, protocol.BROKEN):
                 self._is_initializing = False
                 self._active_at = time.monotonic()
@@ -208,16 +215,21 @@ class Supervisor:
             if text := output.read():
                 self._session.send(Message(protocol.PRINTED, (output.name, text)))
 
-    def _report_crash(self, child: _Child) -> None:
+    def _end_child(self, child: _Child) -> int:
         code = child.end(_EXIT_SECONDS)
         self._forward_prints(child)
         child.close()
+        self._child = None
+        return code
+
+    def _report_crash(self, child: _Child) -> None:
+        code = self._end_child(child)
         if self._is_busy:
             call = None if self._is_initializing else self._running
             self._session.send(Message(protocol.CRASHED, (call, code, child.outputs[1].tail)))
         if self._is_initializing:
             self._leave(time.monotonic())
-        self._child = self._running = None
+        self._running = None
         self._is_initializing = False
         self._active_at = time.monotonic()
         self._start_next()
@@ -252,8 +264,6 @@ class Supervisor:
     def _release(self) -> None:
         if self._queue:
             self._session.send(Message(protocol.RELEASED, ([call.fields[0] for call, _ in self._queue],)))
-            for call, _ in self._queue:
-                self._backlog.add(call.fields[2])
             self._queue.clear()
 
     def _leave(self, now: float) -> None:
@@ -290,13 +300,16 @@ class _Child:
         self.outputs = [_Output("stdout", pipes[1][0]), _Output("stderr", pipes[2][0])]
         self.outbox = Outbox()
         self.decoder = Decoder()
-        self._code: int | None = None
+        #: The code of its last call, and the number of its calls.
+        self.code: object = None
+        self.calls = 0
+        self._exit_code: int | None = None
 
     def has_exited(self) -> bool:
-        if self._code is None:
+        if self._exit_code is None:
             pid, status = os.waitpid(self._pid, os.WNOHANG)
-            self._code = os.waitstatus_to_exitcode(status) if pid else None
-        return self._code is not None
+            self._exit_code = os.waitstatus_to_exitcode(status) if pid else None
+        return self._exit_code is not None
 
     def send_signal(self, number: int) -> None:
         if not self.has_exited():
@@ -308,10 +321,10 @@ class _Child:
         deadline = time.monotonic() + grace_seconds
         while not self.has_exited() and time.monotonic() < deadline:
             time.sleep(0.005)
-        if self._code is None:
+        if self._exit_code is None:
             os.kill(self._pid, signal.SIGKILL)
-            self._code = os.waitstatus_to_exitcode(os.waitpid(self._pid, 0)[1])
-        return self._code
+            self._exit_code = os.waitstatus_to_exitcode(os.waitpid(self._pid, 0)[1])
+        return self._exit_code
 
     def close(self) -> None:
         for output in self.outputs:

@@ -33,6 +33,7 @@ from joblib.parallel import (
     register_parallel_backend,
 )
 
+from ._environment import IN_CALL_VARIABLE
 from ._executor import Executor
 from ._peer import Peer
 
@@ -105,7 +106,7 @@ class GrapevineBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[
             if self._options.get("local") and (initializer := self._options.get("initializer")):
                 initializer(*self._options.get("initargs", ()))
             raise FallbackToBackend(SequentialBackend(nesting_level=self.nesting_level))
-        if _shared.is_worker:
+        if IN_CALL_VARIABLE in os.environ:
             raise FallbackToBackend(ThreadingBackend(nesting_level=self.nesting_level))
         effective = self.effective_n_jobs(n_jobs)
         self.parallel = parallel
@@ -186,19 +187,18 @@ class _Shared:
     """What all backends of one process share. Safe for several threads."""
 
     def __init__(self) -> None:
-        #: Whether this process runs batches for another one. It then has no peer of its own.
-        self.is_worker = False
         self._lock = threading.RLock()
         self._executors: OrderedDict[bytes, Executor] = OrderedDict()
         self._processors = 0
         self._processors_expire = 0.0
 
     def executor(self, options: dict[str, Any]) -> Executor:
-        """Returns the kept executor for these options, unless it is out of date, or else a new one."""
+        """Returns the kept executor for these options, with the project as it is now, or else a new one."""
         key = _identity(options)
         with self._lock:
-            kept = self._executors.get(key)
-            if kept is None or kept._has_old_files() or kept._has_old_initializer():
+            if kept := self._executors.get(key):
+                kept._restart_if(kept._project.newer_file)
+            else:
                 self._executors[key] = Executor(**options)
             self._executors.move_to_end(key)
             if len(self._executors) > _KEPT_EXECUTORS_MAX:
@@ -241,15 +241,13 @@ def _checked(options: dict[str, Any]) -> dict[str, Any]:
 
 def _run_batch(batch: Callable[[], Any]) -> Any:
     """Runs in a worker. Unpickling this function imports this module, so nested calls find the backend there."""
-    _shared.is_worker = True
     return batch()
 
 
 def _reset_after_fork() -> None:
     """The threads of the parent's executors do not exist in a child."""
     global _shared
-    is_worker, _shared = _shared.is_worker, _Shared()
-    _shared.is_worker = is_worker
+    _shared = _Shared()
 
 
 _shared = _Shared()

@@ -971,6 +971,17 @@ class RunCommandIT {
     assertThat(tests.exitCode()).as(tests.errors()).isZero();
   }
 
+  @Test
+  void pythonScriptsDoTheSameAsUnderLoky() throws Exception {
+    assumeTrue(
+        python("-c", "import cloudpickle, joblib").exitCode() == 0,
+        "needs: pip install --target target/python cloudpickle joblib");
+
+    Ended tests = python("src/run/src/test/python/test_differential.py");
+
+    assertThat(tests.exitCode()).as(tests.errors()).isZero();
+  }
+
   /** Its output goes to a file, since a pipe would fill. */
   private Ended python(String... words) throws Exception {
     Path log = folder.resolve("python.log");

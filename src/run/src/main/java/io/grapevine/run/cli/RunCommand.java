@@ -94,6 +94,7 @@ public enum RunCommand implements Command {
       RunOption.OFF),
   TRUST("[MACHINE]", "Lets a machine that lends get your runs, or shows which may", RunOption.OFF),
   POOL("ID", "Lasts as long as a pool of the Python package, and then ends its workers"),
+  LAND("NAME TREE NANOS NUMBER JOB", "Brings back the files of a worker of such a pool"),
   UPLOAD(
       "[PLACE=FOLDER ...]",
       "Uploads the project and these folders for the Python package",
@@ -115,7 +116,8 @@ public enum RunCommand implements Command {
   @Override
   public String word() {
     // The usage does not list a word that begins with two dashes.
-    return (this == POOL || this == UPLOAD ? "--" : "") + name().toLowerCase(Locale.ROOT);
+    return (this == POOL || this == LAND || this == UPLOAD ? "--" : "")
+        + name().toLowerCase(Locale.ROOT);
   }
 
   @Override

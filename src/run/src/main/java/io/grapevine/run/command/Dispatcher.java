@@ -83,6 +83,7 @@ public final class Dispatcher implements CommandServer.Handler {
       case CLEAN -> new CleanCommand(call).run();
       case UPLOAD -> new UploadCommand(call).run();
       case POOL -> new Pools(call).hold();
+      case LAND -> new Pools(call).land();
       case LEND, TRUST -> Session.IN_JAVA;
     };
   }

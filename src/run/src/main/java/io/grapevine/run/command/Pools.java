@@ -7,10 +7,17 @@ import io.grapevine.cli.client.Words;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.files.Tree;
 import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.receive.PoolLanding;
+import io.grapevine.run.request.Items;
+import io.grapevine.run.result.RunResult;
 import io.grapevine.run.sandbox.Lending;
+import io.grapevine.run.send.ProjectFiles;
 import io.grapevine.run.socket.Session;
 import java.io.IOException;
 import java.time.Duration;
@@ -22,10 +29,12 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Shows and ends the pools of the Python package. A pool is not stored: it is the open jobs with
@@ -204,6 +213,44 @@ record Pools(Call call) {
     if (!session.isCutOff()) {
       call.arguments().operands().forEach(this::cancelAll);
     }
+    return Command.DONE;
+  }
+
+  /**
+   * The internal command {@code --land NAME TREE NANOS NUMBER JOB}, which the pool calls for each
+   * worker that has ended with files. The first three are from its {@code --upload}; TREE is a dash
+   * if the project was not sent. It prints the lines of {@link PoolLanding#land} as {@code report}.
+   */
+  int land() throws IOException {
+    List<String> words = call.arguments().operands();
+    if (!String.join(" ", words).matches("py-\\w+ \\S+ \\d{1,19} \\d{1,6} \\S+")) {
+      throw new UsageException("--land is for the Python package.");
+    }
+    Job job =
+        JobId.parse(words.get(4))
+            .flatMap(call.jobs()::find)
+            .orElseThrow(() -> new CommandException("Your peer no longer knows the worker's job."));
+    JsonNode result =
+        call.jobs().result(job).orElseThrow(() -> new CommandException("Its result is lost."));
+    Optional<BlobId> tree = BlobId.ofText(words.get(1));
+    ProjectFiles files =
+        new ProjectFiles(
+            call.runs().cache(),
+            call.user(),
+            call.arguments(),
+            new Items(Map.of()),
+            call.project(),
+            List.of());
+    List<String> report =
+        new PoolLanding(
+                words.getFirst(),
+                call.runs().store().poolFolder(words.getFirst()),
+                files,
+                call.jobs(),
+                tree.isPresent() ? Tree.read(call.jobs().store(), tree.get()) : Tree.EMPTY,
+                Long.parseLong(words.get(2)))
+            .land(Integer.parseInt(words.get(3)), RunResult.of(result), call.user());
+    call.terminal().json().line("landed").with("report", report).print();
     return Command.DONE;
   }
 }

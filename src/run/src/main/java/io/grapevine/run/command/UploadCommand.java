@@ -32,7 +32,7 @@ import java.util.Map;
  * <ul>
  *   <li>{@code payload}: the members of a payload that bring the files along;
  *   <li>{@code files} and {@code folders}: the absolute paths of all that was sent;
- *   <li>{@code leftOut}: paths from the project's root;
+ *   <li>{@code scannedNanos}: when the scan began, since 1970;
  *   <li>{@code omitted}: why only the paths of {@code --with} were sent, or the empty string.
  * </ul>
  *
@@ -127,7 +127,7 @@ record UploadCommand(Call call) implements Upload.Observer {
         .with("payload", payload)
         .with("files", files)
         .with("folders", folders)
-        .with("leftOut", List.copyOf(sources.project().selection().leftOut().keySet()))
+        .with("scannedNanos", sources.scannedNanos())
         .with("omitted", omitted)
         .print();
   }

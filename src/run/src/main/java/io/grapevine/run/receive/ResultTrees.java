@@ -6,6 +6,7 @@ import io.grapevine.files.Tree;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.job.RunJobs;
+import io.grapevine.run.merge.SweepMerge;
 import io.grapevine.run.result.RunResult;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -15,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
 
 /**
  * Reads the trees of results from the block store. The peer has fetched them before their job
@@ -78,6 +81,30 @@ final class ResultTrees {
                 }
               }
             });
+  }
+
+  /**
+   * These trees as the merge of a sweep needs them.
+   *
+   * @param workerOf gives the peer id of the machine that has run an item
+   * @param onLost gets each item whose result no machine has any more
+   */
+  SweepMerge.Contents contents(IntFunction<String> workerOf, IntConsumer onLost) {
+    return new SweepMerge.Contents() {
+      @Override
+      public boolean fetch(int item, String result) throws IOException {
+        boolean isFetched = ResultTrees.this.fetch(BlobId.parse(result), workerOf.apply(item));
+        if (!isFetched) {
+          onLost.accept(item);
+        }
+        return isFetched;
+      }
+
+      @Override
+      public Blocks blocks(List<BlobId> files) {
+        return ResultTrees.this.blocks();
+      }
+    };
   }
 
   /** Forgets what was fetched, so that a long sweep does not collect all its trees. */

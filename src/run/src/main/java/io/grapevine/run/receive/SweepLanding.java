@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.commands.Command;
-import io.grapevine.files.Blocks;
 import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
@@ -14,7 +13,6 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.data.BlobId;
 import io.grapevine.run.console.StandardStream;
 import io.grapevine.run.job.RunJobs;
 import io.grapevine.run.merge.FolderMerge.Outcome;
@@ -97,7 +95,12 @@ public final class SweepLanding extends Landing {
     long sentNanos = run.job() == null ? 0 : run.sent().scannedNanos();
     merge =
         new SweepMerge(
-            run.project().root(), files.index(), layout, sent, sentNanos, new Contents());
+            run.project().root(),
+            files.index(),
+            layout,
+            sent,
+            sentNanos,
+            trees.contents(this::workerOf, unavailable::add));
   }
 
   /** The merge of all launches of the sweep. */
@@ -381,24 +384,10 @@ public final class SweepLanding extends Landing {
     return count;
   }
 
-  private final class Contents implements SweepMerge.Contents {
-    @Override
-    public boolean fetch(int item, String result) throws IOException {
-      String worker =
-          Optional.ofNullable(run.rows().get(item))
-              .map(ItemRow::result)
-              .map(ItemRow.Result::worker)
-              .orElse("");
-      boolean isFetched = trees.fetch(BlobId.parse(result), worker);
-      if (!isFetched) {
-        unavailable.add(item);
-      }
-      return isFetched;
-    }
-
-    @Override
-    public Blocks blocks(List<BlobId> contents) {
-      return trees.blocks();
-    }
+  private String workerOf(int item) {
+    return Optional.ofNullable(run.rows().get(item))
+        .map(ItemRow::result)
+        .map(ItemRow.Result::worker)
+        .orElse("");
   }
 }

@@ -84,7 +84,7 @@ public final class ProjectFiles {
     return files;
   }
 
-  Project project() {
+  public Project project() {
     return project;
   }
 

@@ -13,6 +13,7 @@ import io.grapevine.run.request.RunRequest;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.Write;
+import java.io.File;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
@@ -71,6 +72,11 @@ public final class RunStore {
 
   Path folder(int number) {
     return directory.resolve(Integer.toString(number));
+  }
+
+  /** The folder for the merge of a Python pool's files. It is deleted a week after its last use. */
+  public Path poolFolder(String name) {
+    return directory.resolve("pools").resolve(name);
   }
 
   Blocks blocks() {
@@ -290,6 +296,12 @@ public final class RunStore {
 
   /** Deletes what runs have kept for {@code undo} a week after their last merge, and old runs. */
   public void expire(Instant now) throws IOException {
+    for (File pool : Objects.requireNonNullElse(poolFolder("").toFile().listFiles(), new File[0])) {
+      long used = Math.max(pool.lastModified(), new File(pool, "landings").lastModified());
+      if (Instant.ofEpochMilli(used).plus(UNDO_TIME).isBefore(now)) {
+        Folders.delete(pool.toPath());
+      }
+    }
     NavigableSet<Integer> closed = all();
     int newest = closed.isEmpty() ? 0 : closed.last();
     // The log of an open run tells its last merge what has come early.
