@@ -100,7 +100,7 @@ class RunCommandIT {
   /** The client that the further commands of this test use. */
   private Client client = Client.PYTHON;
 
-  private enum Client {
+  enum Client {
     PYTHON,
     JAVA
   }

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ClientsTest {
   private static final String SECRET = "s3cr3t";
 
-  private enum Client {
+  enum Client {
     PYTHON,
     JAVA
   }
