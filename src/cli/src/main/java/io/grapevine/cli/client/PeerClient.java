@@ -274,11 +274,8 @@ public final class PeerClient {
   private static final class ResponseBody extends FilterInputStream {
     private final String service;
 
-    private final HttpURLConnection call;
-
     ResponseBody(HttpURLConnection call, String service) throws IOException {
       super(call.getInputStream());
-      this.call = call;
       this.service = service;
     }
 

@@ -107,7 +107,7 @@ final class InnerShell implements KeystrokeFilter.Target {
   private void type(InputSender.Source from) {
     try {
       long offset = 0;
-      for (byte[] piece; (piece = from.read(offset, offset)).length > 0; ) {
+      for (byte[] piece = from.read(0, 0); piece.length > 0; piece = from.read(offset, offset)) {
         byte[] typed = Arrays.copyOf(piece, Math.min(piece.length, ShellMessage.BODY_MAX));
         new ShellMessage(Kind.DATA, typed).writeTo(channel.output());
         offset += typed.length;

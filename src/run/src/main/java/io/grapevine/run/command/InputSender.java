@@ -52,7 +52,8 @@ final class InputSender {
     confirmed = start;
     Thread.ofVirtual().name("grapevine-input").start(() -> write(channel, start));
     try {
-      for (byte[] number; (number = confirmations.readNBytes(Long.BYTES)).length == Long.BYTES; ) {
+      byte[] number = new byte[Long.BYTES];
+      while (confirmations.readNBytes(number, 0, Long.BYTES) == Long.BYTES) {
         confirmed = ByteBuffer.wrap(number).getLong();
       }
     } catch (IOException broken) {
@@ -63,10 +64,13 @@ final class InputSender {
   private void write(JobChannel channel, long start) {
     try {
       long offset = start;
-      for (byte[] piece;
-          (piece = source.read(offset, confirmed > KEPT_MAX ? confirmed : 0)).length > 0;
-          offset += piece.length) {
+      while (true) {
+        byte[] piece = source.read(offset, confirmed > KEPT_MAX ? confirmed : 0);
+        if (piece.length == 0) {
+          break;
+        }
         channel.output().write(piece);
+        offset += piece.length;
       }
       channel.closeWrite();
     } catch (IOException ended) {

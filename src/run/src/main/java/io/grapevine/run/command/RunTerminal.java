@@ -92,7 +92,7 @@ final class RunTerminal implements KeystrokeFilter.Target {
   private void applySize() {
     resizing.lock();
     try {
-      for (WindowSize wanted; !isClosed && !Objects.equals(wanted = size, applied); ) {
+      for (WindowSize wanted = size; !isClosed && !Objects.equals(wanted, applied); wanted = size) {
         try {
           String _ = ask("resize/" + wanted);
           applied = wanted;

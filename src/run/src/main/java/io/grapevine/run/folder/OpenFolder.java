@@ -61,6 +61,8 @@ public final class OpenFolder implements Closeable {
   }
 
   /**
+   * Opens a folder below a root, one name at a time.
+   *
    * @param folder a path of a tree; empty for the root
    */
   public static OpenFolder of(Path root, String folder) throws IOException {

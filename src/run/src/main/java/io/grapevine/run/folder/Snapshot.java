@@ -127,7 +127,8 @@ public final class Snapshot {
       Node node = open.pop();
       if (store.isWhole(node)) {
         continue;
-      } else if (node.isBlob()) {
+      }
+      if (node.isBlob()) {
         lost.add(node.blobId());
       } else {
         byte[] block = directories.read(node.block().digest());

@@ -41,6 +41,8 @@ public record Items(Map<String, List<String>> lists) {
   private static final char NUMBER_SIGN = OperatingSystem.WINDOWS.isCurrent() ? '#' : '~';
 
   /**
+   * Reads the items of a sweep from its lists.
+   *
    * @param options the values of {@code --each}
    * @param in has the items of a list that is a dash
    * @param separator of these items: a line end, or NUL

@@ -99,9 +99,11 @@ public record Invocation(
     }
     try {
       if (Files.isDirectory(folder) && inodeOf(folder).equals(inode)) {
-        Files.newDirectoryStream(folder).close();
-        if (Files.isWritable(folder) == has(Trait.MAY_WRITE)) {
-          return;
+        // Opening it shows whether the system lets this peer read it.
+        try (var _ = Files.newDirectoryStream(folder)) {
+          if (Files.isWritable(folder) == has(Trait.MAY_WRITE)) {
+            return;
+          }
         }
       }
     } catch (FileSystemException denied) {

@@ -85,6 +85,8 @@ public final class LinuxSupervisor extends ShellSupervisor {
   }
 
   /**
+   * Starts the command of a launch.
+   *
    * @param input a file descriptor for the stdin of a launch without input; negative for none
    */
   public int start(Supervisor.Launch launch, boolean admitsShells, int input) throws IOException {

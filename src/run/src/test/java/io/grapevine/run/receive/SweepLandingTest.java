@@ -49,8 +49,13 @@ class SweepLandingTest {
 
   @TempDir private Path folder;
   private FakeRuns peer;
+
+  @SuppressWarnings("NullAway.Init") // Each test submits a sweep of its own.
   private Run run;
+
+  @SuppressWarnings("NullAway.Init")
   private Job batch;
+
   private Path project;
   private String results = RESULTS;
 
