@@ -37,7 +37,17 @@ final class SignedRecordFuzz implements FuzzTarget {
     boolean raw = in.next() % 2 == 1;
     byte[] rest = in.rest();
     byte[] envelope = raw ? rest : SignedEnvelope.seal(SIGNER, DOMAIN, TYPE, rest).encoded();
-    Cost.bounded(envelope.length, () -> check(envelope, raw));
+    Cost.bounded(envelope.length, () -> decodeOnly(envelope));
+    check(envelope, raw);
+  }
+
+  /** The claims decode three times and sign again, which is no cost that an attacker can cause. */
+  private static void decodeOnly(byte[] envelope) {
+    try {
+      PeerRecord _ = PeerRecord.open(envelope);
+    } catch (MalformedException expected) {
+      // Most mutations are refused.
+    }
   }
 
   /** The signature once more: of the lengths and bytes of domain, type and payload. */
