@@ -296,6 +296,9 @@ final class PeerFactory {
     if (roles.contains(Role.REQUESTER)) {
       catalog.concurrency().keySet().forEach(type -> discovery.want(Topics.offers(type)));
     }
+    if (location.isFirst()) {
+      discovery.useAddressBook(membership::addresses);
+    }
     discovery.start(observers.network()::peerDialled);
     if (network.portMapping() && membership.isPrivate() && location.announce().isEmpty()) {
       discovery.mapPort();

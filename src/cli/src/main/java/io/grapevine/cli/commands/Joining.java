@@ -51,8 +51,11 @@ final class Joining {
         isBackground || arguments.has(ServiceOption.FOREGROUND)
             ? commands.service().settingsWith(arguments.settings())
             : new Settings(arguments.settings(), terminal.environment());
-    boolean mustStop = hasPeerToReplace(settings, commands);
     Invitation invitation = read(terminal);
+    boolean isMember =
+        Newcomer.isForSameNetwork(invitation, MembershipFile.beside(keyFile(settings)));
+    boolean mustStop = hasPeerToReplace(settings, commands, isMember);
+    boolean wasService = mustStop && commands.service().manager().isPresent();
     boolean mayRunHere =
         invitation.isForOwnMachine() && (arguments.has(ServiceOption.YES) || ask(terminal));
     if (!invitation.version().equals(Version.CURRENT)) {
@@ -64,7 +67,14 @@ final class Joining {
     }
     // Only the question says that there is no sandbox, so -y does not agree to that.
     boolean withoutSandbox = mayRunHere && !HAS_SANDBOX && !arguments.has(ServiceOption.YES);
-    store(invitation, mayRunHere, withoutSandbox, settings);
+    try {
+      store(invitation, mayRunHere, withoutSandbox, settings);
+    } catch (CommandException failed) {
+      if (wasService) {
+        var _ = commands.ensureRunning(List.of());
+      }
+      throw failed;
+    }
     terminal.json().line("joined").with("inviter", invitation.inviter()).print();
     if (isBackground) {
       commands.startAfterJoin(arguments.settings(), invitation.inviter().toString());
@@ -72,7 +82,7 @@ final class Joining {
       terminal
           .out()
           .println("This machine has joined. Next time, start its peer with: grapevine start");
-      if (!mayRunHere) {
+      if (!mayRunHere && !isMember) {
         terminal
             .out()
             .println("To let another machine run commands here: grapevine lend --to NAME");
@@ -81,12 +91,13 @@ final class Joining {
   }
 
   /**
-   * Whether a peer runs here that has no network to lose, as after a first {@code start}.
+   * Whether a peer runs here that has no network to lose, because it is alone or stays in its
+   * network.
    *
    * @throws CommandException if one runs that has
    */
-  private static boolean hasPeerToReplace(Settings settings, PeerCommands commands)
-      throws IOException {
+  private static boolean hasPeerToReplace(
+      Settings settings, PeerCommands commands, boolean staysMember) throws IOException {
     PeerClient named = new PeerClient(settings);
     PeerClient usual = commands.service().peer();
     if (!named.data().equals(usual.data())) {
@@ -99,10 +110,11 @@ final class Joining {
       return false;
     }
     MachineReport machine = MachineReport.of(usual);
-    if (!machine.isAlone()) {
+    if (!staysMember && !machine.isAlone()) {
       throw new CommandException(
-          ("This machine is in a network with %s already. To change to another one, first run:"
-                  + " grapevine leave. If that cannot work any more: grapevine stop")
+          ("This machine is in a network with %s already. The invitation is for another one. To"
+                  + " change, first run: grapevine leave. If that cannot work any more: grapevine"
+                  + " stop")
               .formatted(Words.some(machine.others().stream().map(MemberCommands::name).toList())));
     }
     return true;
@@ -137,11 +149,15 @@ final class Joining {
     }
   }
 
+  private static Path keyFile(Settings settings) {
+    return Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key"));
+  }
+
   private static void store(
       Invitation invitation, boolean mayRunHere, boolean withoutSandbox, Settings settings)
       throws CommandException {
     try {
-      Path keyFile = Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key"));
+      Path keyFile = keyFile(settings);
       PrivateFiles.createDirectoryOf(keyFile);
       redeem(invitation, keyFile);
       if (invitation.isForOwnMachine()) {
@@ -170,8 +186,8 @@ final class Joining {
   /** Asks before the invitation is used, so that a user who did not expect this can still stop. */
   private static boolean ask(Terminal terminal) throws CommandException {
     terminal.say(
-        "This line comes from invite --mine: your runs will go to the machines of its maker without"
-            + " a question. If these are not yours, press Ctrl+C.");
+        "This line comes from invite --mine: your runs and files will go to the inviter's machines"
+            + " without further questions. If these are not yours, press Ctrl+C.");
     String question =
         HAS_SANDBOX
             ? "May your machines run commands here?"

@@ -33,6 +33,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -90,6 +91,7 @@ public final class Discovery implements AutoCloseable {
 
   private final Semaphore linksChanged = new Semaphore(0);
   private volatile Consumer<Boolean> observer = _ -> {};
+  private volatile Supplier<List<Multiaddr>> addressBook = List::of;
 
   // All below is guarded by this.
   private final DialTable table;
@@ -166,6 +168,17 @@ public final class Discovery implements AutoCloseable {
     List<Multiaddr> elsewhere = new ArrayList<>(addresses);
     elsewhere.removeAll(host.addresses());
     offer(DialCandidate.ofPeer(peer, elsewhere, Source.KNOWN));
+  }
+
+  /**
+   * Dials the peers of the application's own address book while the host has few peers. The host
+   * itself forgets a peer's addresses soon after their last connection.
+   *
+   * @param addresses returns the current entries, each with a peer id at its end; must not block
+   */
+  public void useAddressBook(Supplier<List<Multiaddr>> addresses) {
+    addressBook = addresses;
+    changes.release();
   }
 
   /** Asks the router from now on to forward a port to the host, by UPnP. To be called once. */
@@ -321,6 +334,10 @@ public final class Discovery implements AutoCloseable {
 
   /** Offers the peers that were identified once and are not connected now. */
   private void offerKnown(Instant now) {
+    addressBook
+        .get()
+        .reversed()
+        .forEach(address -> table.offer(DialCandidate.ofAddress(address, Source.KNOWN), now));
     PeerStore store = host.peerStore();
     int offered = 0;
     for (PeerId peer : store.peers().reversed()) {

@@ -1,10 +1,12 @@
 package io.grapevine.libp2p.host;
 
+import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.transport.MuxConnection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,10 +22,12 @@ import java.util.stream.Stream;
  */
 final class ConnectionTable {
   private final Map<PeerId, List<PeerLink>> linksByPeer = new ConcurrentHashMap<>();
-  private final Map<PeerId, Set<String>> identified = new HashMap<>();
+  private final Map<PeerId, Identity> identified = new HashMap<>();
   private final PeerEvents events;
   private volatile Consumer<PeerLink> whenStarted = link -> {};
   private boolean closed;
+
+  private record Identity(Set<String> protocols, Set<Multiaddr> addresses) {}
 
   ConnectionTable(PeerEvents events) {
     this.events = events;
@@ -69,10 +73,19 @@ final class ConnectionTable {
     return true;
   }
 
-  /** Publishes what a peer speaks if that has changed and the peer is still connected. */
-  synchronized void identified(PeerId peer, Set<String> protocols) {
-    if (isConnected(peer) && !protocols.equals(identified.put(peer, protocols))) {
+  /** Publishes what Identify has reported about a peer that is still connected, if it is new. */
+  synchronized void identified(PeerId peer, Set<String> protocols, List<Multiaddr> stated) {
+    if (!isConnected(peer)) {
+      return;
+    }
+    Set<Multiaddr> addresses = new HashSet<>(stated);
+    links(peer).forEach(link -> addresses.add(link.address()));
+    Identity before = identified.put(peer, new Identity(protocols, addresses));
+    if (before == null || !before.protocols().equals(protocols)) {
       events.publish(listener -> listener.peerIdentified(peer, protocols));
+    }
+    if (before == null || !before.addresses().equals(addresses)) {
+      events.publish(listener -> listener.peerLocated(peer));
     }
   }
 

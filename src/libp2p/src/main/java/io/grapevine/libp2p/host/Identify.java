@@ -109,7 +109,7 @@ final class Identify {
     Set<String> spoken =
         message.protocols().isEmpty() ? store.protocols(peer) : message.protocols();
     store.identified(peer, spoken, message.agent().orElse(store.agent(peer)));
-    host.table().identified(peer, store.protocols(peer));
+    host.table().identified(peer, store.protocols(peer), store.addresses(peer));
   }
 
   private void answer(Stream stream) throws IOException {

@@ -18,6 +18,12 @@ public interface PeerListener {
    */
   default void peerIdentified(PeerId peer, Set<String> protocols) {}
 
+  /**
+   * Identify has reported where the peer is: once after each connect, and again when it states
+   * other addresses or connects from another one.
+   */
+  default void peerLocated(PeerId peer) {}
+
   /** This machine got or lost an address. Peers that were out of reach may be in reach now. */
   default void addressesChanged() {}
 

@@ -55,6 +55,17 @@ class DiscoveryTest {
   }
 
   @Test
+  void discoveryDialsAPeerThatOnlyTheAddressBookKnows() throws IOException {
+    Host here = host();
+    Host there = host();
+    Multiaddr entry = there.addresses().getFirst().withPeer(there.peerId().toMultihash());
+
+    discover(here).useAddressBook(() -> List.of(entry));
+
+    await().until(() -> here.isConnected(there.peerId()));
+  }
+
+  @Test
   void discoveryReconnectsToARestartedPeer() throws IOException {
     Host here = host();
     KeyPair key = KeyPair.generate(new SecureRandom());

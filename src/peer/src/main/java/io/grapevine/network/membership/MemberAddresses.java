@@ -6,6 +6,7 @@ import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.multiformats.Multihash;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.resources.AddressScope;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -13,6 +14,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Selects addresses: those of this peer for an invitation, and those of members to store. */
 final class MemberAddresses {
@@ -20,24 +22,35 @@ final class MemberAddresses {
   private static final Pattern BRIDGE =
       Pattern.compile("(docker|br-|veth|virbr|podman|cni|lxc|lxd|flannel).*");
 
-  /** Addresses of members for the next start, the latest ones. */
-  private static final int STORED_MAX = 16;
+  private static final int STORED_MAX = 32;
 
-  /** Of these for one member, which may have moved. */
-  private static final int STORED_PER_MEMBER = 4;
+  /** A member that moves often must not displace the others. */
+  private static final int STORED_PER_MEMBER = 6;
 
   private MemberAddresses() {}
 
-  /** The stored addresses, with those of a connected member first. */
-  static List<Multiaddr> with(List<Multiaddr> stored, Host host, PeerId peer) {
+  /**
+   * The current addresses of a connected member: first those of its connections, and then the
+   * others that it states. One of those may be in a VPN, and still work after both have left the
+   * LAN.
+   */
+  static List<Multiaddr> current(Host host, PeerId peer) {
+    Stream<Multiaddr> met =
+        host.connections().stream()
+            .filter(
+                connection ->
+                    connection.peer().equals(peer) && connection.path() == ConnectionPath.DIRECT)
+            .flatMap(connection -> places(host, connection).stream());
+    List<Multiaddr> stated =
+        AddressScope.of(host.addresses()).admitted(host.peerStore().addresses(peer));
+    return Stream.concat(met, stated.stream().filter(Multiaddr::isPlainTcp)).toList();
+  }
+
+  /** Puts a member's current addresses in front of the stored ones, and drops the oldest. */
+  static List<Multiaddr> with(List<Multiaddr> stored, PeerId peer, List<Multiaddr> current) {
     Multihash id = peer.toMultihash();
     Set<Multiaddr> all = new LinkedHashSet<>();
-    host.connections().stream()
-        .filter(
-            connection ->
-                connection.peer().equals(peer) && connection.path() == ConnectionPath.DIRECT)
-        .flatMap(connection -> places(host, connection).stream())
-        .forEach(place -> all.add(place.withPeer(id)));
+    current.forEach(place -> all.add(place.withPeer(id)));
     all.addAll(stored);
     all.stream()
         .filter(place -> place.equals(place.withPeer(id)))

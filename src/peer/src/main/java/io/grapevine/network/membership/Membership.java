@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +81,9 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   private final List<ListExchange> exchanges = new CopyOnWriteArrayList<>();
 
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+
+  /** The members whose addresses a thread is about to store. */
+  private final Set<PeerId> unremembered = ConcurrentHashMap.newKeySet();
 
   /** Written under the lock of this object. */
   private volatile NetworkState state;
@@ -147,6 +151,12 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
           public void peerIdentified(PeerId peer, Set<String> protocols) {
             if (file != null && !isOwn(peer)) {
               exchange.send(peer);
+            }
+          }
+
+          @Override
+          public void peerLocated(PeerId peer) {
+            if (file != null && !isOwn(peer) && unremembered.add(peer)) {
               // Writes a file, which a listener may not wait for.
               Thread.ofVirtual().name("grapevine-addresses").start(() -> remember(host, peer));
             }
@@ -189,7 +199,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     return exchanges.stream().anyMatch(exchange -> exchange.host().peerId().equals(peer));
   }
 
-  /** Addresses of members to dial at the start. */
+  /** The addresses at which members were last known, the latest first, each with its peer id. */
   public List<Multiaddr> addresses() {
     return state.addresses();
   }
@@ -444,12 +454,14 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     }
   }
 
-  /** Stores the address of a member, so that a restart does not depend on a single one. */
+  /** Stores the current addresses of a member, so that this peer finds it after a restart. */
   private synchronized void remember(Host host, PeerId peer) {
+    unremembered.remove(peer);
     if (!host.isConnected(peer)) {
       return;
     }
-    List<Multiaddr> addresses = MemberAddresses.with(state.addresses(), host, peer);
+    List<Multiaddr> addresses =
+        MemberAddresses.with(state.addresses(), peer, MemberAddresses.current(host, peer));
     if (!Set.copyOf(addresses).equals(Set.copyOf(state.addresses()))
         || !own().equals(state.own())) {
       keep(state.withAddresses(addresses, own()));

@@ -20,7 +20,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +37,9 @@ public final class Newcomer {
   private Newcomer() {}
 
   /**
-   * Replaces the network in a file by that of an invitation. The file stays as it is on a failure.
+   * Replaces the network in a file by that of an invitation. If this machine is a member of that
+   * network already, it keeps what it knows and learns the current addresses of the inviter. The
+   * file stays as it is on a failure.
    *
    * @throws MembershipException if the inviter refuses, or another peer answers
    * @throws DialException if no peer answers within 20 seconds
@@ -47,13 +51,42 @@ public final class Newcomer {
     NetworkState state = NetworkState.of(List.of(invitation.key()));
     if (ticket != null) {
       MemberList list = accepted(ask(invitation, ticket, identity), ticket, identity.peerId());
-      state = state.withList(list).withOwner(ticket.owner());
+      NetworkState known = read(file).orElse(state);
+      MemberList before = known.list();
+      state =
+          before != null && hasStayedMember(identity.peerId(), before, list)
+              ? known.withList(list.with(before.statements()))
+              : state.withList(list);
+      if (ticket.owner() != null) {
+        state = state.withOwner(ticket.owner());
+      }
     }
-    List<Multiaddr> addresses =
-        invitation.addresses().stream()
-            .map(address -> address.withPeer(invitation.inviter().toMultihash()))
-            .toList();
-    file.save(state.withAddresses(addresses, List.of()));
+    List<Multiaddr> addresses = new ArrayList<>();
+    invitation
+        .addresses()
+        .forEach(one -> addresses.add(one.withPeer(invitation.inviter().toMultihash())));
+    addresses.addAll(state.addresses());
+    file.save(state.withAddresses(addresses.stream().distinct().toList(), List.of()));
+  }
+
+  /** Whether an invitation is for the network that a file has already. */
+  public static boolean isForSameNetwork(Invitation invitation, MembershipFile file) {
+    return read(file).filter(known -> known.keys().contains(invitation.key())).isPresent();
+  }
+
+  private static Optional<NetworkState> read(MembershipFile file) {
+    try {
+      return Optional.of(file.load());
+    } catch (IOException missingOrBroken) {
+      return Optional.empty(); // Joining is the remedy for both.
+    }
+  }
+
+  /** A machine that was removed begins anew, since its removal has ended all consent. */
+  private static boolean hasStayedMember(PeerId self, MemberList before, MemberList after) {
+    return before.id().equals(after.id())
+        && before.members().contains(self)
+        && Objects.equals(before.removalCounts().get(self), after.removalCounts().get(self));
   }
 
   private static MemberMessage ask(

@@ -371,6 +371,35 @@ class MembershipTest {
   }
 
   @Test
+  void addressThatAConnectedMemberGetsIsStored() throws Exception {
+    Machine anna = founder();
+    Machine bert = invited("bert", anna);
+    bert.connect(anna);
+    await().atMost(SOON).until(() -> anna.membership.addresses().contains(bert.address()));
+
+    bert.host.announceAddresses(List.of(Multiaddr.parse("/ip4/127.0.0.2/tcp/1")));
+
+    await().atMost(SOON).until(() -> anna.file.load().addresses().contains(bert.address()));
+  }
+
+  @Test
+  void memberThatJoinsAgainLearnsTheNewAddressAndForgetsNothing() throws Exception {
+    Machine anna = founder();
+    Machine bert = joined("bert", anna.membership.inviteOwn());
+    Machine carl = invited("carl", anna);
+    carl.connect(bert);
+    await().atMost(SOON).until(() -> bert.membership.addresses().contains(carl.address()));
+    bert.host.close();
+    Machine moved = restart(anna);
+
+    Newcomer.join(moved.membership.invite(), bert.keys, bert.file);
+
+    Membership again = restart(bert).membership;
+    assertThat(again.addresses()).startsWith(moved.address()).contains(carl.address());
+    assertThat(again.ownMachines()).containsExactly(anna.id());
+  }
+
+  @Test
   void peersOfTheSameProcessAreAdmittedAndNotDialledAtTheNextStart() throws Exception {
     Machine anna = founder();
     start("worker", KeyPair.generate(random), anna.file, anna.membership).connect(anna);
