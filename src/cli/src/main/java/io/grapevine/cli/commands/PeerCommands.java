@@ -31,12 +31,18 @@ record PeerCommands(Terminal terminal, PeerService service) {
 
   /** Starts the peer, or restarts one whose settings or version would change. */
   void start(List<String> settings) throws IOException {
+    try (var _ = service.lockStart()) {
+      startAlone(settings);
+    }
+  }
+
+  private void startAlone(List<String> settings) throws IOException {
     PeerClient peer = service.peer();
     if (!isRunning()) {
       print(service.start(settings));
     } else if (!service.wouldChange(settings)
         && Versions.ofPeer(MemberCommands.members(peer)).equals(Version.CURRENT)) {
-      print("Grapevine runs already (undo: grapevine stop).");
+      print("Grapevine is already running (undo: grapevine stop).");
     } else if (service.manager().isPresent()) {
       noteStop();
       print(service.start(settings));
@@ -61,15 +67,19 @@ record PeerCommands(Terminal terminal, PeerService service) {
 
   /** Starts the peer unless it runs, and returns its client. */
   PeerClient ensureRunning(List<String> settings) throws IOException {
-    if (!isRunning()) {
-      print(service.start(settings));
+    try (var _ = service.lockStart()) {
+      if (!isRunning()) {
+        print(service.start(settings));
+      }
     }
     return service.peer();
   }
 
   /** Starts the peer of a machine that has just joined, and reports what the machine brings. */
   void startAfterJoin(List<String> settings, String inviter) throws IOException {
-    print(service.start(settings));
+    try (var _ = service.lockStart()) {
+      print(service.start(settings));
+    }
     PeerClient peer = service.peer();
     boolean hasMet = Polling.until(() -> nameOf(inviter, peer).isPresent(), MEETING_LIMIT);
     MachineReport machine = MachineReport.of(peer);

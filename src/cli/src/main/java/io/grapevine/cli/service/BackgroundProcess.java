@@ -1,6 +1,9 @@
 package io.grapevine.cli.service;
 
+import static java.util.stream.Collectors.joining;
+
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.launcher.Installer;
 import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -47,6 +50,7 @@ final class BackgroundProcess implements ServiceManager {
     ProcessBuilder builder = new ProcessBuilder(words).directory(launch.folder().toFile());
     builder.environment().clear();
     builder.environment().putAll(terminal.environment());
+    builder.environment().keySet().removeIf(KeptSettings::isForeign);
     builder.environment().putAll(launch.variables());
     process =
         builder
@@ -54,7 +58,23 @@ final class BackgroundProcess implements ServiceManager {
             .redirectErrorStream(true)
             .redirectOutput(Redirect.appendTo(launch.log().toFile()))
             .start();
-    return PeerService.runs("until this machine restarts");
+    String runs = PeerService.runs("until this machine restarts");
+    return OperatingSystem.WINDOWS.isCurrent()
+        ? runs
+        : runs
+            + "\nTo start it after each reboot, add this line with crontab -e:\n"
+            + crontabLine();
+  }
+
+  private String crontabLine() {
+    String command =
+        launch.command("start", "--background").stream()
+            .map(Installer::quoted)
+            .collect(joining(" "));
+    // In a crontab, a plain percent sign ends the command.
+    return "@reboot cd %s && %s"
+        .formatted(Installer.quoted(launch.folder()), command)
+        .replace("%", "\\%");
   }
 
   @Override

@@ -75,8 +75,8 @@ record FreePorts(Path folder, IntPredicate isFree) {
       return kept.group();
     }
     throw new CommandException(
-        ("Another program listens at port %s, which this peer has used so far. Send it no key. End"
-                + " that program, or choose another port: grapevine start --%s%d")
+        ("Another program listens at port %s, which this peer has used so far. Do not send your API"
+                + " key there. End that program, or choose another port: grapevine start --%s%d")
             .formatted(kept.group(1), start, firstFree(usual)));
   }
 

@@ -27,9 +27,21 @@ record KeptSettings(List<String> lines) {
       "# Settings of the peer, one on each line. To apply a change: grapevine stop; grapevine"
           + " start";
 
-  /** {@code GRAPEVINE_URL} and {@code GRAPEVINE_KEY} are for commands, and no settings. */
-  private static final Pattern VARIABLE =
-      Pattern.compile("(?!GRAPEVINE_(URL|KEY)$)(GRAPEVINE|SERVER|SPRING|LOGGING|MANAGEMENT)_\\w+");
+  /** {@code GRAPEVINE_URL} and {@code GRAPEVINE_KEY} are for commands, and are no settings. */
+  private static final Pattern OWN = Pattern.compile("GRAPEVINE_(?!(URL|KEY)$)\\w+|SERVER_PORT");
+
+  private static final Pattern OF_SPRING =
+      Pattern.compile("(SERVER|SPRING|LOGGING|MANAGEMENT)_\\w+");
+
+  /** Whether an environment variable is meant for Grapevine, and is therefore kept. */
+  static boolean isOwn(String variable) {
+    return OWN.matcher(variable).matches();
+  }
+
+  /** Whether Spring would read a variable that the shell may have for another application. */
+  static boolean isForeign(String variable) {
+    return OF_SPRING.matcher(variable).matches() && !isOwn(variable);
+  }
 
   static Path file(Path folder) {
     return folder.resolve("data").resolve("settings");
@@ -61,7 +73,7 @@ record KeptSettings(List<String> lines) {
     new TreeMap<>(environment)
         .forEach(
             (name, value) -> {
-              if (VARIABLE.matcher(name).matches()) {
+              if (isOwn(name)) {
                 given.add(name + "=" + value);
               }
             });

@@ -1,5 +1,8 @@
 package io.grapevine.cli.service;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
@@ -9,7 +12,9 @@ import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.launcher.Installer;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.os.OperatingSystem;
+import java.io.Closeable;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,9 +22,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Starts and stops the peer of one folder in the background.
@@ -170,10 +177,32 @@ public final class PeerService {
   }
 
   /**
-   * Starts the peer, after stopping one that runs, and waits until it answers.
+   * Waits until no other process is starting this peer, and keeps others waiting until the result
+   * is closed. Otherwise each would stop the peer that another has just started.
+   */
+  public Closeable lockStart() throws IOException {
+    Path file = folder.resolve("data").resolve("start.lock");
+    PrivateFiles.createDirectoryOf(file);
+    FileChannel channel =
+        FileChannel.open(file, Set.of(CREATE, WRITE), PrivateFiles.fileMode(file));
+    try {
+      if (channel.tryLock() == null) {
+        terminal.say("waiting for another command that is starting the peer");
+        channel.lock();
+      }
+      return channel;
+    } catch (IOException failed) {
+      channel.close();
+      throw failed;
+    }
+  }
+
+  /**
+   * Starts the peer, after stopping one that runs, and waits until it answers. The caller holds
+   * {@link #lockStart}.
    *
    * @param options are kept for later starts, unless this one fails
-   * @return one line that tells the user for how long the peer will run
+   * @return a text that tells the user for how long the peer will run
    * @throws CommandException with the peer's own reason, if it ends instead
    */
   public String start(List<String> options) throws IOException {
@@ -188,6 +217,11 @@ public final class PeerService {
     log.rotate();
     long logged = log.size();
     settings.write(folder);
+    nameVariables(KeptSettings::isOwn, "kept from your environment for later starts: ");
+    nameVariables(
+        KeptSettings::isForeign,
+        "ignored, since they may be meant for another application (use --NAME=VALUE for Grapevine):"
+            + " ");
     Started started = startWithBest(managers(settings));
     if (!awaitAnswer(started.manager()::hasEnded)) {
       String reason = log.failureAfter(logged);
@@ -198,6 +232,13 @@ public final class PeerService {
               .formatted(reason));
     }
     return started.line();
+  }
+
+  private void nameVariables(Predicate<String> which, String lead) {
+    List<String> names = terminal.environment().keySet().stream().filter(which).sorted().toList();
+    if (!names.isEmpty()) {
+      terminal.say(lead + String.join(", ", names));
+    }
   }
 
   private record Started(ServiceManager manager, String line) {}

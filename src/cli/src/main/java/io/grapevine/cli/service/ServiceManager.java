@@ -13,7 +13,7 @@ interface ServiceManager {
   /**
    * Registers the peer and starts it, without waiting until it is ready.
    *
-   * @return one line that tells the user for how long the peer will run
+   * @return a text that tells the user for how long the peer will run
    * @throws IOException if the manager refuses
    */
   String start() throws IOException;

@@ -39,4 +39,19 @@ class KeptSettingsTest {
     assertThatThrownBy(() -> none.with(List.of("--a.b=1\n--c.d=2"), Map.of()))
         .hasMessageContaining("--a.b has a line break");
   }
+
+  @Test
+  void variablesOfOtherSpringApplicationsAreNotKept() throws IOException {
+    Map<String, String> shell =
+        Map.of(
+            "SPRING_DATASOURCE_PASSWORD",
+            "x",
+            "SERVER_SSL_KEY_PASSWORD",
+            "x",
+            "GRAPEVINE_NAME",
+            "box");
+
+    assertThat(new KeptSettings(List.of()).with(List.of(), shell).lines())
+        .containsExactly("GRAPEVINE_NAME=box");
+  }
 }

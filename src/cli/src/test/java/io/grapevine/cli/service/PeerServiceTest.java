@@ -70,7 +70,8 @@ class PeerServiceTest {
 
   @Test
   void peerRunsAsAProcessIfTheManagerRefusesAndKeepsOnlySettingsThatWork() throws IOException {
-    assertThat(service.start(List.of("--grapevine.name=box"))).contains("until this machine");
+    assertThat(service.start(List.of("--grapevine.name=box")))
+        .contains("until this machine", "\n@reboot cd ");
     assertThat(service.peer().isRunning()).isTrue();
     assertThat(service.manager()).contains("process");
     assertThat(folder.resolve(".config/systemd/user")).isEmptyDirectory();
