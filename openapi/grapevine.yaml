@@ -3035,7 +3035,7 @@ components:
     Finding:
       type: object
       properties:
-        severity: {type: string, enum: [ERROR, WARNING, OK]}
+        severity: {type: string, enum: [ERROR, WARNING, NOTE, OK]}
         subject: {type: string}
         message: {type: string}
         advice: {type: [string, "null"]}
@@ -3159,7 +3159,7 @@ components:
           description: What to do, if no machine will take the run until a person changes something. Otherwise empty.
         lacksProgram:
           type: boolean
-          description: Whether the remedy is to install the program.
+          description: Whether the run cannot start because its program was not found.
         machines:
           type: object
           description: The obstacle of each machine, by its peer id.
@@ -3172,8 +3172,8 @@ components:
                 description: For people, to follow the name, such as "is off".
               kind:
                 type: string
-                description: The first three go away by themselves. PASSING is for a machine that is off or paused.
-                enum: [BUSY, SILENT, PASSING, NOT_TRUSTED, NOT_LENT, NO_PROGRAM, ONLY_CONTAINERS, OTHER_SYSTEM, TOO_SMALL]
+                description: The first four go away by themselves. PASSING is for a machine that is paused, for example.
+                enum: [BUSY, SILENT, OFF, PASSING, NOT_TRUSTED, NOT_LENT, NO_PROGRAM, ONLY_CONTAINERS, OTHER_SYSTEM, TOO_SMALL]
             required: [name, state, kind]
       required: [text, remedy, lacksProgram, machines]
 

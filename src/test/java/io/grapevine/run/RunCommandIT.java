@@ -429,7 +429,10 @@ class RunCommandIT {
 
     assertThat(ended.errors()).contains("box has no program no-such-program");
     assertThat(ended.exitCode()).isEqualTo(127);
-    assertThat(run("run", "MODE=fast", "true").errors()).contains("write: --env MODE=");
+    Ended assignment = run("run", "MODE=fast", "true");
+    assertThat(assignment.errors()).contains("--env MODE=").hasLineCount(1);
+    assertThat(assignment.exitCode()).isEqualTo(127);
+    assertThat(run("run", "./missing").errors()).contains("grapevine: ./missing: not found");
   }
 
   @Test

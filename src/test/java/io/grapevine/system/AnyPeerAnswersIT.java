@@ -148,7 +148,7 @@ class AnyPeerAnswersIT {
         // The machine of the test may have none.
         .filteredOn(finding -> !finding.path("subject").asString().equals("sandbox"))
         .isNotEmpty()
-        .allSatisfy(finding -> assertThat(finding.path("severity").asString()).isEqualTo("OK"))
+        .allSatisfy(finding -> assertThat(finding.path("severity").asString()).isIn("OK", "NOTE"))
         .anySatisfy(finding -> assertThat(finding.path("subject").asString()).isEqualTo("clock"));
   }
 

@@ -95,6 +95,23 @@ class CommandLineTest {
     assertThat(errors.toString(UTF_8)).contains("There is no command invit.", "grapevine help");
   }
 
+  @ParameterizedTest
+  @CsvSource({"stauts, status", "Doctor, doctor", "uninst, uninstall", "invite --mien, --mine"})
+  void mistypedWordLeadsToTheRightOne(String words, String right) {
+    assertThat(commands.run(words.split(" "))).isEqualTo(Command.WRONG_USAGE);
+    assertThat(errors.toString(UTF_8)).contains("Did you mean " + right + "?");
+  }
+
+  @Test
+  void helpGroupsTheCommandsAndListsEachOnce() {
+    commands.run("help");
+
+    assertThat(out.toString(UTF_8))
+        .containsSubsequence(
+            "Getting started:", "  invite ", "  doctor ", "Your network:", "  leave ")
+        .containsOnlyOnce("  invite ");
+  }
+
   @Test
   void settingWithoutDashesIsRecognised() {
     assertThat(commands.run("server.port=9090")).isEqualTo(Command.WRONG_USAGE);

@@ -1,6 +1,7 @@
 package io.grapevine.doctor;
 
 import static java.util.Comparator.comparing;
+import static java.util.stream.Collectors.joining;
 
 import io.grapevine.libp2p.host.ListenAddresses;
 import io.grapevine.libp2p.multiformats.Multiaddr;
@@ -15,25 +16,24 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Why this machine cannot dial another one.
+ * What this machine observes when it tries to dial another one. Silence does not tell a machine
+ * that is off from one that has moved or is behind a firewall or NAT, so a message never picks one
+ * of them.
  *
- * @param message the cause, as a sentence
+ * @param message the observation, as a sentence
  * @param advice what to do
  */
 record Diagnosis(Cause cause, String message, String advice) {
-  /** A machine that is off may look like any of the last four. */
+  /** A machine that is off may look like any of the last three. */
   enum Cause {
     OPEN,
     STOPPED,
     FIREWALL,
     NO_ROUTE,
-    NAT,
-    ABSENT,
+    /** Silence at private addresses that are in no subnet of this machine. */
+    OTHER_SUBNET,
     SILENT
   }
-
-  static final String FORWARD =
-      "Forward the port on its router or container host, and set grapevine.network.announce there.";
 
   /**
    * Tries the addresses of a machine, which takes five seconds at most.
@@ -41,49 +41,45 @@ record Diagnosis(Cause cause, String message, String advice) {
    * @param addresses plain TCP, at least one
    */
   static Diagnosis of(String name, List<Multiaddr> addresses) {
-    // Of addresses that fail alike, the first explains the failure.
+    // Among addresses that fail in the same way, one in a local subnet tells the most.
     List<Multiaddr> nearFirst = addresses.stream().sorted(comparing(Diagnosis::isFar)).toList();
     List<Knock> knocks = PeerDoctor.atOnce(nearFirst, Knock::at);
     Knock best = Collections.min(knocks);
     Multiaddr address = nearFirst.get(knocks.indexOf(best));
     return switch (best) {
-      case OPEN -> new Diagnosis(Cause.OPEN, "%s is open.".formatted(address), "");
+      case OPEN -> new Diagnosis(Cause.OPEN, "%s is open.".formatted(text(address)), "");
       case REFUSED ->
           new Diagnosis(
               Cause.STOPPED,
-              "No peer of %s listens at %s, or a firewall rejects it.".formatted(name, address),
+              "No peer of %s listens at %s, or a firewall rejects it."
+                  .formatted(name, text(address)),
               "Start the peer there. If it runs: " + firewall(name, address));
       case NO_ROUTE -> noRoute(name, addresses);
-      case SILENT, ABSENT -> silent(name, address, best);
+      case SILENT -> silent(name, address, addresses);
     };
   }
 
-  private static Diagnosis silent(String name, Multiaddr address, Knock knock) {
-    if (isFar(address)) {
-      return new Diagnosis(
-          Cause.NAT,
-          "The address of %s, %s, is private and in another network: it is behind a NAT."
-              .formatted(name, address),
-          FORWARD + " Or add a member that both reach, such as a rented server.");
-    }
-    if (address.ip().filter(ip -> isOnLink(ip) && answersPing(ip)).isPresent()) {
+  private static Diagnosis silent(String name, Multiaddr nearest, List<Multiaddr> all) {
+    if (nearest.ip().filter(ip -> isOnLink(ip) && answersPing(ip)).isPresent()) {
       return new Diagnosis(
           Cause.FIREWALL,
-          "The machine at %s answers a ping, and a firewall blocks the port.".formatted(address),
-          firewall(name, address));
+          "The machine at %s answers a ping, and a firewall blocks the port."
+              .formatted(text(nearest)),
+          firewall(name, nearest));
     }
-    if (knock == Knock.ABSENT) {
-      return new Diagnosis(
-          Cause.ABSENT,
-          "No machine is at %s: %s is off, has moved, or is behind another NAT."
-              .formatted(address, name),
-          "If it is on, run invite on a machine that this one can dial, and join here.");
-    }
+    String tried = all.stream().map(Diagnosis::text).distinct().collect(joining(" or "));
     return new Diagnosis(
-        Cause.SILENT,
-        "Nothing answers at %s: %s is off, behind a firewall, or has moved."
-            .formatted(address, name),
-        "If it is on and has that address: " + firewall(name, address));
+        isFar(nearest) ? Cause.OTHER_SUBNET : Cause.SILENT,
+        "Nothing answers at %s, where %s was last known.".formatted(tried, name),
+        ("If it is on and has that address, check that firewalls let TCP port %d through. If the"
+             + " two are in separate private networks, connect them by a VPN or a forwarded port.")
+            .formatted(nearest.tcpPort().orElse(0)));
+  }
+
+  /** Such as 192.168.1.10:4001. */
+  static String text(Multiaddr address) {
+    String host = address.host().orElse("");
+    return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.tcpPort().orElse(0);
   }
 
   private static Diagnosis noRoute(String name, List<Multiaddr> addresses) {
@@ -93,7 +89,7 @@ record Diagnosis(Cause cause, String message, String advice) {
         || !hasLink(link -> link.inetAddresses().anyMatch(ip -> isRouted(ip, !isIpv4)))) {
       return new Diagnosis(
           Cause.NO_ROUTE,
-          "This machine has no route to %s at %s.".formatted(name, addresses.getFirst()),
+          "This machine has no route to %s at %s.".formatted(name, text(addresses.getFirst())),
           "Connect this machine to a network from which that address is reached.");
     }
     return new Diagnosis(

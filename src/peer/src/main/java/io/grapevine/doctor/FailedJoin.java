@@ -61,15 +61,9 @@ public record FailedJoin(Path data) {
     }
     Diagnosis found = Diagnosis.of("the inviting machine", missed);
     String advice =
-        switch (found.cause()) {
-          case OPEN -> "It answers now. Join again with the same line.";
-          case NAT ->
-              "Run invite on a machine that this one can dial, or join in its LAN. Or: "
-                  + Diagnosis.FORWARD;
-          case ABSENT -> found.advice();
-          case NO_ROUTE, SILENT, STOPPED, FIREWALL ->
-              found.advice() + " Then invite and join again.";
-        };
+        found.cause() == Diagnosis.Cause.OPEN
+            ? "It answers now. Join again with the same line."
+            : found.advice() + " Then invite and join again.";
     return Finding.error("join", lead + found.message(), advice);
   }
 }

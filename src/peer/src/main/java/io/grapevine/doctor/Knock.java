@@ -13,9 +13,8 @@ import java.net.UnknownHostException;
 enum Knock {
   OPEN,
   REFUSED,
+  /** No answer has come, or the network has reported that no machine has the address. */
   SILENT,
-  /** No machine has the address, or a firewall claims so. */
-  ABSENT,
   /** This machine has no route there. */
   NO_ROUTE;
 
@@ -29,10 +28,8 @@ enum Knock {
       return OPEN;
     } catch (ConnectException refused) {
       return REFUSED;
-    } catch (SocketTimeoutException silent) {
+    } catch (SocketTimeoutException | NoRouteToHostException | UnknownHostException silent) {
       return SILENT;
-    } catch (NoRouteToHostException | UnknownHostException absent) {
-      return ABSENT;
     } catch (IOException unreachable) {
       return NO_ROUTE;
     }

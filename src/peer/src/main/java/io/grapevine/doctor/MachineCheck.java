@@ -55,8 +55,7 @@ public final class MachineCheck implements Finding.Check {
         .ifPresent(
             why ->
                 found.add(
-                    new Finding(
-                        Finding.Severity.OK,
+                    Finding.note(
                         "off duty",
                         "This worker accepts no jobs now: %s.".formatted(why),
                         "To change that, use grapevine pause --off, or set grapevine.worker.hours"

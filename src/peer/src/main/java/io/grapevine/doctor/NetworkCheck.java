@@ -66,7 +66,7 @@ public record NetworkCheck(
   @Override
   public List<Finding> examine() {
     // The dials may connect this peer, or tell it that it was removed.
-    List<Finding> missed = host.connectedPeers().isEmpty() ? dialAll() : List.of();
+    List<Finding> missed = dialMissing();
     List<Finding> found = new ArrayList<>();
     if (membership.isRemoved() || others().findAny().isEmpty()) {
       join.examine().ifPresent(found::add);
@@ -76,10 +76,14 @@ public record NetworkCheck(
           Finding.error(
               "network",
               "This machine was removed from its network.",
-              "To bring it back, run invite on an administrator, and join here."));
+              "To bring it back, run grapevine invite on an administrator, and grapevine join"
+                  + " here."));
       return found;
     }
-    found.addAll(host.connectedPeers().isEmpty() ? missed : askAll());
+    found.addAll(missed);
+    if (!host.connectedPeers().isEmpty()) {
+      found.addAll(askAll());
+    }
     found.addAll(namesakes());
     found.addAll(versions());
     found.add(summary());
@@ -103,14 +107,14 @@ public record NetworkCheck(
       return Finding.ok("network", "This peer is connected with %s.".formatted(peers(count)));
     }
     if (others().findAny().isPresent()) {
-      return Finding.ok("network", "No other member is connected. That is normal if all are off.");
+      return new Finding(
+          Severity.NOTE,
+          "network",
+          "No other member is connected. That is normal if all are off.",
+          null);
     }
 
-    String nat =
-        publicIpv4().isPresent()
-            ? ""
-            : " It is behind a NAT, so invite works in its LAN or VPN only.";
-    return Finding.ok("network", "This is the only machine of its network." + nat);
+    return Finding.ok("network", "This is the only machine of its network.");
   }
 
   private static String peers(int count) {
@@ -125,14 +129,22 @@ public record NetworkCheck(
         .findFirst();
   }
 
-  // While no peer is connected
+  // The members that are missing
 
-  private List<Finding> dialAll() {
+  /** The configured addresses only matter while this peer is alone. */
+  private List<Finding> dialMissing() {
+    boolean isAlone = host.connectedPeers().isEmpty();
+    Set<PeerId> present = isAlone ? Set.of() : on();
     Map<Optional<PeerId>, List<Multiaddr>> known =
-        Stream.concat(bootstrap.stream(), membership.addresses().stream())
+        Stream.concat(
+                isAlone ? bootstrap.stream() : Stream.empty(), membership.addresses().stream())
             .filter(Multiaddr::isPlainTcp)
             .collect(groupingBy(PeerId::at));
-    known.keySet().removeIf(peer -> !peer.map(membership::isMember).orElse(true));
+    known
+        .keySet()
+        .removeIf(
+            peer ->
+                peer.filter(id -> present.contains(id) || !membership.isMember(id)).isPresent());
     return PeerDoctor.found(
         List.copyOf(known.entrySet()), one -> dial(one.getKey(), one.getValue()));
   }
@@ -147,27 +159,55 @@ public record NetworkCheck(
     String subject = peer.isPresent() ? "peer " + name : "bootstrap";
     Diagnosis why = Diagnosis.of(name, addresses.stream().map(Multiaddr::withoutPeer).toList());
     if (why.cause() == Cause.OPEN) {
-      String lead = "The address of " + name + " has changed, or it has another network now: ";
-      String advice = "Run invite there and join here, or give both the same key file.";
+      String lead = "Something else answers at the address of " + name + ": ";
+      String advice = adviceOnNewAddress(peer);
       return failures.stream()
           .filter(one -> one instanceof DialException dial && STRANGER.contains(dial.reason()))
           .findFirst()
           .map(one -> Finding.warning(subject, lead + one.getMessage() + ".", advice));
     }
     List<Multiaddr> former = membership.formerAddresses();
-    boolean hasMet = others().anyMatch(other -> names.find(other).isPresent());
-    boolean isCutOff = !former.isEmpty() && Set.of(Cause.NAT, Cause.NO_ROUTE).contains(why.cause());
+    boolean hasMet =
+        !host.connectedPeers().isEmpty()
+            || others().anyMatch(other -> names.find(other).isPresent());
+    boolean isCutOff =
+        !former.isEmpty() && Set.of(Cause.OTHER_SUBNET, Cause.NO_ROUTE).contains(why.cause());
     String message = why.message();
     if (!former.isEmpty()) {
-      message += " The address of this machine has changed: it was " + former.getFirst() + ".";
+      message +=
+          " The address of this machine has changed: it was "
+              + Diagnosis.text(former.getFirst())
+              + ".";
     }
     message +=
         peer.flatMap(names::lastSeen)
             .map(at -> " Last seen at " + at.truncatedTo(ChronoUnit.SECONDS) + ".")
             .orElse("");
-    Severity severity = isCutOff || why.cause() == Cause.FIREWALL ? Severity.WARNING : Severity.OK;
-    return Optional.of(
-        new Finding(hasMet ? severity : Severity.ERROR, subject, message, why.advice()));
+    Severity severity =
+        isCutOff || why.cause() == Cause.FIREWALL ? Severity.WARNING : Severity.NOTE;
+    String advice = why.advice() + " " + adviceOnNewAddress(peer);
+    return Optional.of(new Finding(hasMet ? severity : Severity.ERROR, subject, message, advice));
+  }
+
+  /**
+   * An invitation carries the current addresses of its maker. Both machines name the same
+   * administrator for it, so that neither sends the user back to the other.
+   */
+  private String adviceOnNewAddress(Optional<PeerId> peer) {
+    List<PeerId> administrators = membership.administrators();
+    if (peer.isEmpty() || administrators.isEmpty()) {
+      return "If it has a new address, correct grapevine.network.bootstrap. Both need the same"
+          + " network key.";
+    }
+    List<PeerId> both = List.of(host.peerId(), peer.get());
+    PeerId inviter =
+        administrators.stream()
+            .filter(both::contains)
+            .findFirst()
+            .orElse(administrators.getFirst());
+    List<String> joining = both.stream().filter(not(inviter::equals)).map(names::label).toList();
+    return "If it has a new address, run grapevine invite on %s, and grapevine join on %s."
+        .formatted(names.label(inviter), String.join(" and ", joining));
   }
 
   private Optional<IOException> connect(Multiaddr address) {
@@ -181,7 +221,7 @@ public record NetworkCheck(
     }
   }
 
-  // While peers are connected
+  // The members that are on
 
   private List<Finding> askAll() {
     List<PeerId> on = new ArrayList<>(on());
@@ -207,7 +247,13 @@ public record NetworkCheck(
       if (!host.isConnected(peer)) {
         diagnose(peer)
             .filter(why -> why.cause() != Cause.STOPPED && on().contains(peer))
-            .map(why -> about(peer, Severity.WARNING, "It is on, and no job reaches it.", why))
+            .map(
+                why ->
+                    about(
+                        peer,
+                        Severity.WARNING,
+                        "Other members hear it, but no job from here reaches it.",
+                        why))
             .ifPresent(found::add);
       }
       return Optional.empty();
@@ -218,15 +264,17 @@ public record NetworkCheck(
   private Optional<Finding> way(PeerId peer) {
     if (Checkups.observed(host, peer).isEmpty()) {
       String effect = "Jobs pass through another member, which is slower.";
-      return diagnose(peer).map(why -> about(peer, Severity.OK, effect, why));
+      return diagnose(peer).map(why -> about(peer, Severity.NOTE, effect, why));
     }
     return Checkups.port(host, peer)
         .filter(port -> membership.isPrivate() && Knock.at(port) != Knock.OPEN)
-        .map(port -> about(peer, Severity.OK, "Jobs still reach it.", blocked(peer, port)));
+        .map(port -> about(peer, Severity.NOTE, "Jobs still reach it.", blocked(peer, port)));
   }
 
   private Diagnosis blocked(PeerId peer, Multiaddr port) {
-    String message = "A firewall keeps this machine from dialling %s.".formatted(names.label(peer));
+    String message =
+        "%s is connected, but this machine cannot dial it at %s."
+            .formatted(names.label(peer), Diagnosis.text(port));
     return new Diagnosis(Cause.FIREWALL, message, Diagnosis.firewall(names.label(peer), port));
   }
 
@@ -239,13 +287,7 @@ public record NetworkCheck(
       return Optional.empty();
     }
     Diagnosis why = Diagnosis.of(names.label(peer), stated);
-    String nat = publicIpv4().isEmpty() ? "Two NATs are in between." : "It is behind a NAT.";
-    return switch (why.cause()) {
-      case OPEN -> Optional.empty();
-      case NAT, ABSENT -> Optional.of(new Diagnosis(Cause.NAT, nat, Diagnosis.FORWARD));
-      case SILENT -> Optional.of(blocked(peer, stated.getFirst()));
-      case STOPPED, FIREWALL, NO_ROUTE -> Optional.of(why);
-    };
+    return Optional.of(why).filter(_ -> why.cause() != Cause.OPEN);
   }
 
   private Finding about(PeerId peer, Severity severity, String effect, Diagnosis why) {
@@ -261,7 +303,7 @@ public record NetworkCheck(
     return Optional.of(
         Finding.warning(
             "port",
-            "A firewall keeps %s from dialling this machine. Only its own dials connect it."
+            "%s cannot dial this machine, so only connections that begin here work."
                 .formatted(names.label(tried.getFirst().peer())),
             Diagnosis.firewall("this machine", host.addresses().getFirst())));
   }

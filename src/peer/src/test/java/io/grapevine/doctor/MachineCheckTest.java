@@ -28,7 +28,7 @@ class MachineCheckTest {
         .singleElement()
         .satisfies(
             finding -> {
-              assertThat(finding.severity()).isEqualTo(Severity.OK);
+              assertThat(finding.severity()).isEqualTo(Severity.NOTE);
               assertThat(finding.advice()).contains("grapevine.worker.hours");
             });
   }

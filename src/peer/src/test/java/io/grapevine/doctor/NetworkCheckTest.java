@@ -85,7 +85,7 @@ class NetworkCheckTest {
 
     List<String> faults() {
       return examine().stream()
-          .filter(finding -> finding.severity() != Severity.OK)
+          .filter(NetworkCheckTest::isFault)
           .map(finding -> finding.message() + " " + finding.advice())
           .toList();
     }
@@ -105,6 +105,10 @@ class NetworkCheckTest {
         // It has stopped writing into the folder.
       }
     }
+  }
+
+  private static boolean isFault(Finding finding) {
+    return finding.severity() == Severity.ERROR || finding.severity() == Severity.WARNING;
   }
 
   private static void until(Callable<Boolean> condition) {
@@ -136,7 +140,7 @@ class NetworkCheckTest {
         .noneMatch(finding -> finding.subject().contains("stolen"))
         .anyMatch(finding -> finding.message().contains("Last seen at 1970"))
         // Another process may have been given the port.
-        .allMatch(one -> one.severity() == Severity.OK || one.message().contains("has changed"));
+        .allMatch(one -> !isFault(one) || one.message().contains("Something else"));
   }
 
   @Test
@@ -183,6 +187,31 @@ class NetworkCheckTest {
 
     nas.bootstrap = List.of(Multiaddr.parse("/ip4/127.0.0.1/tcp/1"));
 
-    nas.finds(".*/ip4/127.0.0.1/tcp/1.*Start the peer there.*");
+    nas.finds(".*127.0.0.1:1.*Start the peer there.*");
+  }
+
+  @Test
+  void missingMemberIsNamedWhileAnotherIsConnectedAndOnlyAnAdministratorIsToldToInvite()
+      throws Exception {
+    Machine laptop = new Machine("laptop");
+    Machine nas = new Machine("nas");
+    Machine box = new Machine("box");
+    until(
+        () -> laptop.membership.addresses().size() == 2 && nas.membership.addresses().size() == 2);
+    box.host.close();
+    until(() -> laptop.host.connectedPeers().size() == 1 && nas.host.connectedPeers().size() == 1);
+
+    assertThat(adviceOnBox(laptop)).endsWith("invite on laptop, and grapevine join on box.");
+    assertThat(adviceOnBox(nas)).endsWith("invite on laptop, and grapevine join on nas and box.");
+  }
+
+  private static String adviceOnBox(Machine machine) {
+    Finding finding =
+        machine.examine().stream()
+            .filter(one -> one.subject().equals("peer box"))
+            .findAny()
+            .orElseThrow();
+    assertThat(finding.severity()).isNotEqualTo(Severity.OK);
+    return String.valueOf(finding.advice());
   }
 }

@@ -2,6 +2,7 @@ package io.grapevine.cli.client;
 
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 
 /** Sizes, times and lists, as people read them. */
 public final class Words {
@@ -47,5 +48,34 @@ public final class Words {
             + " and "
             + (list.size() - NAMED_MAX)
             + " more";
+  }
+
+  /** Returns "Did you mean status? " for the known words that are near a mistyped one; else "". */
+  public static String didYouMean(String typed, Collection<String> known) {
+    String word = typed.toLowerCase(Locale.ROOT);
+    List<String> near =
+        known.stream()
+            .filter(one -> isOneEditApart(word, one) || (word.length() > 3 && one.startsWith(word)))
+            .toList();
+    return near.isEmpty() ? "" : "Did you mean %s? ".formatted(String.join(" or ", near));
+  }
+
+  /** Whether the Damerau-Levenshtein distance is at most 1. */
+  public static boolean isOneEditApart(String one, String other) {
+    int same = 0;
+    while (same < Math.min(one.length(), other.length())
+        && one.charAt(same) == other.charAt(same)) {
+      same++;
+    }
+    String left = one.substring(same);
+    String right = other.substring(same);
+    if (left.isEmpty() || right.isEmpty()) {
+      return left.length() + right.length() <= 1;
+    }
+    return left.substring(1).equals(right)
+        || right.substring(1).equals(left)
+        || left.substring(1).equals(right.substring(1))
+        || (left.length() > 1
+            && right.equals("" + left.charAt(1) + left.charAt(0) + left.substring(2)));
   }
 }

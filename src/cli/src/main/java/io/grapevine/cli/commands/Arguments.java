@@ -1,6 +1,7 @@
 package io.grapevine.cli.commands;
 
 import io.grapevine.cli.client.UsageException;
+import io.grapevine.cli.client.Words;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -91,8 +92,11 @@ public record Arguments(
       throw new UsageException(
           word.contains("=")
               ? "A setting begins with two dashes: --%s=VALUE".formatted(word.split("=", 2)[0])
-              : "There is no command %s. The commands are listed by: grapevine help"
-                  .formatted(word));
+              : "There is no command %s. %sFor a list, run: grapevine help"
+                  .formatted(
+                      word,
+                      Words.didYouMean(
+                          word, CommandTable.listed().stream().map(Command::word).toList())));
     }
     return command.get();
   }
@@ -124,13 +128,18 @@ public record Arguments(
     options.computeIfAbsent(option, _ -> new ArrayList<>()).add(value);
   }
 
-  /** Names the setting for an option that other programs have. */
+  /** Names the option or the setting that was probably meant. */
   private static String advice(@Nullable Command command, String[] parts) {
+    List<Option> known = command == null ? List.of() : command.allOptions();
+    String guess = Words.didYouMean(parts[0], known.stream().map(Option::word).toList());
     if (command != null
         && command != ServiceCommand.START
         && command != ServiceCommand.JOIN
         && !command.options().isEmpty()) {
-      return "The options are listed by: grapevine help " + command.word();
+      return guess + "The options are listed by: grapevine help " + command.word();
+    }
+    if (!guess.isEmpty()) {
+      return guess.strip();
     }
     String value = parts.length > 1 ? parts[1] : "VALUE";
     return switch (parts[0]) {

@@ -36,6 +36,9 @@ public interface Command {
   /** What it does, in one line without a full stop. */
   String summary();
 
+  /** The heading under which the help lists it. */
+  String group();
+
   /** Its own options, in the order of the help. */
   default List<Option> options() {
     return List.of();

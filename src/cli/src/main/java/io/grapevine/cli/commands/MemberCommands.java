@@ -5,6 +5,7 @@ import io.grapevine.cli.client.JsonLines;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.client.Words;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -92,7 +93,7 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
   }
 
   public static String name(JsonNode member) {
-    return member.path("name").asString("?");
+    return member.path("name").asString("(new machine)");
   }
 
   static String state(JsonNode member) {
@@ -161,8 +162,11 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
         names.keySet().stream().filter(id -> wanted.equals(isId ? id : names.get(id))).toList();
     if (found.isEmpty()) {
       throw new CommandException(
-          (wanted.isEmpty() ? "Name a member." : "There is no member '%s'.".formatted(wanted))
-              + " The members are listed by: grapevine members");
+          (wanted.isEmpty()
+                  ? "Name a member. "
+                  : "There is no member '%s'. ".formatted(wanted)
+                      + Words.didYouMean(wanted, names.values()))
+              + "The members are listed by: grapevine members");
     }
     if (found.size() > 1) {
       throw new CommandException(
@@ -216,11 +220,12 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
       if (!finding.path("advice").isNull()) {
         out.printf("         → %s%n", finding.path("advice").asString());
       }
-      wrong += severity.equals("OK") ? 0 : 1;
+      wrong += severity.matches("ERROR|WARNING") ? 1 : 0;
     }
     if (wrong > 0) {
       throw new CommandException(
-          wrong == 1 ? "One finding needs you." : wrong + " findings need you.");
+          "Found %s. The lines with an arrow say what to do."
+              .formatted(Words.count(wrong, "problem")));
     }
   }
 }

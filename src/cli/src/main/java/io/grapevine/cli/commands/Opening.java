@@ -20,7 +20,7 @@ final class Opening {
     String fragment = peer.call("POST", "/api/v1/session/links").path("fragment").asString("");
     String link = peer.service() + "/" + fragment;
     if (!fragment.matches("(#login=[\\w~]+)?")) {
-      throw new CommandException("The answer of the peer is no link. Check its address.");
+      throw new CommandException("The peer did not answer with a link. Check its address.");
     }
     terminal.out().println(link);
     terminal.json().line("link").with("url", link).print();

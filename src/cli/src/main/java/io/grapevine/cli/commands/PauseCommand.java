@@ -55,7 +55,7 @@ record PauseCommand(Terminal terminal, PeerClient peer) {
 
   /** The sentences about a pause of this machine. */
   static String describe(Instant end) {
-    return "This machine is %s, and takes no work. Your runs still go out. To end that: grapevine pause --off"
+    return "This machine is %s, and takes no work. Your own runs still go to other machines. To end the pause: grapevine pause --off"
         .formatted(state(end));
   }
 

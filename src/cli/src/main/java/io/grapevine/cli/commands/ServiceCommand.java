@@ -14,19 +14,19 @@ import java.util.Locale;
 
 /** The commands of the service itself, which start a peer and manage its network. */
 public enum ServiceCommand implements Command {
-  INVITE("", "Prints the line that lets one new machine join, and starts the peer if needed"),
-  JOIN("", "Reads that line from standard input, joins its network and starts the peer"),
-  START("", "Starts a peer: in a terminal as a service, and otherwise in the foreground"),
+  INVITE("", "Prints an invitation for one machine, and starts the peer if needed"),
+  JOIN("", "Asks for an invitation, joins its network and starts the peer"),
+  START("", "Starts the peer in the background; from a script, in the foreground"),
   STATUS("", "Shows whether the peer runs, what this machine offers, and who is connected"),
   STOP("", "Stops the peer, which then stays off until the next start"),
   MEMBERS("", "Lists the machines of the network"),
-  PAUSE("[TIME]", "Takes no work for a time such as 2h; what runs here moves to other machines"),
+  PAUSE("[TIME]", "Stops taking work for a time such as 2h; running work moves elsewhere"),
   APPOINT("MACHINE", "Makes a machine an administrator, which can invite and remove"),
   REMOVE("MACHINE", "Removes a machine from the network"),
   LEAVE("", "Removes this machine from its network, unless it has unfinished jobs"),
-  OPEN("", "Opens the page of your peer, by a link that logs in once"),
+  OPEN("", "Opens the web page of your peer in a browser"),
   DOCTOR("", "Finds out what is wrong with the peer, and what to do"),
-  FOLDER("", "Prints the folder of your peer, which has its data/"),
+  FOLDER("", "Prints the folder in which your peer keeps its data"),
   INSTALL("", "Installs the command grapevine for you, with completion for bash, zsh and fish"),
   UNINSTALL("", "Stops the peer and removes the command; asks before it deletes keys and data"),
   VERSION("", "Prints the version"),
@@ -53,6 +53,15 @@ public enum ServiceCommand implements Command {
   @Override
   public String summary() {
     return summary;
+  }
+
+  @Override
+  public String group() {
+    return switch (this) {
+      case INVITE, JOIN, MEMBERS, APPOINT, REMOVE, LEAVE -> "Your network";
+      case START, STATUS, STOP, PAUSE, OPEN, DOCTOR, FOLDER -> "This machine";
+      case INSTALL, UNINSTALL, VERSION, HELP -> "This program";
+    };
   }
 
   @Override

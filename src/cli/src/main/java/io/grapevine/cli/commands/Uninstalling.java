@@ -124,7 +124,7 @@ record Uninstalling(Terminal terminal, PeerCommands commands) {
     }
     if (hasUnfinishedJobs(peer)) {
       terminal.say(("unfinished jobs will be lost. " + obstacle).strip());
-      if (!isAgreed && !terminal.agrees("Go on all the same?")) {
+      if (!isAgreed && !terminal.agrees("Continue anyway?")) {
         throw new CommandException("Nothing was removed. To see the jobs: grapevine open");
       }
     }

@@ -18,6 +18,8 @@ public record Finding(Severity severity, String subject, String message, @Nullab
     ERROR,
     /** Something may fail later. */
     WARNING,
+    /** Something is limited or absent, which may be intended, as with a machine that is off. */
+    NOTE,
     /** Nothing is wrong. */
     OK
   }
@@ -25,6 +27,11 @@ public record Finding(Severity severity, String subject, String message, @Nullab
   /** A finding without a problem. */
   public static Finding ok(String subject, String message) {
     return new Finding(Severity.OK, subject, message, null);
+  }
+
+  /** A limitation that may be intended. */
+  public static Finding note(String subject, String message, String advice) {
+    return new Finding(Severity.NOTE, subject, message, advice);
   }
 
   /** A problem that may come. */

@@ -86,8 +86,7 @@ public final class SleepInhibitor implements Finding.Check, AutoCloseable {
       } catch (IOException refused) {
         // Servers and containers never sleep and often have no such lock, so this is no warning.
         finding =
-            new Finding(
-                Finding.Severity.OK,
+            Finding.note(
                 SUBJECT,
                 "Nothing keeps this machine awake while it works (%s: %s)."
                     .formatted(lock.name(), refused.getMessage()),

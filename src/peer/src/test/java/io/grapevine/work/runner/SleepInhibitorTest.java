@@ -64,7 +64,7 @@ class SleepInhibitorTest {
       Finding finding = inhibitor.examine().getFirst();
 
       assertThat(finding.message()).contains("no-such-program -i: it is not installed");
-      assertThat(finding.severity()).isEqualTo(Finding.Severity.OK);
+      assertThat(finding.severity()).isEqualTo(Finding.Severity.NOTE);
     }
   }
 

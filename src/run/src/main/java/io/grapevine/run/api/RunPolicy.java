@@ -24,7 +24,8 @@ record RunPolicy(Access access, Machines machines) implements SubmissionPolicy {
     if (access.isOpen()) {
       throw ProblemException.of(
           ProblemType.RIGHT_MISSING,
-          "This peer needs no key, so it accepts no commands. Remove grapevine.access.open.");
+          "This peer's API is open to everyone, so it refuses to run commands. Remove"
+              + " grapevine.access.open.");
     }
     if (client == null || !Right.RUN.isHeldBy(client)) {
       throw ProblemException.of(

@@ -92,7 +92,7 @@ public record LendCommand(Terminal terminal, PeerClient peer) {
     } else if (isOff) {
       takeAllBack();
     } else if (isChange) {
-      throw new UsageException("This machine is lent to no other one. Add --to MACHINE.");
+      throw new UsageException("This machine is not lent to any other. Add --to MACHINE.");
     } else {
       terminal
           .out()

@@ -9,9 +9,11 @@ import io.grapevine.cli.commands.Command;
 import io.grapevine.cli.commands.Option;
 import io.grapevine.cli.service.PeerLog;
 import io.grapevine.os.OperatingSystem;
+import io.grapevine.run.request.MissingProgram;
 import io.grapevine.run.request.RunOption;
 import io.grapevine.run.socket.Session;
 import io.grapevine.run.socket.SocketClient;
+import io.grapevine.run.store.Run;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -49,7 +51,7 @@ public enum RunCommand implements Command {
       RunOption.YES),
   SHELL(
       "[RUN]",
-      "Opens a shell in this project's workspace, or inside a run that goes on",
+      "Opens a shell in this project's workspace, or inside a running command",
       RunOption.CPUS,
       RunOption.MEMORY,
       RunOption.GPU,
@@ -71,13 +73,16 @@ public enum RunCommand implements Command {
       "Prints the output of a run, by default the latest, or the log of the peer",
       RunOption.FOLLOW,
       RunOption.PEER),
-  FETCH("[RUN]", "Brings back what a run has written so far; if nothing, waits for its end"),
+  FETCH("[RUN]", "Brings back the files that a run has written so far, or waits for them"),
   WAIT(
       "[RUN ...]",
       "Waits until runs are over and their files are here, and exits with their code",
       RunOption.WAIT_TIMEOUT),
   CANCEL("RUN ...", "Ends runs, or pools of Python"),
-  RETRY("[RUN]", "Runs again what has failed, with the files as they are now", RunOption.DETACH),
+  RETRY(
+      "[RUN]",
+      "Repeats a failed run or its failed items, with your current files",
+      RunOption.DETACH),
   UNDO("RUN", "Restores what a run has overwritten or deleted, and removes what it has added"),
   CLEAN(
       "",
@@ -92,7 +97,10 @@ public enum RunCommand implements Command {
       RunOption.READ,
       RunOption.NO_SANDBOX,
       RunOption.OFF),
-  TRUST("[MACHINE]", "Lets a machine that lends get your runs, or shows which may", RunOption.OFF),
+  TRUST(
+      "[MACHINE]",
+      "Allows a machine to get your runs and files, or shows which may",
+      RunOption.OFF),
   POOL("ID", "Lasts as long as a pool of the Python package, and then ends its workers"),
   LAND("NAME TREE NANOS NUMBER JOB", "Brings back the files of a worker of such a pool"),
   UPLOAD(
@@ -128,6 +136,11 @@ public enum RunCommand implements Command {
   @Override
   public String summary() {
     return summary;
+  }
+
+  @Override
+  public String group() {
+    return this == LEND || this == TRUST ? "Sharing machines" : "Your runs";
   }
 
   @Override
@@ -178,6 +191,9 @@ public enum RunCommand implements Command {
 
   @Override
   public int exitCode(IOException failure) {
+    if (failure instanceof MissingProgram.NotAProgramException) {
+      return Run.NOT_FOUND;
+    }
     // The low codes are those of the user's command.
     return startsRun() || this == WAIT ? Session.FAILED : Command.super.exitCode(failure);
   }

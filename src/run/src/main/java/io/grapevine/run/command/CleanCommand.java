@@ -50,7 +50,7 @@ record CleanCommand(Call call) {
     if (jobs.isEmpty()) {
       call.terminal()
           .out()
-          .println("No machine that you trust is lent now, so there is nothing to clean.");
+          .println("No machine that you trust lends to you now, so there is nothing to clean.");
     }
     int code = Command.DONE;
     long startBy = System.nanoTime() + START_LIMIT.toNanos();

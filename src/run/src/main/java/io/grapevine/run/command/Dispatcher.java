@@ -67,7 +67,8 @@ public final class Dispatcher implements CommandServer.Handler {
       call.session().invocation().requireSameDirectory();
       if (isOpen) {
         throw new CommandException(
-            "This peer needs no key, so it accepts no commands. Remove grapevine.access.open.");
+            "This peer's API is open to everyone, so it refuses to run commands. Remove"
+                + " grapevine.access.open.");
       }
     }
     return switch (command) {

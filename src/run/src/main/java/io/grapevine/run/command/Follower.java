@@ -235,7 +235,10 @@ final class Follower implements Closeable {
     } else if (progress.isWaiting()) {
       status.say(run + " " + progress.state());
     } else if (!run.transfer().isEmpty()) {
-      status.show(run.transfer());
+      // A log cannot erase a progress bar.
+      if (call.terminal().isInteractive()) {
+        status.show(run.transfer());
+      }
     } else if (run.items().isSweep() && !progress.state().isEmpty()) {
       status.show(run + " " + progress.state());
     } else if (output == null || !output.hasPrinted()) {

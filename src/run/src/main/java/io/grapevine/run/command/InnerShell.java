@@ -73,7 +73,7 @@ final class InnerShell implements KeystrokeFilter.Target {
         if (!RunJobs.isTemporary(refused)
             || tries == TRIES_MAX
             || !call.session().pause(RETRY_PAUSE)) {
-          throw new CommandException(run + " takes no shell now. " + refused.getMessage());
+          throw new CommandException(run + " cannot open a shell now. " + refused.getMessage());
         }
       }
     }

@@ -47,7 +47,7 @@ final class InputSender {
     long start = confirmations.readLong();
     if (start < confirmed && !mayRepeat.getAsBoolean()) {
       throw new Session.InputException(
-          "The command had to start again, and your keys are not typed twice.");
+          "The command had to start again, and what you typed cannot be repeated.");
     }
     confirmed = start;
     Thread.ofVirtual().name("grapevine-input").start(() -> write(channel, start));

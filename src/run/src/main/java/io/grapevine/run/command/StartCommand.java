@@ -162,7 +162,9 @@ final class StartCommand {
     ProjectFiles files =
         new ProjectFiles(runs.cache(), call.user(), arguments, items, project, List.of());
     if (files.withholdsHome()) {
-      terminal.say("no files go along from your home folder. To send them, add --yes.");
+      terminal.say(
+          "no files are sent from your home folder. To work with files, change into a project's"
+              + " folder.");
     }
     return files;
   }

@@ -53,7 +53,7 @@ final class TypedKeys {
     }
     if (offset < first) {
       throw new Session.InputException(
-          "The command had to start again, and your keys are not typed twice.");
+          "The command had to start again, and what you typed cannot be repeated.");
     }
     long start = first + size;
     for (byte[] piece : pieces.reversed()) {

@@ -40,7 +40,7 @@ public record Machines(
   /** Finds the members with these names or ids. */
   public List<PeerId> find(List<String> wanted) throws CommandException {
     Map<String, String> known = new HashMap<>();
-    members.members().forEach(id -> known.put(id.toString(), names.find(id).orElse("?")));
+    members.members().forEach(id -> known.put(id.toString(), names.find(id).orElse(id.toString())));
     List<PeerId> found = new ArrayList<>();
     for (String one : wanted) {
       found.add(PeerId.ofText(MemberCommands.peerId(one, known)).orElseThrow());

@@ -1,5 +1,6 @@
 package io.grapevine.run.job;
 
+import io.grapevine.cli.client.Words;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
@@ -30,7 +31,7 @@ import java.util.stream.Collectors;
  *
  * @param text such as "gpu-box is busy, attic is off, nas has no GPU"
  * @param remedy what to do, if no machine will ever take the run as things are; else empty
- * @param lacksProgram whether the remedy is to install the program
+ * @param lacksProgram whether the run cannot start because its program was not found
  * @param machines the obstacle of each machine, by its peer id
  */
 public record Obstacles(
@@ -45,7 +46,8 @@ public record Obstacles(
     BUSY,
     /** The machine is connected, and has not answered. */
     SILENT,
-    /** Another one that goes away by itself, as when the machine is off or paused. */
+    OFF,
+    /** Another one that goes away by itself, as when the machine is paused. */
     PASSING,
     NOT_TRUSTED,
     NOT_LENT,
@@ -137,7 +139,7 @@ public record Obstacles(
       } else if (id.equals(self) || connected.contains(id)) {
         machine = reachable(id, name, said, reason);
       } else {
-        machine = new Machine(name, "is off", Kind.PASSING);
+        machine = new Machine(name, "is off", Kind.OFF);
       }
       // Few machines lend to themselves, so that is not worth a word.
       if (isNamed ? isAllowed : !id.equals(self) || machine.kind() != Kind.NOT_LENT) {
@@ -173,17 +175,20 @@ public record Obstacles(
     String text = String.join(", ", machines.stream().map(it -> it.name + " " + it.state).toList());
     Set<Kind> kinds = machines.stream().map(Machine::kind).collect(Collectors.toSet());
     String lend = "grapevine lend --to " + requester;
-    String remedy = "Ask for less, or lend a machine that has it.";
+    String remedy = "Ask for less, or add a machine that has what the run needs.";
     if (machines.isEmpty()) {
       text = "there is no other machine";
       remedy = "Add one with grapevine invite, or use this one: " + lend;
-    } else if (!Collections.disjoint(kinds, EnumSet.of(Kind.BUSY, Kind.SILENT, Kind.PASSING))) {
+    } else if (!Collections.disjoint(
+        kinds, EnumSet.of(Kind.BUSY, Kind.SILENT, Kind.OFF, Kind.PASSING))) {
       remedy = "";
     } else if (!untrusted.isEmpty()) {
       remedy = TRUST + untrusted;
     } else if (kinds.contains(Kind.NO_PROGRAM)) {
       remedy =
-          "Install it there, or use --image. One outside the system's folders needs lend --read.";
+          "Check the name. If the program is installed there, give its full path; the owner may"
+              + " have to allow its folder with grapevine lend --read. Otherwise install it, or use"
+              + " --image.";
       return new Obstacles(text, remedy, true, byId);
     } else if (EnumSet.of(Kind.NOT_LENT, Kind.NOT_TRUSTED).containsAll(kinds)) {
       remedy = "On the machine that is to do the work, run: " + lend;
@@ -191,8 +196,26 @@ public record Obstacles(
     } else if (kinds.contains(Kind.ONLY_CONTAINERS)) {
       remedy = "Add --image NAME, or start that peer as another user than root.";
     } else if (kinds.contains(Kind.OTHER_SYSTEM)) {
-      remedy = "Lend a machine of the system that it needs.";
+      remedy = "Add a machine with the system that it needs.";
     }
     return new Obstacles(text, remedy, false, byId);
+  }
+
+  /**
+   * If the machines that are on lack the program, gives up on those that are off, and names them.
+   */
+  public Obstacles givingUpOnMissingProgram() {
+    Map<String, Machine> on = new LinkedHashMap<>(machines);
+    on.values().removeIf(it -> it.kind == Kind.OFF);
+    Obstacles asked = of(on, "", "");
+    if (on.size() == machines.size() || !asked.lacksProgram) {
+      return this;
+    }
+    List<String> off =
+        machines.values().stream().filter(it -> it.kind == Kind.OFF).map(Machine::name).toList();
+    String unasked =
+        "%s %s off, and could not be asked. To wait, add -d or --on %s"
+            .formatted(Words.some(off), off.size() == 1 ? "is" : "are", off.getFirst());
+    return new Obstacles(asked.text + "\n" + unasked, asked.remedy, true, machines);
   }
 }

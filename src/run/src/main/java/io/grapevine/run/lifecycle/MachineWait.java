@@ -6,7 +6,8 @@ import io.grapevine.job.StopSignal;
 import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.run.job.Obstacles;
 import io.grapevine.run.job.RunJobs;
-import io.grapevine.run.send.Portability;
+import io.grapevine.run.request.MissingProgram;
+import io.grapevine.run.request.RunOption;
 import io.grapevine.run.store.ItemRow;
 import io.grapevine.run.store.Run;
 import java.io.IOException;
@@ -82,11 +83,14 @@ final class MachineWait {
     return Duration.ofNanos(System.nanoTime() - nanos);
   }
 
-  private String awaitAnyMachine(Job job, Obstacles obstacles) {
+  private String awaitAnyMachine(Job job, Obstacles all) {
+    // A program that no machine here has is more likely mistyped than on a machine that is off.
+    boolean isPatient = run.launch().streams().isDetached() || run.arguments().has(RunOption.ON);
+    Obstacles obstacles = isPatient ? all : all.givingUpOnMissingProgram();
     // A run that has begun keeps its place, while the owner of a machine changes things.
     if (obstacles.remedy().isEmpty() || jobs.hasBegun(job)) {
       hopefulAt = System.nanoTime();
-      return obstacles.text();
+      return all.text();
     } else if (since(hopefulAt).compareTo(HOPELESS) > 0) {
       hopeless = obstacles;
       jobs.cancel(job.id(), StopSignal.TERMINATE);
@@ -145,15 +149,13 @@ final class MachineWait {
             || hopeless.machines().values().stream()
                 .anyMatch(it -> it.kind() == Obstacles.Kind.OTHER_SYSTEM);
     String advice = isUnsuitable ? run.sent().restriction() : "";
+    String remedy = hopeless.remedy();
     if (hopeless.lacksProgram() && advice.isEmpty()) {
-      advice =
-          Portability.adviceOnName(
-              run.arguments().operands().getFirst(), run.definition().folder());
+      String program = run.arguments().operands().getFirst();
+      remedy = MissingProgram.adviceOnName(program, run.definition().folder()).orElse(remedy);
     }
     String report =
-        "%s cannot start: %s\n%s\n%s"
-            .formatted(run, hopeless.text(), hopeless.remedy(), advice)
-            .strip();
+        "%s cannot start: %s\n%s\n%s".formatted(run, hopeless.text(), remedy, advice).strip();
     return Optional.of(
         Run.Ending.withoutResult(
             hopeless.lacksProgram() ? Run.NOT_FOUND : Run.FAILED, report, false));

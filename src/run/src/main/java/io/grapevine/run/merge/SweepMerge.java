@@ -338,7 +338,7 @@ public final class SweepMerge {
     if (moved.isEmpty()) {
       return failed;
     } else if (!hasResultsFolder()) {
-      throw new IOException(layout.run() + " is no directory. Move it away.");
+      throw new IOException(layout.run() + " is not a directory. Move it away.");
     }
     Outcome outcome =
         results.write(Tree.EMPTY, moved.values(), barred, null, steps -> source(writes, steps));

@@ -74,7 +74,7 @@ final class ActiveFiles {
                         : path.substring(0, 50) + "…" + path.substring(path.length() - 99))
             .map(FileNames::printable)
             .toList();
-    return "read these before you go on, since your tools may run them unasked: "
+    return "review these files, since your tools may run them automatically: "
         + String.join(", ", names);
   }
 }

@@ -160,8 +160,8 @@ public record MergeReport(Outcome outcome, Project project) {
       List<String> refused = outcome.refused().stream().map(this::shown).toList();
       lines.add(
           listed(
-              "not accepted, since it is a cache, git's or Grapevine's own, or a link that leads"
-                  + " outside or to a secret: ",
+              "not accepted, since it is a cache, belongs to git or Grapevine, or is a link that"
+                  + " leads outside or to a secret: ",
               refused));
     }
     List<String> opened =
@@ -201,7 +201,7 @@ public record MergeReport(Outcome outcome, Project project) {
       case SECRET -> "a secret is never overwritten: ";
       case RESERVED -> "a run cannot change Grapevine's rules and keys: ";
       case HARD_LINK -> "its mode and time stay, since it is a hard link here: ";
-      case LEFT_OVER -> "still as a lost attempt has left it: ";
+      case LEFT_OVER -> "written by an attempt that was lost, and not restored: ";
     };
   }
 
@@ -224,7 +224,7 @@ public record MergeReport(Outcome outcome, Project project) {
     }
     return switch (failure) {
       case AccessDeniedException _ -> "permission denied";
-      case NoSuchFileException _ -> "its directory or its kept copy is gone";
+      case NoSuchFileException _ -> "its directory or its backup is gone";
       case FileChangedException _ -> "it keeps changing here";
       case FileSystemException other ->
           Objects.requireNonNullElse(other.getReason(), other.getClass().getSimpleName());

@@ -1,7 +1,5 @@
 package io.grapevine.run.receive;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.Words;
@@ -16,18 +14,16 @@ import io.grapevine.run.job.RunJobs;
 import io.grapevine.run.merge.FolderMerge;
 import io.grapevine.run.merge.FolderMerge.Outcome;
 import io.grapevine.run.merge.SweepMerge;
+import io.grapevine.run.request.MissingProgram;
 import io.grapevine.run.request.RunOption;
 import io.grapevine.run.result.RunChanges;
 import io.grapevine.run.result.RunResult;
-import io.grapevine.run.rules.Project;
 import io.grapevine.run.send.ProgressBar;
 import io.grapevine.run.send.ResultFolder;
 import io.grapevine.run.store.ProjectCache;
 import io.grapevine.run.store.Run;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -53,7 +49,8 @@ final class SingleLanding extends Landing {
       return Run.Ending.withoutResult(Run.FAILED, "No machine has its files any more.", true);
     }
     MergeReport merged = new MergeReport(outcome, run.project());
-    String report = String.join("\n", describe(result, merged));
+    int code = exitCode(job, result);
+    String report = String.join("\n", describe(result, merged, code));
     if (!outcome.failures().isEmpty()) {
       throw new CommandException(merged.failures() + "\n" + report);
     }
@@ -63,18 +60,30 @@ final class SingleLanding extends Landing {
     facts.put("seconds", result.seconds());
     facts.put("outOfMemory", result.outOfMemory());
     facts.put("files", merged.toJson());
-    int code = result.exitCode();
-    // The worker notices the end of the time first if this machine sleeps.
-    if (job.status() == JobStatus.EXPIRED || result.timedOut()) {
-      code = Run.TIMED_OUT;
+    if (isOutOfTime(job, result)) {
       report = run + " is out of time\n" + report;
     } else if (job.status() == JobStatus.CANCELLED) {
-      boolean hasDecided =
-          code != 0 && run.signal().filter(it -> !it.covers(StopSignal.TERMINATE)).isPresent();
-      code = hasDecided ? code : Run.CANCELLED;
       report = run + " is cancelled\n" + report;
     }
     return new Run.Ending(code, report, true, Json.read(Json.write(facts)));
+  }
+
+  /** The worker notices the timeout first if this machine sleeps. */
+  private static boolean isOutOfTime(Job job, RunResult result) {
+    return job.status() == JobStatus.EXPIRED || result.timedOut();
+  }
+
+  /**
+   * The code that the user's shell gets. After a single Ctrl+C, a failing command keeps its own.
+   */
+  private int exitCode(Job job, RunResult result) {
+    if (isOutOfTime(job, result)) {
+      return Run.TIMED_OUT;
+    }
+    boolean hasDecided =
+        result.exitCode() != 0
+            && run.signal().filter(it -> !it.covers(StopSignal.TERMINATE)).isPresent();
+    return job.status() == JobStatus.CANCELLED && !hasDecided ? Run.CANCELLED : result.exitCode();
   }
 
   private Run.Ending withoutResult(Job job) {
@@ -93,7 +102,8 @@ final class SingleLanding extends Landing {
     };
   }
 
-  private List<String> describe(RunResult result, MergeReport merged) throws IOException {
+  private List<String> describe(RunResult result, MergeReport merged, int exitCode)
+      throws IOException {
     List<String> lines = new ArrayList<>();
     long withSize = run.sent().withSize();
     if (withSize > sent.size() && result.bytesFetched() < withSize / 2) {
@@ -115,9 +125,7 @@ final class SingleLanding extends Landing {
           "the command ran out of memory on " + result.machine() + ". Ask for more with --memory");
     }
     if (result.exitCode() == Run.NOT_FOUND) {
-      String program = run.arguments().operands().getFirst();
-      adviceOnShellSyntax(program)
-          .or(() -> adviceOnLineEnds(run.project(), program))
+      MissingProgram.adviceOnShellSyntax(run.arguments().operands().getFirst())
           .ifPresent(lines::add);
     }
     if (result.gitChanged()) {
@@ -140,39 +148,11 @@ final class SingleLanding extends Landing {
       lines.add("--out " + String.join(", --out ", unmatched) + " matched nothing");
     }
     lines.add(
-        (result.exitCode() == 0 ? "" : "exit code " + result.exitCode() + " after ")
+        (exitCode == 0 ? "" : "exit code " + exitCode + " after ")
             + Words.time(result.seconds())
             + merged.summary()
             + (isFresh ? "" : workspaces.learn(result)));
     return lines;
-  }
-
-  /** What to write instead of a program that was not found, if only a shell would understand it. */
-  static Optional<String> adviceOnShellSyntax(String program) {
-    if (program.matches("(?s).*[\\s;|&].*")) {
-      return Optional.of("There is no shell. Give the words one by one, or write: sh -c '…'");
-    } else if (program.matches("[A-Za-z_]\\w*=.*")) {
-      String name = program.substring(0, program.indexOf('='));
-      return Optional.of("There is no shell. To set a variable, write: --env " + name + "=…");
-    }
-    return Optional.empty();
-  }
-
-  /** Git for Windows checks scripts out with CRLF, and Unix then looks for "/bin/sh\r". */
-  static Optional<String> adviceOnLineEnds(Project project, String program) {
-    try {
-      Path script = project.resolve(program);
-      if (!Files.isRegularFile(script)) {
-        return Optional.empty();
-      }
-      try (InputStream in = Files.newInputStream(script)) {
-        return new String(in.readNBytes(256), ISO_8859_1).matches("#![^\n]*\r\n(?s).*")
-            ? Optional.of(program + " has the line ends of Windows (CRLF). Save it with LF.")
-            : Optional.empty();
-      }
-    } catch (IOException noScript) {
-      return Optional.empty();
-    }
   }
 
   /** Empty if no machine has the files of the result any more. */

@@ -44,7 +44,7 @@ record SweepReport(Run run, Collection<ItemRow> rows, Summary files) {
     lines.addAll(remarks());
     if (!failed.isEmpty() && !run.isOnAll()) {
       ItemRow first = failed.getFirst();
-      lines.add("item " + run.items().folders().get(first.item()) + " " + failure(first));
+      lines.add("item " + run.items().label(first.item()) + " " + failure(first));
     }
     lines.addAll(unmatched(done));
     lines.add(done.size() == count ? "" : "To run the rest again: grapevine retry " + run.number());

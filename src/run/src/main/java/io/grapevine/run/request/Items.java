@@ -57,7 +57,7 @@ public record Items(Map<String, List<String>> lists) {
       String text = isNamed ? option.substring(name.length() + 1) : option;
       List<String> values = text.equals("-") ? read(in, separator) : values(text);
       if (lists.put(name, values) != null) {
-        throw new UsageException("Two lists have one name. Write --each a=1,2 --each b=3,4");
+        throw new UsageException("Two lists have the same name. Write --each a=1,2 --each b=3,4");
       }
       count *= values.size();
       if (count == 0) {
@@ -81,7 +81,7 @@ public record Items(Map<String, List<String>> lists) {
     String text = isUtf16 ? new String(bytes, UTF_16) : FileNames.fromBytes(bytes);
     text = text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
     if (separator != 0 && text.indexOf(0) >= 0) {
-      throw new UsageException("The items are not lines: NUL is between them. Add -0.");
+      throw new UsageException("The items are separated by NUL, and not by line breaks. Add -0.");
     }
     Stream<String> values = separator == 0 ? Stream.of(text.split("\0", -1)) : text.lines();
     return values.filter(value -> !value.isEmpty()).limit(COUNT_MAX + 1).toList();
@@ -127,6 +127,15 @@ public record Items(Map<String, List<String>> lists) {
       item.put(list.getKey(), list.getValue().get(index / step % list.getValue().size()));
     }
     return item;
+  }
+
+  /** An item as messages name it, such as lr=0.1,seed=5, or "a.wav" for a list without a name. */
+  public String label(int index) {
+    List<String> parts = new ArrayList<>();
+    item(index)
+        .forEach(
+            (name, value) -> parts.add(name.isEmpty() ? '"' + value + '"' : name + "=" + value));
+    return FileNames.printable(String.join(",", parts));
   }
 
   /**

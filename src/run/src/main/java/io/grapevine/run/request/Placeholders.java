@@ -1,6 +1,7 @@
 package io.grapevine.run.request;
 
 import io.grapevine.cli.client.UsageException;
+import io.grapevine.cli.client.Words;
 import io.grapevine.files.FileNames;
 import java.util.ArrayList;
 import java.util.List;
@@ -191,30 +192,11 @@ final class Placeholders {
   private void requireNoTypo(String unknown) throws UsageException {
     String word = unknown.replaceFirst("[./]+$", "").toLowerCase(Locale.ROOT);
     for (String name : names) {
-      if (name.length() > 2 && isOneEditApart(word, name.toLowerCase(Locale.ROOT))) {
+      if (name.length() > 2 && Words.isOneEditApart(word, name.toLowerCase(Locale.ROOT))) {
         throw new UsageException(
             "There is no list for {%s}. Write {%s}, or add --yes to keep the braces."
                 .formatted(unknown, name));
       }
     }
-  }
-
-  /** Whether the Damerau-Levenshtein distance is at most 1. */
-  private static boolean isOneEditApart(String one, String other) {
-    int same = 0;
-    while (same < Math.min(one.length(), other.length())
-        && one.charAt(same) == other.charAt(same)) {
-      same++;
-    }
-    String left = one.substring(same);
-    String right = other.substring(same);
-    if (left.isEmpty() || right.isEmpty()) {
-      return left.length() + right.length() <= 1;
-    }
-    return left.substring(1).equals(right)
-        || right.substring(1).equals(left)
-        || left.substring(1).equals(right.substring(1))
-        || (left.length() > 1
-            && right.equals("" + left.charAt(1) + left.charAt(0) + left.substring(2)));
   }
 }

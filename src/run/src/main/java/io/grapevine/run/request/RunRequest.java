@@ -299,6 +299,9 @@ public final class RunRequest {
       if (command.isEmpty()) {
         throw new UsageException("An empty item leaves no command. Remove it from the list.");
       }
+      if (!isFileHere(command.getFirst())) {
+        MissingProgram.requireNoShellSyntax(command.getFirst());
+      }
       Optional<String> objection =
           CommandScript.objection(
               command, variablesOf(item, variables), arguments.has(RunOption.IMAGE));
@@ -313,6 +316,12 @@ public final class RunRequest {
                 + " expand the pattern there, as in: sh -c 'wc data/*.csv'");
       }
     }
+  }
+
+  private boolean isFileHere(String word) throws IOException {
+    return word.contains("/")
+        && project.pathNamedBy(word).isPresent()
+        && Files.exists(project.resolve(word));
   }
 
   /**
@@ -358,7 +367,7 @@ public final class RunRequest {
         || (hasDrive && !isForWindows())
         || (path.startsWith(home) && home.getParent() != null)) {
       throw new UsageException(
-          ("%s is outside the project, so it does not go along. Add --with %<s, and write %s in the"
+          ("%s is outside the project, so it is not sent. Add --with %<s, and write %s in the"
                   + " command. If the other machine has that path, add --yes.")
               .formatted(word, path.getFileName()));
     }

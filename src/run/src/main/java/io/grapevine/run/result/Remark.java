@@ -8,7 +8,7 @@ public enum Remark {
   MOVED_INTO_CACHE("not deleted here, since the command moved it to a place that stays on %s"),
   CACHE_DELETED("deleted on %s too, since it is gone here"),
   CACHE_CHANGED("changed only on %s, so yours is as it was; --out would bring it back"),
-  CACHE_MISSING("this workspace on %s lacks what another one of the project has there"),
+  CACHE_MISSING("this workspace on %s lacks caches that another workspace of the project has"),
   LINK_STAYS(
       "stays on %s, since it is an absolute link, or leads outside, to a secret or into .git"),
   HARD_LINK_SPLIT("no longer hard links, so a change under one name has not touched the others"),

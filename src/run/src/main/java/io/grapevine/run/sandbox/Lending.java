@@ -281,7 +281,8 @@ public final class Lending {
   private Optional<String> refusal(Optional<SandboxLevel> level) {
     if (isOpen) {
       return Optional.of(
-          "This peer needs no key, so a command could use it. Remove grapevine.access.open.");
+          "This peer's API is open to everyone, so a borrower's command could control it. Remove"
+              + " grapevine.access.open.");
     }
     engine = engines.get();
     if (level.isEmpty()) {
@@ -352,16 +353,22 @@ public final class Lending {
       String message =
           "%s at the level %s. %s"
               .formatted(
-                  isLent ? "Commands run" : "Not lent. Commands would run",
+                  isLent ? "Commands run" : "This machine is not lent. Commands would run",
                   status.level(),
                   status.summary());
-      return List.of(new Finding(Finding.Severity.OK, "sandbox", message, status.advice()));
+      String advice = status.advice();
+      return List.of(
+          advice == null
+              ? Finding.ok("sandbox", message)
+              : Finding.note("sandbox", message, advice));
     }
     // Root, macOS and Windows never have a sandbox, which is no fault that the owner could mend.
     Finding.Severity severity =
         isSandboxBroken()
             ? Finding.Severity.ERROR
-            : !Linux.IS_HERE || Linux.user() == 0 ? Finding.Severity.OK : Finding.Severity.WARNING;
+            : !Linux.IS_HERE || Linux.user() == 0
+                ? Finding.Severity.NOTE
+                : Finding.Severity.WARNING;
     return List.of(new Finding(severity, "sandbox", status.summary(), status.advice()));
   }
 

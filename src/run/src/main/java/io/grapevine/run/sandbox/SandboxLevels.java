@@ -12,7 +12,8 @@ import java.util.stream.Stream;
 /** Chooses among the levels that work on this machine now, and explains the choice to its owner. */
 public final class SandboxLevels {
   private static final String WITHOUT_SANDBOX =
-      "Machines that you trust as yourself can do without: use grapevine lend --no-sandbox.";
+      "To lend without a sandbox to machines that you fully trust, use grapevine lend"
+          + " --no-sandbox.";
 
   private final Runner runner;
   private final Function<SandboxLevel, Optional<String>> faults;

@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -75,7 +74,7 @@ public final class Portability {
       }
       members.put("arch", Platform.CURRENT.arch());
       reason =
-          "%s is no script, so it goes only to %s. For another system, add --os"
+          "%s is not a script, so it runs only on %s. For another system, add --os"
               .formatted(program, Platform.CURRENT);
     } else if (!isInContainer) {
       requireInterpreter(program, interpreter(firstLine));
@@ -97,11 +96,8 @@ public final class Portability {
 
   /** One in the project is in the workspace, and not among the programs of the machine. */
   private void requireInterpreter(String script, String interpreter) {
-    boolean setsPath =
-        arguments.all(RunOption.ENV).stream().anyMatch(it -> it.matches("(?s)PATH(=.*)?"));
     if (interpreter.matches("[\\w.+-]{1,99}|/[\\w.+/-]{1,200}")
         && !interpreter.startsWith(project.root() + "/")
-        && !setsPath
         && script.equals(arguments.operands().getFirst())) {
       // Windows has no /bin, and finds such an interpreter by its name.
       members.put("interpreter", interpreter.replaceFirst("^(/usr)?/bin/", ""));
@@ -148,21 +144,5 @@ public final class Portability {
       soft.add(new Requirement("arch", Comparison.EQUALS, Platform.CURRENT.arch()));
     }
     return soft;
-  }
-
-  /** What to write in place of a program that no machine has, if its name is a likely cause. */
-  public static String adviceOnName(String program, Path folder) {
-    if (!program.matches("[\\w.+-]+")) {
-      return "";
-    } else if (Files.isRegularFile(folder.resolve(program))) {
-      return "For the file in this folder, write ./" + program;
-    } else if (program.toLowerCase(Locale.ROOT).endsWith(".exe")) {
-      return "Only Windows has that name. Leave .exe out";
-    }
-    return switch (program) {
-      case "python", "py" -> "Linux and macOS call it python3, and uv run python works everywhere";
-      case "cmd", "powershell" -> "Only Windows has it. On Linux and macOS, write sh -c '…'";
-      default -> "";
-    };
   }
 }

@@ -57,7 +57,8 @@ public final class ProgressBar implements TransferProgress {
     int filled = (int) (WIDTH * bytes / total);
     String bar = "=".repeat(filled) + " ".repeat(WIDTH - filled);
     String line = subject + " [" + bar + "] " + Words.size(bytes) + " of " + Words.size(total);
-    if (bytes == 0) {
+    // The first bytes mostly measure the start-up, and would promise hours.
+    if (bytes <= total / 20) {
       return line;
     }
     double rate = bytes / seconds;

@@ -232,8 +232,10 @@ public final class ProjectFiles {
         }
         if (!agrees.test("Send all this?")) {
           throw new CommandException(
-              "Nothing was sent. List in %s what to leave out, or add --yes."
-                  .formatted(FileRules.IGNORE_FILE));
+              hasHome()
+                  ? "Nothing was sent. Change into a project's folder, and run the command there."
+                  : "Nothing was sent. List in %s what to leave out, or add --yes."
+                      .formatted(FileRules.IGNORE_FILE));
         }
       }
       Files.write(cache.file("agreed", project.root()), new byte[0]);
@@ -245,7 +247,7 @@ public final class ProjectFiles {
     Map<String, Long> tops = new TreeMap<>();
     listing.sizes().forEach((path, size) -> tops.merge(path.split("/", 2)[0], size, Long::sum));
     say.accept(
-        "%s would go along: %s, %s. The largest:"
+        "%s would be sent: %s, %s. The largest:"
             .formatted(
                 hasHome() ? "Your home folder" : "The project " + project.root(),
                 Words.count(listing.files().size(), "file"),

@@ -160,7 +160,8 @@ public final class CommandServer implements Closeable {
       // Also after an OutOfMemoryError the client needs an answer, or it would wait for ever.
       if (server.isOpen()) {
         LOG.error("A command has failed", failed);
-        session.fail("Your peer has failed at this command. See: grapevine logs --peer");
+        session.fail(
+            "Your peer met an internal error during this command. See: grapevine logs --peer");
       }
     }
   }
@@ -176,7 +177,7 @@ public final class CommandServer implements Closeable {
         && !client.build().isEmpty()
         && !own.equals(client.build())) {
       throw new CommandException(
-          "Your peer is of another build than this command. To restart it with this one, run:"
+          "Your peer runs another build than this command. To restart it with this one, run:"
               + " grapevine start");
     }
   }

@@ -32,6 +32,11 @@ public final class CommandScript {
 
   private static final int PART_BYTES = 100_000;
 
+  /** The shell's own message would name a line of this script, as in "11: exec: x: not found". */
+  private static final String REQUIRE_PROGRAM =
+      ";[ -e \"$1\" ] || command -v -- \"$1\" >/dev/null || { printf 'grapevine: %s: not found\\n"
+          + "' \"$1\" >&2; exit 127; }";
+
   private final List<String> command;
   private final Map<String, String> variables;
   private final String text;
@@ -51,7 +56,7 @@ public final class CommandScript {
     umask.ifPresent(mask -> script.append(";umask '").append(escape(mask)).append('\''));
     variables.forEach(
         (name, value) -> script.append(";export " + name + "='" + escape(value) + "'"));
-    text = script.toString();
+    text = script.append(REQUIRE_PROGRAM).toString();
   }
 
   /**

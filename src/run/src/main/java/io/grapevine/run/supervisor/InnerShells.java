@@ -91,7 +91,7 @@ public final class InnerShells implements AutoCloseable {
       admit(terminal);
       try {
         if (!supervisor.runInside(line(terminal.slave(), report.slave(), type))) {
-          throw new ChannelException("The run takes no shell now. Try again.");
+          throw new ChannelException("The run cannot open a shell now. Try again.");
         }
         InputStream from = channel.input();
         OutputStream to = channel.output();

@@ -271,7 +271,7 @@ public abstract class Supervisor {
       String text = new String(errors.readNBytes(STATUS_BYTES_MAX), UTF_8);
       return text.lines()
           .findFirst()
-          .orElse("it has ended without a word")
+          .orElse("it ended without any output")
           .replaceFirst("\\.$", "");
     }
   }

@@ -58,7 +58,7 @@ public final class InstalledPrograms {
                   under(
                       HOME,
                       "/usr/local/bin /usr/bin /bin" + (Linux.IS_HERE ? "" : " /usr/sbin /sbin")),
-                  Stream.of(Path.of("/usr/lib/wsl/lib")).filter(Files::isDirectory))
+                  under(HOME, "/usr/local/go/bin /usr/lib/wsl/lib").filter(Files::isDirectory))
               .flatMap(folders -> folders)
               .distinct()
               .toList();

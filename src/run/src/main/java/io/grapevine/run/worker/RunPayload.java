@@ -166,7 +166,8 @@ record RunPayload(
     }
     if (image.isPresent()) {
       hard.add(new Requirement(CONTAINERS, Comparison.EQUALS, "true"));
-    } else {
+    } else if (!env.containsKey("PATH")) {
+      // A worker looks for the program on its own PATH, so it cannot answer for another one.
       Optional.of(interpreter.orElse(command.getFirst()))
           .filter(RunPayload::isProgramName)
           .ifPresent(name -> hard.add(new Requirement(PROGRAM, Comparison.EQUALS, name)));

@@ -84,8 +84,8 @@ final class Workspace {
       this.sent = inputs(payload, trees, store.repairedBy(fetch));
     } catch (IllegalArgumentException unfit) {
       throw WorkException.badInput(
-              "The trees of the job have more than 250 000 entries together, or a file where"
-                  + " another has a folder. Send less, or rename it.")
+              "The project and --with have more than 250 000 entries together, or use one name for"
+                  + " both a file and a folder. Send less, or rename it.")
           .causedBy(unfit);
     }
   }

@@ -13,7 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ObstaclesTest {
-  private static final Machine OFF = new Machine("attic", "is off", Kind.PASSING);
+  private static final Machine OFF = new Machine("attic", "is off", Kind.OFF);
 
   @Test
   void eachMachineHasItsReason() {
@@ -28,6 +28,19 @@ class ObstaclesTest {
   void missingProgramEndsTheRunUnlessAMachineIsOff() {
     assertThat(of(nas("has no program uv", "no-program")).lacksProgram()).isTrue();
     assertThat(of(nas("has no program uv", "no-program"), OFF).remedy()).isEmpty();
+  }
+
+  @Test
+  void machineThatIsOffIsGivenUpOnlyIfAllOthersLackTheProgram() {
+    Machine lacking = nas("has no program uv", "no-program");
+    Machine busy = new Machine("box", "is busy", Kind.BUSY);
+
+    Obstacles hopeless = of(lacking, OFF).givingUpOnMissingProgram();
+
+    assertThat(hopeless.lacksProgram()).isTrue();
+    assertThat(hopeless.text()).contains("attic is off, and could not be asked");
+    assertThat(List.of(of(OFF), of(lacking, busy, OFF), of(nas("has no GPU", "no-gpu"), OFF)))
+        .allMatch(it -> it.givingUpOnMissingProgram().remedy().isEmpty());
   }
 
   @Test

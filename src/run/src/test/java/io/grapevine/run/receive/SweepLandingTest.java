@@ -189,7 +189,9 @@ class SweepLandingTest {
         """;
 
     assertThat(finish())
-        .contains("lacks what another one of the project has there: node_modules\nitem b failed");
+        .contains(
+            "lacks caches that another workspace of the project has: node_modules\n"
+                + "item \"b\" failed");
   }
 
   @Test
@@ -200,7 +202,7 @@ class SweepLandingTest {
         {"item":1,"result":{"exitCode":137,"outOfMemory":true,"lastLine":"epoch 3"}}
         """;
 
-    assertThat(finish()).contains("item a ran out of memory with exit code 137: epoch 3");
+    assertThat(finish()).contains("item \"a\" ran out of memory with exit code 137: epoch 3");
   }
 
   @Test

@@ -42,7 +42,6 @@ class PortabilityTest {
           python3 train.py            | {}
           ./go.sh                     | {interpreter=ruby}
           ./old.sh                    | {interpreter=/opt/bin/bash}
-          --env PATH=bin ./go.sh      | {}
           ./app                       | {arch=ARCH, os=OS}
           ./not-built-yet             | {}
           timeout 5 ./app             | {}
