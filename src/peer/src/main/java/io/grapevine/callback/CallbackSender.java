@@ -57,12 +57,18 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
   private static final int REQUESTS_PER_CLIENT = 128;
   private static final int REQUESTS_MAX = 512;
 
-  /** Pending callbacks keep their jobs in the store, so a client with this many gets no more. */
+  /**
+   * A client with this many pending callbacks cannot add more, because each keeps its job in the
+   * store.
+   */
   static final int PENDING_PER_CLIENT = 10_000;
 
   static final Duration CLAIM_TIME = WebhookClient.TIME_LIMIT.multipliedBy(2);
 
-  /** Nothing wakes the sender for the callbacks of a dead requester, or after a store outage. */
+  /**
+   * The sender also polls, because it is not always woken when a requester dies or the store
+   * recovers.
+   */
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
   private static final Duration COUNT_INTERVAL = Duration.ofSeconds(1);
@@ -92,7 +98,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
     this.clock = clock;
   }
 
-  /** Begins to send, first what an earlier process has left. */
+  /** Starts sending, beginning with the callbacks that an earlier process left behind. */
   public void start() {
     outbox.onAdded(wakeUps::release);
     threads.execute(this::run);
@@ -203,7 +209,10 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
         .collect(toSet());
   }
 
-  /** If no result is recorded here, the claim expires and the callback is sent again. */
+  /**
+   * Makes one delivery attempt. If its result is not recorded, the claim expires and the callback
+   * is sent again.
+   */
   private void send(Entry attempt) {
     try {
       DeliveryResult result = post(attempt);
@@ -254,7 +263,8 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
     wakeUps.release();
     awaitThreads();
     threads.shutdownNow();
-    // A thread that finds its connection closed would record that as a failure of the receiver.
+    // Wait before closing the client, or a thread would blame the closed connection on the
+    // receiver.
     awaitThreads();
     webhooks.close();
   }

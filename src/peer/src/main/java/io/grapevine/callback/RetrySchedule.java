@@ -17,7 +17,7 @@ final class RetrySchedule {
 
   private static final Duration PAUSE_MAX = Duration.ofHours(4);
 
-  /** A receiver can ask for longer pauses than the usual ones, up to this. */
+  /** The longest pause that a receiver can request with {@code Retry-After}. */
   private static final Duration RETRY_AFTER_MAX = Duration.ofDays(1);
 
   /** A pause is up to this fraction longer, so that callbacks which failed together spread out. */

@@ -120,7 +120,7 @@ public final class WebhookClient implements AutoCloseable {
     }
   }
 
-  /** An error may quote a certificate of the receiver, which can have any length. */
+  /** Creates a failure with a truncated message, which may quote a certificate of any length. */
   private static DeliveryResult failed(String error) {
     return new DeliveryResult.Failed(
         error.substring(0, Math.min(error.length(), ERROR_LENGTH_MAX)));
@@ -145,8 +145,9 @@ public final class WebhookClient implements AutoCloseable {
   }
 
   /**
-   * The schema {@code CallbackMessage} of the contract. The detail of a failure is left out along
-   * with the result, since it may quote the payload or the output of the job.
+   * Builds the body, as the schema {@code CallbackMessage} of the OpenAPI contract defines it. The
+   * detail of a failure is left out along with the result, since it may quote the payload or the
+   * output of the job.
    */
   private static String message(Job job) {
     ObjectNode message = JsonMapper.shared().createObjectNode();

@@ -6,10 +6,10 @@ import java.time.Instant;
 /**
  * What happened to the jobs of a requester in one minute.
  *
- * @param minute its beginning
- * @param waiting most jobs and items of batches that waited at once
+ * @param minute the start of the minute
+ * @param waiting the peak number of waiting jobs and batch items
  * @param finished jobs and items that ended, with any outcome
  * @param started single jobs that got their first worker
- * @param waited how long these had waited, together
+ * @param waited the total time that the started jobs had waited
  */
 public record Activity(Instant minute, int waiting, int finished, int started, Duration waited) {}

@@ -3,12 +3,12 @@ package io.grapevine.coordination;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Reads the results of a batch: one line for each item, share by share. For one thread. */
+/** Reads the results of a batch: one line for each item, share by share. Not thread-safe. */
 public interface BatchResults {
   /**
-   * The next lines, each with its line break. Waits for no share to end.
+   * Returns the next lines, each with its line break. It does not wait for running shares.
    *
-   * @return no bytes if there is nothing yet; empty at the end
+   * @return an empty array if no lines are available yet, or an empty optional at the end
    */
   Optional<byte[]> next();
 

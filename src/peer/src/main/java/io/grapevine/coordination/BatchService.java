@@ -13,17 +13,17 @@ public interface BatchService {
   Optional<BatchProgress> progress(JobId batch);
 
   /**
-   * The results of its items; empty if there is no such batch.
+   * Opens a reader for the results of a batch; empty if there is no such batch.
    *
-   * @param after item of the last line that the client has, to leave out the lines up to it; 0 for
-   *     all lines. All lines come again if their order may have changed, because the peer restarted
-   *     or the batch ended long ago.
+   * @param after the item number of the last line that the client has received, or 0 for all lines.
+   *     The reader resumes after that line. It starts over if the order of the lines may have
+   *     changed, because the peer restarted or the batch ended long ago.
    */
   Optional<BatchResults> results(JobId batch, int after);
 
   /**
-   * Takes back a reader whose client has all lines so far, so that the client's next call can
-   * continue with it. The caller must not use it any more.
+   * Caches a reader that has caught up, so that the client's next request can reuse it. The caller
+   * must not use the reader afterwards.
    */
   default void pause(BatchResults reader) {}
 }

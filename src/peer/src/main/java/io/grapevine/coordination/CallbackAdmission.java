@@ -5,7 +5,7 @@ import java.util.Optional;
 /** Port: decides whether a new job may have the callback that its client asks for. */
 @FunctionalInterface
 public interface CallbackAdmission {
-  /** For a peer inside another application, which has no keys with which to sign. */
+  /** Refuses all callbacks. An embedded peer uses this, because it has no signing keys. */
   CallbackAdmission NONE =
       (_, _) ->
           Optional.of(
@@ -14,8 +14,8 @@ public interface CallbackAdmission {
                   "must be left out at a peer without an HTTP API; wait for the job instead"));
 
   /**
-   * The answer to the client if the callback is refused; empty if it is accepted. May wait a few
-   * seconds for a name server.
+   * Returns the refusal to send to the client, or empty if the callback is accepted. It may block
+   * for a few seconds on a DNS lookup.
    */
   Optional<Submission> refusal(String url, String client);
 }

@@ -40,8 +40,8 @@ public interface CallbackOutbox {
   Map<String, Integer> pendingByClient();
 
   /**
-   * Records that attempts begin. This is a compare-and-set on the number of attempts, so of several
-   * peers that begin the same attempt, only one succeeds.
+   * Claims delivery attempts for this peer. This is a compare-and-set on the number of attempts, so
+   * of several peers that begin the same attempt, only one succeeds.
    *
    * @param attempts callbacks with the status that {@link CallbackStatus#attempted} has given
    * @return those that the caller may send
@@ -49,8 +49,8 @@ public interface CallbackOutbox {
   List<Entry> claim(List<Entry> attempts);
 
   /**
-   * The job of a callback as the database has it. The journal's cache will not do, since it may not
-   * have the outcome yet. Empty if the job is gone or damaged.
+   * Reads the job of a callback from the database, bypassing the journal's cache, which may not
+   * have the outcome yet. Returns empty if the job is deleted or damaged.
    */
   Optional<Job> job(JobId id);
 

@@ -7,24 +7,23 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The client behind a call, and the rule for jobs: a job or batch is for its submitter, for the
- * readers that it names, and for the administrators of its peer. The rule covers everything that
- * the public outcome does not say, and cancelling.
+ * The client that makes a call, and the access rule for jobs. A job or batch is accessible to its
+ * submitter, to the readers that it names, and to the administrators of its peer. The rule applies
+ * to cancelling, and to reading anything beyond the public outcome.
  *
  * @param names what the client is known as. A forwarded call can have two: one at the peer that
  *     forwards it, and one at this peer.
- * @param isAdministrator of this peer
+ * @param isAdministrator whether the client is an administrator of this peer
  */
 public record Caller(Set<Client> names, boolean isAdministrator) {
   /** May use every job. */
   public static final Caller ADMINISTRATOR = new Caller(Set.of(), true);
 
-  /** Copies the names. */
   public Caller {
     names = Set.copyOf(names);
   }
 
-  /** A client of this peer that is no administrator. */
+  /** Returns a client of this peer without administrator rights. */
   public static Caller local(String name) {
     return new Caller(Set.of(Client.local(name)), false);
   }

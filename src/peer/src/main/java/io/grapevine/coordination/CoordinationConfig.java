@@ -8,12 +8,12 @@ import java.time.Duration;
 /**
  * Limits and defaults of a requester.
  *
- * @param defaultTimeout for a job whose client names none
- * @param maxTimeout longest that a client may name
- * @param maxAttempts most attempts that a client may name
+ * @param defaultTimeout the timeout of a job that specifies none
+ * @param maxTimeout the longest timeout that a client may request
+ * @param maxAttempts the highest number of attempts that a client may request
  * @param policy how to choose a worker for a job without a policy
  * @param dialTimeout for dialling a worker and its answer to an award
- * @param lease silence of a worker after which another one gets the job
+ * @param lease how long a worker may be silent before its job is reassigned
  * @param queue limits of active and waiting jobs
  * @param clients limits of each client
  * @param scheduledMax most scheduled jobs in the store
@@ -35,7 +35,7 @@ public record CoordinationConfig(
     int mailboxCapacity,
     Duration drainLimit) {
 
-  /** The attempts of a job whose client names no number. */
+  /** The attempt limit of a job that specifies none. */
   public int defaultAttempts() {
     return Math.min(3, maxAttempts);
   }

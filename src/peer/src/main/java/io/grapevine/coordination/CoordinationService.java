@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The service of a peer for its clients. Safe for use by many threads. Only methods that say so
- * wait.
+ * The operations that a peer offers to its clients. It is thread-safe, and a method blocks only if
+ * its description says so.
  */
 public interface CoordinationService {
 
@@ -24,14 +24,17 @@ public interface CoordinationService {
 
   /**
    * The client's end of a job that was just submitted with {@link io.grapevine.job.Delivery#LIVE}.
-   * The caller reads and closes it; without that, the job fails.
+   * The caller must read and close it, or else the job fails.
    */
   LiveJob follow(JobId id);
 
   /** What a job waits for; empty if it has a worker, or is not an unfinished job of this peer. */
   Optional<WaitReason> waitReason(JobId id);
 
-  /** Does {@link #cancel(JobId, String, StopSignal)} without waiting for any worker. */
+  /**
+   * Cancels a job without a stop signal, so that it ends at once. See {@link #cancel(JobId, String,
+   * StopSignal)}.
+   */
   default Optional<Cancellation> cancel(JobId id, String reason) {
     return cancel(id, reason, null);
   }
@@ -40,8 +43,9 @@ public interface CoordinationService {
    * Cancels a job, and waits until that is durable, so that no restart runs it again. It has no
    * effect on a job that is over, and does not wait for a live job.
    *
-   * @param signal for long-running work that has begun. The job then ends later, with what its
-   *     worker delivers. Without a signal, and for all other work, it ends at once
+   * @param signal the signal to send to long-running work that has started. Such a job ends later,
+   *     with the result that its worker delivers. Without a signal, and for all other work, the job
+   *     ends at once
    * @return the job as it was before; empty if there is no such job
    * @throws JournalException if the cancellation is not durable after some seconds. Unless this
    *     process ends, the job is still cancelled as soon as the journal works.
@@ -52,18 +56,18 @@ public interface CoordinationService {
   Optional<Content> payload(JobId id);
 
   /**
-   * Calls the consumer for each later entry of the history, on a thread that must not wait. If
+   * Calls the consumer for each new entry in the job's history. The consumer must not block. If
    * another requester on the same database runs the job, entries before the latest may be skipped.
    *
-   * @return close it when no more entries are needed
+   * @return a handle to close when no more entries are needed
    */
   Watch watch(JobId id, Consumer<JobEvent> consumer);
 
   /**
-   * Calls the consumer for each later entry in the history of any job that this peer runs, on the
-   * loop thread of this peer: it must not wait.
+   * Calls the consumer for each new history entry of any job that this peer runs. The consumer runs
+   * on the event loop and must not block.
    *
-   * @return close it when no more entries are needed
+   * @return a handle to close when no more entries are needed
    */
   Watch watchAll(Consumer<JobEvent> consumer);
 
@@ -84,7 +88,10 @@ public interface CoordinationService {
    */
   int pause(Duration length) throws IOException;
 
-  /** The minutes of the last hour in which this process ran, the oldest first. */
+  /**
+   * Per-minute statistics for the last hour, oldest first. Minutes in which this process did not
+   * run are omitted.
+   */
   List<Activity> activity();
 
   /** The known peers, this one included, in the order of their ids. */

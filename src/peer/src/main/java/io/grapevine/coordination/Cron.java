@@ -61,7 +61,8 @@ public final class Cron {
     if (isHourly) {
       return requireNonNull(parsed.next(after.atZone(zone))).toInstant();
     }
-    // A tick that a change of the clocks has moved may have a local time that is over already.
+    // Start an hour early, because a tick that daylight saving time has postponed may have a local
+    // time that is already past.
     LocalDateTime local = LocalDateTime.ofInstant(after.minus(Duration.ofHours(1)), zone);
     do {
       local = requireNonNull(parsed.next(local));

@@ -15,22 +15,22 @@ import org.jspecify.annotations.Nullable;
  * Port: stores jobs, their histories and results. Safe for use by many threads. Methods that return
  * a future never wait for the disk; the others may.
  *
- * <p>A write has no timeout. Its future completes when the store is done with it, and whoever
- * cannot wait so long stops waiting without completing it. A write that has failed may have been
- * committed all the same; {@link #unfinished} tells.
+ * <p>A write has no timeout. Its future completes when the store is done with it, so a caller that
+ * times out must stop waiting without completing the future. A write that reports a failure may
+ * still have been committed; call {@link #unfinished} to find out.
  */
 public interface JobJournal extends JournalReader, AutoCloseable {
   /**
-   * Length of a history after which repetitive entries are left out. Attempts limit the number of
-   * the others.
+   * The history length beyond which repetitive entries are dropped. The number of other entries is
+   * bounded by the job's attempt limit.
    */
   int HISTORY_MAX = 1_000;
 
   /**
-   * Stores a large payload before its job, which {@link #admit} then adds without that delay. Waits
-   * for the disk. The payload is deleted after some minutes if no job follows.
+   * Stores a large payload ahead of its job, so that writing it does not delay {@link #admit}. This
+   * method blocks on the disk. The payload is deleted after some minutes if no job refers to it.
    *
-   * @return the same content, for the job
+   * @return the stored content, to be used as the job's payload
    * @throws JournalException if it cannot be stored
    */
   default Content keep(Content payload) {
@@ -81,10 +81,10 @@ public interface JobJournal extends JournalReader, AutoCloseable {
   }
 
   /**
-   * Histories of some of them. It waits until no failed write can be committed any more, so the
-   * histories are certain. After a write of a job has failed, the journal accepts no further entry
-   * of it until its history is read here. A job whose history is damaged fails here, and is given
-   * once, with that outcome.
+   * Returns the histories of the unfinished jobs that match the predicate. It first waits until no
+   * failed write can still commit, so the histories are authoritative. After a write has failed,
+   * the journal rejects further entries for that job until this method has read its history. A job
+   * whose history is damaged is marked as failed, and is returned once with that outcome.
    *
    * @throws JournalException if the store cannot be written or read now
    */
@@ -106,7 +106,7 @@ public interface JobJournal extends JournalReader, AutoCloseable {
     return true;
   }
 
-  /** Writes what is left, and gives up the claims. */
+  /** Flushes the pending writes and releases this requester's claim on its jobs. */
   @Override
   void close();
 
@@ -134,8 +134,8 @@ public interface JobJournal extends JournalReader, AutoCloseable {
     default void cancel(CancelRequested request) {}
 
     /**
-     * The lease of this requester expired, so others may have its jobs. The journal accepts no more
-     * entries of it.
+     * Reports that this requester's lease has expired, so that others may have taken over its jobs.
+     * The journal now rejects its writes (fencing).
      */
     void lost();
 
@@ -150,7 +150,6 @@ public interface JobJournal extends JournalReader, AutoCloseable {
    * @param detail for an operator: what is wrong and what to do; empty if it works
    */
   record Health(@Nullable StoreTrouble trouble, String detail) {
-    /** Nothing is wrong. */
     public static final Health FINE = new Health(null, "");
 
     /** Whether entries can be stored. */

@@ -13,7 +13,8 @@ import java.util.Set;
 /**
  * Port: messages between this peer and others, itself included. Only {@link #sendOutput} waits for
  * the network. Answers arrive at the {@link NetworkEvents} of {@link #start}. A message to a peer
- * that cannot be reached is dropped and counted, unless its effect names an answer.
+ * that cannot be reached is dropped and counted, unless its effect specifies an event that reports
+ * the failure.
  */
 public interface JobNetwork extends AutoCloseable {
   /** This peer. */
@@ -28,14 +29,15 @@ public interface JobNetwork extends AutoCloseable {
   /** Sends a message of the worker. */
   void send(WorkerEffect.ToRequester effect);
 
-  /** Whether the client of this attempt reads the output while it is made. */
+  /** Whether the output of this attempt is streamed to its client. */
   boolean isLive(Assignment assignment);
 
   /**
-   * Sends a piece of a result ahead, and waits while the requester reads slowly.
+   * Streams a piece of a result before the attempt ends. It blocks while the requester applies
+   * backpressure.
    *
-   * @param position of the piece in the result
-   * @throws IOException if the stream that had the pieces before this one has ended
+   * @param position the offset of the piece in the result
+   * @throws IOException if the stream that carried the earlier pieces has ended
    */
   void sendOutput(Assignment assignment, String mediaType, long position, Bytes piece)
       throws IOException, InterruptedException;

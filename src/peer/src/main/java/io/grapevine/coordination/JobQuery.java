@@ -65,7 +65,6 @@ public record JobQuery(
         Caller.ADMINISTRATOR);
   }
 
-  /** Copies the labels. */
   public JobQuery {
     statuses = Set.copyOf(statuses);
     labels = Map.copyOf(labels);

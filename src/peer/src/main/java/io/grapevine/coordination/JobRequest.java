@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * @param client name of the client; quotas and idempotency keys are per client
  * @param idempotencyKey chosen by the client: the same key with the same request gives the same
  *     job; 1 to 255 characters
- * @param defaultWorkers for options that name none. A repeated request may have others
+ * @param defaultWorkers the workers to use if the options name none. They are not part of the
+ *     idempotency fingerprint
  */
 public record JobRequest(
     WorkType type,
@@ -47,7 +48,7 @@ public record JobRequest(
     return new JobRequest(type, payload, other, client, idempotencyKey, defaultWorkers);
   }
 
-  /** The same request, for these workers unless it names some. */
+  /** Returns a copy with these default workers, which apply if the options name no workers. */
   public JobRequest withDefault(Set<PeerId> workers) {
     return new JobRequest(type, payload, options, client, idempotencyKey, workers);
   }
@@ -60,17 +61,19 @@ public record JobRequest(
   /** The idempotency key as the journal knows it, with a digest of the request. */
   public Optional<JobJournal.Key> key() {
     if (options.retryOf() != null) {
-      // A job has one retry, whoever asks for it. The keys of clients begin with a digit.
+      // All clients share this key, so a job is retried only once. It cannot collide with a
+      // client's own key, because those begin with a digit.
       return Optional.of(new JobJournal.Key("retry " + options.retryOf(), payload.digest()));
     }
     return Optional.ofNullable(idempotencyKey)
-        // The length keeps two pairs of client and key from becoming one text.
+        // The length prefix keeps different pairs of client and key from colliding.
         .map(value -> "%d %s %s".formatted(client.length(), client, value))
         .map(own -> new JobJournal.Key(own, fingerprint()));
   }
 
   /**
-   * Covers everything that the client has chosen, so that a reused key can be told from a retry.
+   * Hashes everything that the client has specified, to distinguish a repeated request from a
+   * different request that reuses the key.
    */
   private Digest fingerprint() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();

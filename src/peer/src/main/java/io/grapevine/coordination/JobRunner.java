@@ -24,7 +24,7 @@ public interface JobRunner extends AutoCloseable {
   /**
    * Whether the handler is ready for a job with these requirements. Never waits.
    *
-   * @param requester of the job; absent to ask whether it is ready for any
+   * @param requester the job's requester, or null to ask about any requester
    */
   default Readiness readiness(WorkType type, Requirements wanted, @Nullable PeerId requester) {
     return Readiness.READY;
@@ -38,7 +38,7 @@ public interface JobRunner extends AutoCloseable {
     return Optional.empty();
   }
 
-  /** The rest of the owner's {@link Pause}; zero if there is none. Never waits. */
+  /** The remaining time of the owner's {@link Pause}, or zero if there is none. Never blocks. */
   default Duration pausedFor() {
     return Duration.ZERO;
   }
@@ -59,8 +59,8 @@ public interface JobRunner extends AutoCloseable {
 
   /**
    * Starts the handler. Exactly one of {@code completed} and {@code failed} follows, on another
-   * thread, and nothing after it. After its limit the run fails, and another worker may try. That
-   * failure is reported when the handler has returned or a grace period is over.
+   * thread, and nothing after it. When its time limit expires, the run fails, and another worker
+   * may try. That failure is reported when the handler has returned or a grace period is over.
    *
    * @throws IllegalStateException if this assignment runs already
    */
@@ -77,20 +77,26 @@ public interface JobRunner extends AutoCloseable {
    */
   void stop(Assignment assignment);
 
-  /** The requester of a run has presented the award again, on a stream that has no output yet. */
+  /**
+   * Reports that the requester has reconnected and presented the award again. The new stream has
+   * carried no output yet.
+   */
   default void reconnected(Assignment assignment) {}
 
   /** Tells the handler of a run whether other jobs wait for its slot. */
   default void askToYield(Assignment assignment, boolean isAsked) {}
 
-  /** Passes a signal to the handler of a run. One that handles no signals is stopped. */
+  /**
+   * Passes a signal to the handler of a run. A handler that does not support signals is stopped.
+   */
   default void signal(Assignment assignment, StopSignal signal) {
     stop(assignment);
   }
 
   /**
-   * Stops every run, and waits for a limited time until each has been reported. Other workers may
-   * try. Long-running ones are suspended, and not reported. Later starts fail.
+   * Stops all runs, and waits a limited time until each has been reported as failed, so that other
+   * workers can retry it. Long-running runs are suspended instead, and are not reported. Any later
+   * start fails.
    */
   @Override
   void close();
@@ -103,7 +109,7 @@ public interface JobRunner extends AutoCloseable {
     /** Longest piece of output, in bytes. */
     int PIECE_MAX = 15 << 10;
 
-    /** Whether the client of this run reads the output while it is made. */
+    /** Whether the output of this run is streamed to its client. */
     default boolean isLive(Assignment assignment) {
       return false;
     }
@@ -120,8 +126,8 @@ public interface JobRunner extends AutoCloseable {
         throws IOException, InterruptedException {}
 
     /**
-     * Syncs the files that some lines of a share name, and lets the requester fetch them. Comes
-     * before these lines are {@linkplain #written written}.
+     * Fsyncs the files that these result lines refer to, and allows the requester to fetch them. It
+     * is called before the lines are {@linkplain #written written}.
      *
      * @throws IOException if the disk fails
      */
@@ -133,7 +139,7 @@ public interface JobRunner extends AutoCloseable {
     /**
      * The handler is done.
      *
-     * @param result without what was written before
+     * @param result the result, without the pieces that were already streamed
      * @param failure that the result reports; absent if the work has succeeded
      */
     void completed(Assignment assignment, Content result, Usage usage, @Nullable Failure failure);

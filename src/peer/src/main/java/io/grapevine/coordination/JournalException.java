@@ -9,18 +9,17 @@ import org.jspecify.annotations.Nullable;
 public final class JournalException extends RuntimeException {
   private final StoreTrouble trouble;
 
-  /** With a sentence for an operator that says what to do. */
+  /** Creates an exception whose message tells the operator what to do. */
   public JournalException(StoreTrouble trouble, String message, @Nullable Throwable cause) {
     super(message, cause);
     this.trouble = trouble;
   }
 
-  /** For a failure that is not known to come from the disk. */
+  /** Creates an exception for a failure that is not known to come from the disk. */
   public JournalException(String message, Throwable cause) {
     this(StoreTrouble.UNAVAILABLE, message, cause);
   }
 
-  /** Without a cause. */
   public JournalException(String message) {
     this(StoreTrouble.UNAVAILABLE, message, null);
   }

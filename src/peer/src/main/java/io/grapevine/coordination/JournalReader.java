@@ -21,12 +21,12 @@ public interface JournalReader {
     return ScheduledJobs.NONE;
   }
 
-  /** The job that repeats a finished one; empty if that was not retried. */
+  /** The job that retries the given job; empty if it has not been retried. */
   default Optional<JobId> retriedBy(JobId id) {
     return Optional.empty();
   }
 
-  /** The way to the jobs that other requesters run on this store. */
+  /** Gives access to the jobs that other requesters run on this store. */
   default SharedStore shared() {
     return SharedStore.NONE;
   }

@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param self whether it is this peer
  */
 public record KnownPeer(Announcement announcement, Instant lastSeen, boolean self) {
-  /** When the pause that it has announced ends, by this peer's clock; empty if it has none. */
+  /** When the announced pause ends, by the local clock; empty if the peer is not paused. */
   public Optional<Instant> pausedUntil() {
     return Optional.of(announcement.pausedFor()).filter(Duration::isPositive).map(lastSeen::plus);
   }

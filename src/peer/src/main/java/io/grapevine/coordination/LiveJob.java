@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The client's end of a job with live delivery. For one thread. */
+/** The client's end of a job with live delivery. Not thread-safe. */
 public interface LiveJob extends AutoCloseable {
   /**
    * Waits for the next step; empty if none came within the limit. Nothing comes after {@link
@@ -25,7 +25,8 @@ public interface LiveJob extends AutoCloseable {
   /** What happens to a live job, as far as its client needs to know. */
   sealed interface Step {
     /**
-     * A piece of the output. From the first one on, no other worker gets the job.
+     * A piece of the output. Once the first piece has arrived, the job can no longer fail over to
+     * another worker.
      *
      * @param mediaType of the whole output; the same in each piece
      */

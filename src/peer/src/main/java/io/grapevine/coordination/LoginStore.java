@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
  * throws a {@link JournalException} if that does not work.
  */
 public interface LoginStore {
-  /** Most tokens of one client. A further one ends the one that would expire next. */
+  /**
+   * The maximum number of tokens per client. Adding one more evicts the token that expires first.
+   */
   int PER_CLIENT_MAX = 256;
 
   /**

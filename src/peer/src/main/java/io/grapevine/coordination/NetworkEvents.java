@@ -13,16 +13,16 @@ import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 
 /**
- * Receives the messages for a peer from its {@link JobNetwork}. Any thread may call it. Never
- * waits, except {@link #outputReceived} . If the mailbox is full, gossip and bids are dropped and
- * counted, and the stream of an attempt is ended.
+ * Receives the messages for a peer from its {@link JobNetwork}. Any thread may call it. Only {@link
+ * #outputReceived}, {@link #fetchFiles} and {@link #awaits} block. If the mailbox is full, gossip
+ * and bids are dropped and counted, and the stream of an attempt is ended.
  */
 public interface NetworkEvents {
   /** A valid offer arrived. */
   void offerHeard(Offer offer);
 
   /**
-   * The scheduler of this peer has news.
+   * Delivers an event to this peer's scheduler.
    *
    * @return false if the mailbox is full
    */
@@ -52,21 +52,21 @@ public interface NetworkEvents {
   boolean awaits(AttemptId attempt, PeerId worker);
 
   /**
-   * Something happened to this peer's worker.
+   * Delivers an event to this peer's worker.
    *
    * @return false if the mailbox is full
    */
   boolean workerEvent(WorkerEvent event);
 
   /**
-   * Outcomes arrived in one envelope. The signature of their requester is checked, those on the
-   * receipts may not be.
+   * Delivers the outcomes of one envelope. The requester's signature has been verified, but the
+   * signatures on the receipts may not have been.
    *
    * @param outcomes at least one, in the order of the envelope
    */
   void outcomesHeard(OutcomeEnvelope outcomes);
 
-  /** A peer announced itself; the author is proven. */
+  /** Delivers a peer's announcement, whose author has been authenticated. */
   void announcementHeard(Announcement announcement);
 
   /** The first connection with a peer is open, or the last one has ended. */

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * The connections of a peer.
  *
  * @param addresses multiaddrs at which it can be dialled, each ending in {@code /p2p/…}
- * @param reach of the peers that are connected or were dialled, and of this one once that is known
+ * @param reach the reachability of each peer that is connected or was dialled, and of this peer
+ *     once it is known
  */
 public record NetworkSnapshot(
     PeerId peerId,
@@ -18,14 +19,14 @@ public record NetworkSnapshot(
     List<Topic> topics,
     Map<PeerId, Reach> reach) {
   /**
-   * How this peer reaches another; of itself, how others reach it.
+   * How this peer reaches another one. The entry for this peer itself says how others reach it.
    *
    * @param relay the peer in between, if the way is RELAYED
    * @param detail the evidence or the reason, as a sentence for people
    */
   public record Reach(Way way, @Nullable PeerId relay, String detail) {}
 
-  /** The ways to a peer. */
+  /** Whether and how a peer can be reached. */
   public enum Way {
     DIRECT,
     RELAYED,

@@ -41,7 +41,7 @@ public final class Pause {
   /**
    * Continues the pause of an earlier process, if there is one.
    *
-   * @param file has the end of the pause; null to keep it in memory only
+   * @param file the file that stores the end of the pause; null to keep it in memory only
    */
   public Pause(@Nullable Path file, InstantSource clock) {
     this.file = file;
@@ -70,7 +70,10 @@ public final class Pause {
     return left.isPositive() ? left : Duration.ZERO;
   }
 
-  /** The stored end stays as it is, since a machine may start before its clock is set. */
+  /**
+   * Caps the pause at its maximum length. The stored end is left unchanged, because a machine may
+   * boot before its clock is set.
+   */
   private Instant endAsOf(Instant now) {
     return Comparables.min(end, now.plus(LENGTH_MAX));
   }

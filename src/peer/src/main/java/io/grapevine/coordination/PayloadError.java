@@ -3,7 +3,7 @@ package io.grapevine.coordination;
 /**
  * An error in a payload.
  *
- * @param pointer where, as a JSON Pointer (RFC 6901) into the payload; empty for the whole
- * @param detail what, for people
+ * @param pointer the location, as a JSON Pointer (RFC 6901); empty for the whole payload
+ * @param detail a human-readable description
  */
 public record PayloadError(String pointer, String detail) {}

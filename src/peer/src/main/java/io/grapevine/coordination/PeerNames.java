@@ -20,14 +20,14 @@ public final class PeerNames {
   /** Most names that are kept. The peer that has been silent longest is removed first. */
   public static final int SIZE_MAX = 10_000;
 
-  /** After a crash, the time at which a peer was last seen is early by this at most. */
+  /** How often a peer's last-seen time is persisted, and so how stale it can be after a crash. */
   private static final Duration STORE_INTERVAL = Duration.ofMinutes(10);
 
   private final PeerId self;
   private final String own;
   private final Archive archive;
 
-  /** In the order of the latest announcements. */
+  /** The known peers, with the least recently announced one first. */
   private final LinkedHashMap<PeerId, Known> names = new LinkedHashMap<>();
 
   /** How many announced peers have each name. */
@@ -93,7 +93,10 @@ public final class PeerNames {
     return Optional.ofNullable(names.get(peer)).map(known -> known.latest().lastSeen());
   }
 
-  /** The peers with this name: those that were heard since the start, or the others if none was. */
+  /**
+   * Returns the peers with this name that have announced themselves since this process started. If
+   * there are none, it returns the remembered peers with this name.
+   */
   public synchronized List<PeerId> bearers(String name) {
     boolean isHeard = counts.containsKey(name);
     List<PeerId> found = new ArrayList<>();
@@ -117,8 +120,8 @@ public final class PeerNames {
   }
 
   /**
-   * A peer as log lines name it: its name, with the end of its id if another peer has the same
-   * name; the end of its id alone if the name is unknown.
+   * Returns a peer's label for log lines. This is its name, followed by its short id if the name is
+   * ambiguous, or the short id alone if the name is unknown.
    */
   public synchronized String label(PeerId peer) {
     Known known = names.get(peer);
@@ -162,7 +165,7 @@ public final class PeerNames {
     return seen != null && (stored == null || seen.isAfter(stored.plus(STORE_INTERVAL)));
   }
 
-  /** Stores the latest time of a peer, since no later one may come. */
+  /** Persists a peer's latest entry now, for example because no further announcement may come. */
   public synchronized void store(PeerId peer) {
     Known known = names.get(peer);
     if (known != null && !known.latest().equals(known.stored())) {

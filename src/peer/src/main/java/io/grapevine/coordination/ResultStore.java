@@ -15,13 +15,12 @@ public interface ResultStore {
   /** Lists the stored results, also those of an earlier process. */
   CompletableFuture<List<StoredResult>> recall();
 
-  /** Completes when the result can be loaded, even after a crash. */
+  /** Stores a result. The future completes when the result is durable. */
   CompletableFuture<Void> store(StoredResult about, Content result);
 
-  /** Completes with what was stored; fails if that cannot be read. */
+  /** Loads a stored result. The future fails if the result cannot be read. */
   CompletableFuture<Content> load(Assignment assignment);
 
-  /** Removes a stored result. */
   void forget(Assignment assignment);
 
   /** Lists the stored attempts, also those of an earlier process. */
@@ -33,6 +32,5 @@ public interface ResultStore {
    */
   void storeAttempt(StoredAttempt attempt);
 
-  /** Removes a stored attempt. */
   void forgetAttempt(Assignment assignment);
 }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface ScheduleStore {
   /**
-   * Adds a schedule, or replaces the one with its name. That one's last job stays, and so does its
-   * next tick if expression and zone are the same.
+   * Adds a schedule, or replaces the one with the same name. A replacement keeps the reference to
+   * the last job, and also keeps the next tick if the expression and time zone are unchanged.
    *
    * @param submission of the schedule's job
    * @param mayReplaceOthers whether a schedule of another client is replaced too
@@ -31,12 +31,15 @@ public interface ScheduleStore {
    */
   List<Schedule> list(@Nullable String client, String after, int limit);
 
-  /** The number of schedules of one client, or of all for null. */
+  /** Counts the schedules of one client, or of all clients if {@code client} is null. */
   long count(@Nullable String client);
 
   void delete(String name);
 
-  /** Some schedules whose tick is due, or that were planned after a time that has not come yet. */
+  /**
+   * Returns a limited number of schedules that are due, or whose next tick was computed after
+   * {@code plannedAfter}, which indicates that a clock was ahead.
+   */
   List<Schedule> due(Instant now, Instant plannedAfter);
 
   /** The earliest next tick of all schedules. */
@@ -44,9 +47,10 @@ public interface ScheduleStore {
 
   /**
    * Moves a schedule on to its next tick, and stores a job in the same transaction. Nothing happens
-   * if another requester has moved it first. The job is left out while the last one is unfinished.
+   * if another requester has moved it first. The tick is skipped if the previous job is still
+   * unfinished.
    *
-   * @param job is left out also if the tick is not due at {@code now}
+   * @param job the job to store, which is also skipped if the tick is not due at {@code now}
    * @return whether the job was stored
    */
   boolean advance(Schedule schedule, Instant now, Instant next, JobEvent.Submitted job);

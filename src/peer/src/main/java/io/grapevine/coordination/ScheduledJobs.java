@@ -23,7 +23,7 @@ public interface ScheduledJobs {
     PREDECESSOR,
     /** Its {@code runAt} has not come, or its backoff is not over. */
     TIME,
-    /** Other jobs have its concurrency key. */
+    /** Other jobs currently hold its concurrency key. */
     KEY,
     /** It is due, but many jobs of its kind wait for workers already. */
     ROOM
@@ -47,17 +47,20 @@ public interface ScheduledJobs {
     return Optional.empty();
   }
 
-  /** The number of scheduled jobs. Other requesters' changes show after some seconds. */
+  /** The number of scheduled jobs. Changes by other requesters appear after a few seconds. */
   default long count() {
     return 0;
   }
 
-  /** The same for one client. */
+  /** The number of scheduled jobs of one client. */
   default long count(String client) {
     return 0;
   }
 
-  /** The number of jobs that are due and only wait for room, as of some seconds ago. */
+  /**
+   * The number of due jobs of each type that wait only for space in the queue. It may be a few
+   * seconds old.
+   */
   default Map<WorkType, Long> dueByType() {
     return Map.of();
   }

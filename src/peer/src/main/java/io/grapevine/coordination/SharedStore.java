@@ -15,7 +15,7 @@ public interface SharedStore {
   /** For a store that no other requester uses. */
   SharedStore NONE = new SharedStore() {};
 
-  /** Whether a peer that the store names as a requester is not this one. */
+  /** Whether a requester recorded in the store is a peer other than this one. */
   default boolean isOther(PeerId requester) {
     return false;
   }

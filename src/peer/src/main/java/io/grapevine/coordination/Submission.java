@@ -29,7 +29,10 @@ public sealed interface Submission {
   /** This client has reached its limit of unfinished jobs, or submits too fast. */
   record OverQuota(String detail, Duration retryAfter) implements Submission {}
 
-  /** The journal has not confirmed the job. It may have it all the same, and then the job runs. */
+  /**
+   * The journal has not confirmed the job. The write may still have succeeded, in which case the
+   * job will run.
+   */
   record StorageUnavailable(StoreTrouble trouble, Duration retryAfter) implements Submission {}
 
   /** This peer accepts no jobs: it is only a worker, or it is about to stop. */

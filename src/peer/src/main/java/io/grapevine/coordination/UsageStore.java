@@ -13,11 +13,12 @@ public interface UsageStore {
   record Use(
       String client, String variant, String machine, long requests, long input, long output) {}
 
-  /** Adds to the sum of a day. Never waits; what the store cannot write is lost. */
+  /** Adds usage to a day's total without blocking. The usage is lost if the write fails. */
   void add(LocalDate day, Use use);
 
   /**
-   * The 1 000 largest sums from a day on, of one client or of all.
+   * Returns the 1 000 largest totals since the given day, for one client or, if it is null, for
+   * all.
    *
    * @throws JournalException if the store cannot be read
    */

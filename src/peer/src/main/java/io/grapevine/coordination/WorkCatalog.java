@@ -35,7 +35,7 @@ public interface WorkCatalog {
     return false;
   }
 
-  /** A payload, batch or share with its secrets hidden; the same object if it has none. */
+  /** Redacts the secrets in a payload, batch or share. Returns the same object if it has none. */
   default Content withoutSecrets(WorkType type, Content payload) {
     return payload;
   }
@@ -45,7 +45,7 @@ public interface WorkCatalog {
     return BatchPlan.FIXED;
   }
 
-  /** The members of a payload or a result that name trees of files. */
+  /** The JSON members of a payload or result that refer to file trees. */
   default Set<String> files(WorkType type) {
     return Set.of();
   }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * has a size and no block.
  */
 public final class Blobs {
-  /** Largest blob that is not cut, in bytes. */
+  /** The size of the largest blob that is stored as a single block, in bytes. */
   public static final int UNCUT_MAX = 1 << 20;
 
   /** Bytes of an encoded id: the digest, the size and the size of the index. */
@@ -32,7 +32,7 @@ public final class Blobs {
   private static final int PARTS_MAX = 1024;
   private static final int LEVELS_MAX = 4;
 
-  /** Stands in an index in the place of a digest. No bytes are known to have it. */
+  /** The all-zero digest that marks a hole in an index. No known content hashes to it. */
   private static final Digest HOLE = Digest.ofDigest(new byte[Digest.SIZE_BYTES]);
 
   /**
@@ -49,7 +49,7 @@ public final class Blobs {
 
   private Blobs() {}
 
-  /** Stores all that a stream gives. It does not close the stream. */
+  /** Stores the whole content of a stream, without closing it. */
   public static BlobId write(Blocks.Sink sink, InputStream content) throws IOException {
     Output output = new Output(sink);
     content.transferTo(output);
@@ -57,8 +57,8 @@ public final class Blobs {
   }
 
   /**
-   * Reads a blob, for one thread. A read throws if its block is missing, or has another size than
-   * the index says.
+   * Opens a stream over a blob, which is not thread-safe. A read throws if a block is missing, or
+   * if its size differs from the one in the index.
    */
   public static InputStream read(Blocks blocks, BlobId id) {
     Extents extents = new Extents(blocks, id);
@@ -98,12 +98,12 @@ public final class Blobs {
     return block;
   }
 
-  /** The place of the first byte in this range that is not zero; {@code to} if there is none. */
+  /** The index of the first non-zero byte in the range, or {@code to} if there is none. */
   public static int zerosEnd(byte[] bytes, int from, int to) {
     return Chunker.zerosEnd(bytes, from, to);
   }
 
-  /** An id in the form that it has in an index. */
+  /** Encodes an id in the binary form that indexes use. */
   public static byte[] encode(BlobId id) {
     ByteBuffer out = ByteBuffer.allocate(ID_SIZE);
     putId(out, id);
@@ -111,7 +111,7 @@ public final class Blobs {
   }
 
   /**
-   * Reads what {@link #encode} gave.
+   * Decodes the output of {@link #encode}.
    *
    * @throws IOException unless it is the id of a blob of this size
    */
@@ -138,7 +138,10 @@ public final class Blobs {
     return Digest.ofDigest(digest);
   }
 
-  /** The extents of an index whose blob begins at an offset. A block may be a further index. */
+  /**
+   * Parses an index whose blob starts at this offset. Each extent may itself refer to another
+   * index.
+   */
   static List<Extent> parts(byte[] index, long offset, long size) throws IOException {
     if (index.length % ID_SIZE != 0 || index.length > PARTS_MAX * ID_SIZE) {
       throw malformed();
@@ -170,8 +173,8 @@ public final class Blobs {
   }
 
   /**
-   * Finds the extents of a blob. It keeps the indexes that lead to the last one, so a pass from the
-   * beginning to the end reads each index once. For one thread.
+   * Finds the extents of a blob. It caches the indexes on the path to the last extent found, so a
+   * sequential pass reads each index once. Not thread-safe.
    */
   public static final class Extents {
     private final Blocks blocks;
@@ -222,11 +225,11 @@ public final class Blobs {
     }
   }
 
-  /** Cuts what is written into blocks. It is for one thread, and needs no closing. */
+  /** A stream that splits its input into blocks. It is not thread-safe, and needs no closing. */
   public static final class Output extends OutputStream {
     private static final int BUFFER_MAX = 2 * Chunker.LOOKAHEAD;
 
-    /** The parts that are in no index yet. */
+    /** The index that is being filled at one level of the blob. */
     private static final class Level {
       final ByteBuffer index = ByteBuffer.allocate(PARTS_MAX * ID_SIZE);
       long size;
@@ -239,7 +242,7 @@ public final class Blobs {
     private int filled;
     private long size;
 
-    /** The zeros just before the buffer, while a hole has not ended. */
+    /** The length of the unfinished hole that precedes the buffer. */
     private long hole;
 
     public Output(Blocks.Sink sink) {
@@ -284,7 +287,7 @@ public final class Blobs {
       }
     }
 
-    /** Writes chunks and holes while the buffer has at least so many bytes. */
+    /** Emits chunks and holes as long as the buffer holds at least {@code least} bytes. */
     private void cut(int least) throws IOException {
       int start = 0;
       while (filled - start >= least) {

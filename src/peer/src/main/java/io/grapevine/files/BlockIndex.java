@@ -15,19 +15,26 @@ import org.jspecify.annotations.Nullable;
  * not touch the disk. Safe for use by many threads.
  */
 final class BlockIndex {
-  /** The first value of a slot: the number of the pack in the high half, then the offset. */
+  /**
+   * The first value of a table slot: the pack number in the high 32 bits, and the offset in the low
+   * 32.
+   */
   private static final int PLACE = 0;
 
-  /** The second value: the second of the last use, then 24 bits for the length. */
+  /**
+   * The second value of a slot: the last use in epoch seconds, with the length in the low 24 bits.
+   */
   private static final int USE = 1;
 
   private static final int LENGTH_BITS = 24;
   private static final int LENGTH_MASK = (1 << LENGTH_BITS) - 1;
 
   /**
+   * The location and last use of a block.
+   *
    * @param offset of the record's header in the pack
    * @param length of the block, without the header
-   * @param used in seconds since 1970
+   * @param used the time of the last use, in epoch seconds
    */
   record Place(DigestKey key, Pack pack, int offset, int length, long used) {
     int recordSize() {
@@ -43,7 +50,10 @@ final class BlockIndex {
   private final Map<String, Integer> blocksByAccount = new HashMap<>();
   private volatile long epoch;
 
-  /** Changes whenever a block is lost, and with it the knowledge of which trees are whole. */
+  /**
+   * A counter that changes whenever a block is removed, which invalidates the caches of complete
+   * trees.
+   */
   long epoch() {
     return epoch;
   }
@@ -60,7 +70,9 @@ final class BlockIndex {
     return table.contains(key);
   }
 
-  /** Finds a block, and moves its last use forward to a second. */
+  /**
+   * Finds a block, and advances its last use to the given epoch second. Passing 0 only looks it up.
+   */
   synchronized @Nullable Place use(DigestKey key, long second) {
     int slot = table.find(key);
     if (slot < 0) {
@@ -79,7 +91,7 @@ final class BlockIndex {
         table.key(slot), pack, (int) place, (int) use & LENGTH_MASK, use >>> LENGTH_BITS);
   }
 
-  /** Enters a block in place of an earlier copy, unless its pack has been removed. */
+  /** Indexes a block, replacing any earlier copy. It does nothing if the pack has been removed. */
   synchronized void put(Place place) {
     if (!place.pack().equals(packs.get(place.pack().number))) {
       return;
@@ -95,7 +107,9 @@ final class BlockIndex {
     countBlocks(place.pack(), 1);
   }
 
-  /** Removes a block if it is still at this place, and was not used at or after a second. */
+  /**
+   * Removes a block if it is still at this location and was last used before {@code usedBefore}.
+   */
   synchronized boolean remove(DigestKey key, Pack pack, int offset, long usedBefore) {
     Place place = use(key, 0);
     if (place == null

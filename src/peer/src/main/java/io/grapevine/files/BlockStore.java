@@ -49,16 +49,21 @@ import org.jspecify.annotations.Nullable;
 public final class BlockStore implements Blocks, Blocks.Sink {
   private static final long SIZE_MAX = 20_000_000_000L;
 
-  /** An entry of the index takes up to 85 bytes. */
+  /**
+   * The maximum number of blocks. An index entry takes up to 85 bytes, so this is a sixth of the
+   * heap.
+   */
   private static final long BLOCKS_MAX = Math.min(Runtime.getRuntime().maxMemory() / 512, 1 << 24);
 
-  /** No block is written into this rest of the disk: the database needs it. */
+  /** The disk space that blocks must leave free for the database. */
   public static final long RESERVE = 256 << 20;
 
   static final Duration GRACE = Duration.ofHours(1);
   private static final Duration CACHE_GRACE = Duration.ofSeconds(2);
 
-  /** A fetch that broke continues within this time, on the next stream of its attempt. */
+  /**
+   * How long the blocks of an interrupted fetch are kept, so that it can resume on a new stream.
+   */
   public static final Duration BREAK_MAX = Duration.ofMinutes(1);
 
   private static final int INVENTORIES_MAX = 256;
@@ -97,8 +102,8 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   }
 
   /**
-   * @param sizeMax bytes above which unused blocks go
-   * @param freeBytes of the folder's disk
+   * @param sizeMax the size in bytes above which unused blocks are evicted
+   * @param freeBytes supplies the free space on the folder's disk
    */
   public BlockStore(Path folder, long sizeMax, LongSupplier freeBytes, InstantSource clock) {
     this(folder, new Collector.Limits(sizeMax, BLOCKS_MAX, GRACE, false), freeBytes, clock);
@@ -115,7 +120,7 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   }
 
   /**
-   * The same store, whose writes count against the share of a peer or a client.
+   * Returns a view of this store whose writes count against the quota of a peer or a client.
    *
    * @param sender the id of a peer, or the name of a client
    */
@@ -127,22 +132,28 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     return Digest.of(name.getBytes(UTF_8)).hex().substring(0, 32);
   }
 
-  /** A store in a folder of this one, of a tenth of the disk at most, without the hour's grace. */
+  /**
+   * Creates a cache in a subfolder. It is limited to a tenth of the disk, and its unused blocks can
+   * be evicted after seconds instead of an hour.
+   */
   public BlockStore cache(String name, long bytesMax) {
     var limits = new Collector.Limits(bytesMax, BLOCKS_MAX, CACHE_GRACE, true);
     var cache = new BlockStore(shared.folder.resolve(name), limits, shared.freeBytes, shared.clock);
-    cache.shared.collector.collectAfter(BREAK_MAX); // for what the process before has left
+    cache.shared.collector.collectAfter(BREAK_MAX); // Evicts leftovers of a restart.
     return cache;
   }
 
-  // What is here
+  // Presence and integrity
 
   /** All blocks of the store. */
   public Inventory inventory() {
     return shared.everything;
   }
 
-  /** The blocks that count as present in a tree that these peers name. */
+  /**
+   * The blocks that these peers are known to have had. Only they count as present in these peers'
+   * trees.
+   */
   public Inventory inventory(Collection<PeerId> peers) {
     String name =
         fileName(
@@ -199,15 +210,16 @@ public final class BlockStore implements Blocks, Blocks.Sink {
 
   // Reading and writing
 
-  /** Checks the block. A damaged one is removed, so that it is fetched again. */
+  /** Reads and verifies a block. A damaged one is removed, so that it is fetched again. */
   @Override
   public byte[] read(Digest digest) throws IOException {
     return packs.open(digest).readAllBytes();
   }
 
   /**
-   * Reads a block without having it on the heap. The stream checks it before it gives the last 64
-   * KiB, so a reader never gets the whole of a damaged block. It needs no closing.
+   * Streams a block without loading it onto the heap. The stream verifies the block before it
+   * returns the last 64 KiB, so a reader never gets the whole of a damaged block. It needs no
+   * closing.
    *
    * @throws NoSuchFileException here or from a read, if the block is missing, or was damaged and
    *     has been removed
@@ -217,8 +229,8 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   }
 
   /**
-   * The bytes of a file, which are read with no block on the heap. Each block is checked before its
-   * first byte is given.
+   * Returns the content of a blob, which is streamed from the disk. Each block is verified before
+   * its first byte is returned.
    *
    * @param repair tries to bring back the blocks that are damaged or missing
    */
@@ -252,7 +264,7 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     InputStream hashed = new DigestInputStream(in, hash);
     packs.refresh();
     if (isIntact(id)) {
-      // The sender still has to show that it knows the bytes.
+      // The block is already stored, but the sender must still prove that it has the bytes.
       discard(hashed, length);
       return Digest.ofDigest(hash.digest()).equals(digest);
     }
@@ -276,9 +288,9 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   }
 
   /**
-   * Waits until all blocks that are here would survive a loss of power. It syncs once, and not at
-   * all if no block is new. A sync on another thread may have failed before, so a caller that
-   * promises a tree asks {@link #hasTree} afterwards.
+   * Fsyncs all new blocks, and does nothing if there are none. A failed sync on another thread may
+   * have discarded blocks, so a caller that vouches for a tree must call {@link #hasTree}
+   * afterwards.
    *
    * @throws DiskException if the disk fails; the new blocks are gone then
    */
@@ -288,9 +300,9 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   }
 
   /**
-   * Does {@link #sync()}, for a caller that has written or found all blocks of these trees.
+   * Calls {@link #sync()}, and then checks that these trees are still complete.
    *
-   * @throws DiskException also if a block of them is gone
+   * @throws DiskException if the disk fails, or a block of these trees is gone
    */
   public void sync(Collection<BlobId> trees) throws IOException {
     sync();
@@ -300,7 +312,7 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   }
 
   /**
-   * Evicts unused blocks if that is due, or if these bytes need it.
+   * Evicts unused blocks if a periodic eviction is due, or to make space for this many bytes.
    *
    * @throws DiskFullException if the bytes do not fit the disk or the share even then
    */
@@ -308,7 +320,7 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     shared.collector.makeRoom(account, bytes);
   }
 
-  // What stays
+  // Protection from eviction
 
   /**
    * Keeps the blocks of a tree, also those that come later, until {@link #unpin} or the end of the
@@ -325,7 +337,10 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     shared.leases.unpin(owner);
   }
 
-  /** Keeps the blocks that an action uses. It runs before each eviction. */
+  /**
+   * Pins individual blocks. The action runs before each eviction, and must touch the blocks to
+   * keep.
+   */
   public void pinBlocks(Runnable use) {
     shared.collector.blockPins.add(use);
   }
@@ -337,8 +352,8 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   }
 
   /**
-   * Keeps those of the blocks that a peer has sent for {@link #BREAK_MAX}, by a time of use in the
-   * future. Pins would let a peer fill the heap with fetches that break.
+   * Keeps the blocks of an interrupted fetch from a peer for {@link #BREAK_MAX}, by setting their
+   * last use in the future. Pins would let a peer fill the heap by breaking off many fetches.
    */
   public void keepForBreak(List<BlobId> blocks, PeerId from) {
     long until = now() + BREAK_MAX.toSeconds();
@@ -348,14 +363,14 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     shared.collector.collectAfter(BREAK_MAX);
   }
 
-  /** Does {@link #keep(Collection, Instant, List, PeerId)} for one tree without a source. */
+  /** Calls {@link #keep(Collection, Instant, List, PeerId)} for one tree without a source. */
   public void keep(BlobId tree, Instant until, List<String> readers) throws IOException {
     keep(List.of(tree), until, readers, null);
   }
 
   /**
-   * Syncs trees, and keeps their blocks until a time, also across a loss of power. The last call
-   * for a tree counts.
+   * Fsyncs trees, and protects their blocks from eviction until the given time, even across a power
+   * loss. A later call for the same tree replaces an earlier one.
    *
    * @param until if it has passed, the trees are released, and nothing is synced
    * @param readers ids of the peers that may fetch the trees for as long as they are here
@@ -378,7 +393,6 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     }
   }
 
-  /** Whether a tree is kept. */
   public boolean isKept(BlobId tree) {
     return shared.kept.isKept(tree);
   }

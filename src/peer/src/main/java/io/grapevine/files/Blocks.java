@@ -16,7 +16,7 @@ public interface Blocks {
    */
   byte[] read(Digest digest) throws IOException;
 
-  /** These blocks, with a second try for one that is damaged or missing, after a repair. */
+  /** Returns a view that runs the repair and retries once when a block is damaged or missing. */
   default Blocks repairedBy(IoAction repair) {
     return digest -> {
       try {
@@ -28,7 +28,9 @@ public interface Blocks {
     };
   }
 
-  /** A destination of blocks. {@code Digest::of} is one that only names them. */
+  /**
+   * A destination for blocks. {@code Digest::of} is a sink that hashes them without storing them.
+   */
   @FunctionalInterface
   interface Sink {
 

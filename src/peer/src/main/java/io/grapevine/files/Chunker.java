@@ -3,8 +3,8 @@ package io.grapevine.files;
 import java.util.Arrays;
 
 /**
- * Finds the places at which a blob is cut. They depend on the bytes around them and not on their
- * offset, so after an insertion the same chunks come out again, except the one that has changed.
+ * Content-defined chunking: finds the positions at which a blob is split. They depend on the bytes
+ * around them and not on their offset, so an insertion changes only the chunk that contains it.
  *
  * <p>A chunk ends where the gear hash of the last 64 bytes begins with 17 zero bits, as in FastCDC
  * (Xia et al., USENIX ATC 2016). The first 512 KiB of a chunk are not searched, so chunks have
@@ -39,7 +39,10 @@ final class Chunker {
     return gear;
   }
 
-  /** The end of the chunk that begins at {@code from}; that place itself if a hole begins there. */
+  /**
+   * Returns the end of the chunk that starts at {@code from}, or {@code from} if a hole starts
+   * there.
+   */
   static int chunkEnd(byte[] bytes, int from, int to) {
     int limit = Math.min(holeStart(bytes, from, to), from + CHUNK_MAX);
     // C1 neither hoists the load of the table nor splits a loop, so both are done by hand.
@@ -58,7 +61,10 @@ final class Chunker {
     return limit;
   }
 
-  /** Each hole covers one of the probes, so most bytes are never looked at. */
+  /**
+   * Finds the first hole by probing every {@link #HOLE_MIN} bytes. Every hole covers a probe, so
+   * most bytes are never read.
+   */
   private static int holeStart(byte[] bytes, int from, int to) {
     int end = Math.min(to, from + LOOKAHEAD);
     for (int probe = from + HOLE_MIN - 1; probe < end; probe += HOLE_MIN) {
@@ -73,7 +79,7 @@ final class Chunker {
     return to;
   }
 
-  /** The place of the first byte that is not zero; {@code to} if there is none. */
+  /** The index of the first non-zero byte, or {@code to} if there is none. */
   static int zerosEnd(byte[] bytes, int from, int to) {
     for (int at = from; at < to; at += ZEROS.length) {
       int count = Math.min(ZEROS.length, to - at);

@@ -32,27 +32,27 @@ import java.util.function.LongSupplier;
 final class Collector {
   private static final int SHARE_FACTOR = 9;
 
-  /** What each account may hold as long as the disk has any room. */
+  /** The quota that every account gets as long as the disk has any space. */
   private static final long SHARE_MIN = 32 << 20;
 
   private static final long HEADROOM_MAX = 20_000_000_000L;
   private static final Duration INTERVAL = Duration.ofMinutes(10);
 
-  /** The disk is asked for its free space once for so many bytes. */
+  /** How many bytes an account may write before the free disk space is checked again. */
   private static final int CREDIT_MAX = 1 << 20;
 
-  /** A pack is not copied for less garbage than this part of it. */
+  /** A pack is compacted only if at least 1/16 of it is garbage. */
   private static final int GARBAGE_PART = 16;
 
   /**
-   * @param sizeMax bytes above which unused blocks go
+   * @param sizeMax the size in bytes above which unused blocks are evicted
    * @param blocksMax entries of the index
    * @param grace time after its last use for which a block stays in any case
    * @param isCache whether the store is also limited to a tenth of the disk
    */
   record Limits(long sizeMax, long blocksMax, Duration grace, boolean isCache) {}
 
-  /** Each runs before an eviction, and uses the blocks that must stay. */
+  /** Actions that run before each eviction, and touch the blocks that must stay. */
   final Set<Runnable> blockPins = ConcurrentHashMap.newKeySet();
 
   private final Path folder;
@@ -82,7 +82,9 @@ final class Collector {
     this.clock = clock;
   }
 
-  /** Does {@link #makeRoom} for one block, unless an earlier call has found room for it. */
+  /**
+   * Calls {@link #makeRoom} for one block, unless the account has credit left from an earlier call.
+   */
   void admit(String account, int length) throws IOException {
     AtomicLong credit = credits.get(account);
     if (credit == null || isDue() || credit.addAndGet(-Math.max(length, 4096)) < 0) {
@@ -91,7 +93,7 @@ final class Collector {
   }
 
   /**
-   * Evicts blocks if that is due, or if these bytes need it.
+   * Evicts blocks if a periodic eviction is due, or to make space for this many bytes.
    *
    * @throws DiskFullException if the bytes do not fit the disk or the account's share even then
    */
@@ -125,7 +127,10 @@ final class Collector {
     return clock.instant().isAfter(collected.plus(INTERVAL));
   }
 
-  /** Negative if an account may not add these bytes; else a lower bound of what may follow. */
+  /**
+   * Estimates the space that an account has left after adding these bytes. It is negative if they
+   * do not fit.
+   */
   private long room(String account, long bytes) {
     long left = freeBytes.getAsLong() - BlockStore.RESERVE - bytes;
     long held = packs.index.usage(account).bytes() + bytes;
@@ -137,7 +142,10 @@ final class Collector {
     return own.blocks() / SHARE_FACTOR < limits.blocksMax() - packs.index.count();
   }
 
-  /** Bytes that should go before these come. A tenth of the disk stays free, at most 20 GB. */
+  /**
+   * How many bytes to evict before adding these. The aim is to stay within the size limit, and to
+   * keep a tenth of the disk free, up to 20 GB.
+   */
   private long excess(long bytes) {
     long headroom =
         Math.clamp(folder.toFile().getTotalSpace() / 10, BlockStore.RESERVE, HEADROOM_MAX);
@@ -146,7 +154,7 @@ final class Collector {
     return bytes + Math.max(stored - most, headroom - freeBytes.getAsLong());
   }
 
-  /** Evicts in the background, once blocks that are unused after a delay have lost their grace. */
+  /** Schedules a background eviction for when the delay and the grace period have both passed. */
   void collectAfter(Duration delay) {
     Thread.startVirtualThread(
         () -> {
@@ -161,11 +169,12 @@ final class Collector {
   }
 
   /**
-   * @param needsEntries whether the index is full; then all unused blocks go
+   * @param needsEntries whether the index is full; then all unused blocks are evicted
    */
   private synchronized void collect(long bytes, boolean needsEntries) throws IOException {
     Instant now = clock.instant();
-    // Refused writes must not cause a walk each. Times of use have whole seconds anyway.
+    // Collect at most once a second, so that refused writes do not each cause a walk. Last-use
+    // times have a resolution of one second anyway.
     if (now.getEpochSecond() == collected.getEpochSecond()) {
       return;
     }
@@ -178,12 +187,14 @@ final class Collector {
     }
     mark(now.getEpochSecond());
     excess -= sweep(cutoff(excess, usedBefore), excess);
-    // The oldest blocks may be spread so thinly that no pack was worth its copy.
+    // Sweep again without the cutoff: the oldest blocks may be spread so thinly that no pack was
+    // worth compacting.
     long _ = sweep(usedBefore, excess);
   }
 
   private void mark(long now) throws IOException {
-    // From here on a walk uses each block itself, instead of relying on the lease of its tree.
+    // Invalidate the caches of complete trees, so that concurrent walks touch every block instead
+    // of relying on a lease that this pass may miss.
     packs.index.nextEpoch();
     blockPins.forEach(Runnable::run);
     AtomicLong second = new AtomicLong(now);
@@ -201,7 +212,10 @@ final class Collector {
     }
   }
 
-  /** The earliest second before which so many bytes were last used. */
+  /**
+   * Finds the LRU cutoff: the earliest epoch second such that older blocks add up to this many
+   * bytes.
+   */
   private long cutoff(long bytes, long latest) {
     TreeMap<Long, Long> bytesBySecond = new TreeMap<>();
     packs.index.forEach(it -> bytesBySecond.merge(it.used(), (long) it.recordSize(), Long::sum));
@@ -229,7 +243,7 @@ final class Collector {
     return garbage;
   }
 
-  /** Returns the bytes that it has freed. */
+  /** Compacts packs, the emptiest first, until enough bytes are freed. Returns the bytes freed. */
   private long sweep(long usedBefore, long bytes) throws IOException {
     Map<Pack, Long> garbage = bytes > 0 ? evictable(usedBefore) : Map.of();
     List<Map.Entry<Pack, Long>> emptiestFirst =

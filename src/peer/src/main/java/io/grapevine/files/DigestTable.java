@@ -8,16 +8,16 @@ import java.util.function.IntConsumer;
  * A hash table from digests to a fixed number of longs, in one array, with linear probing. A
  * million entries with two values take 64 MB, where a {@code HashMap} would take 250 MB.
  *
- * <p>A key is the first 127 bits of a digest. Matching the key of somebody else's block is a second
- * preimage, and out of reach. Slots are chosen with a random seed, so that a peer cannot craft
- * blocks that crowd one place. The number of a slot is valid until the next insertion or removal.
- * For one thread at a time.
+ * <p>A key is the first 127 bits of a digest. Matching the key of another block would take a
+ * second-preimage attack, which is infeasible. Slots are chosen with a random seed, so that a peer
+ * cannot craft blocks that all collide (hash flooding). The number of a slot is valid until the
+ * next insertion or removal. Not thread-safe.
  */
 final class DigestTable {
   private static final int KEY_LONGS = 2;
   private static final int SLOTS_MIN = 16;
 
-  /** The low half is odd, so that zero marks a free slot. */
+  /** A truncated digest. Its lowest bit is always set, so that zero can mark a free slot. */
   record DigestKey(long high, long low) {
     DigestKey {
       low |= 1;
@@ -27,7 +27,10 @@ final class DigestTable {
       return new DigestKey(half(digest.hex(), 0), half(digest.hex(), 16));
     }
 
-    /** A digest has valid lower-case digits, so this needs none of the checks of HexFormat. */
+    /**
+     * Parses 16 hex digits. A digest is always valid lower-case hex, so this skips HexFormat's
+     * checks.
+     */
     private static long half(String hex, int from) {
       long value = 0;
       for (int at = from; at < from + 16; at++) {
@@ -92,7 +95,7 @@ final class DigestTable {
     slots[slot * width + KEY_LONGS + value] = to;
   }
 
-  /** Closes the gap by moving later entries back (Knuth's algorithm 6.4 R). */
+  /** Removes an entry by backward-shift deletion (Knuth's algorithm 6.4 R). */
   void remove(int slot) {
     int gap = slot;
     for (int next = (gap + 1) & mask; !isFree(next); next = (next + 1) & mask) {

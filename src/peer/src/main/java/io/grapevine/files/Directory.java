@@ -33,17 +33,20 @@ final class Directory {
   private static final List<Tree.Type> TYPES =
       List.of(Tree.Type.FILE, Tree.Type.FOLDER, Tree.Type.LINK);
 
-  /** Keeps a page of the longest names and targets within a block. */
+  /**
+   * The maximum number of entries in a page, so that it fits in a block even with the longest names
+   * and symlink targets.
+   */
   private static final int PAGE_MAX = 1024;
 
   private static final int PAGE_MIN = 128;
 
-  /** The bytes of an encoded entry beside its name and its target, at most. */
+  /** The maximum size of an encoded entry, without its name and symlink target. */
   private static final int ENTRY_SIZE = 4 + Long.BYTES + Blobs.ID_SIZE;
 
   static final Directory EMPTY = of(List.of());
 
-  /** An entry, and the directory that it is if it is a folder. */
+  /** An entry of a directory. For a folder, {@code inner} is its content. */
   record Child(
       String name,
       Tree.Type type,
@@ -97,7 +100,7 @@ final class Directory {
   /** Sorted by name. */
   final List<Child> children;
 
-  /** The pages, if there are any, and at last the block that names the directory. */
+  /** The directory's pages, if it has any, followed by its own block, whose digest is its id. */
   final List<Block> blocks;
 
   /** Entries at all depths. */
@@ -106,7 +109,7 @@ final class Directory {
   /** Bytes of the files at all depths. */
   final long size;
 
-  /** How many levels above this directory its links reach. */
+  /** How many levels above this directory its symlinks reach. */
   final int climbs;
 
   private final int depth;
@@ -188,7 +191,10 @@ final class Directory {
     return new Directory(sorted, blocks);
   }
 
-  /** True for one name in 256. The multiplier spreads the hashes of names such as 1, 2, 3. */
+  /**
+   * Whether a page may end after this name, which is true for one name in 256. The multiplier
+   * spreads the hashes of names such as 1, 2, 3.
+   */
   private static boolean endsPage(String name) {
     return (name.hashCode() * 0x9e3779b9) >>> 24 == 0;
   }
@@ -256,10 +262,10 @@ final class Directory {
   }
 
   /**
-   * An item of a block.
+   * A decoded item of a directory block.
    *
-   * @param child null for a page; a folder lacks its directory
-   * @param below null for a link
+   * @param child the entry, or null for a page. A folder's content is not loaded yet
+   * @param below the node that the item refers to, or null for a symlink
    */
   private record Decoded(@Nullable Child child, @Nullable Node below) {}
 
@@ -338,7 +344,7 @@ final class Directory {
     }
 
     /**
-     * @throws IOException if a block is missing or malformed, or a limit is passed
+     * @throws IOException if a block is missing or malformed, or a limit is exceeded
      */
     Directory read(byte[] top) throws IOException {
       try {
@@ -370,7 +376,10 @@ final class Directory {
       return new Directory(children, own);
     }
 
-    /** Counts what goes onto the heap, before the directory that it belongs to is complete. */
+    /**
+     * Decodes a block and checks the running totals, so that an oversized tree fails before it
+     * fills the heap.
+     */
     private List<Decoded> decodeCounting(byte[] block) throws IOException {
       List<Decoded> items = decode(block);
       if (block[0] == ENTRIES) {

@@ -40,12 +40,12 @@ import org.jspecify.annotations.Nullable;
  * succeeds although nothing was written.
  */
 public final class Disk {
-  /** Syncs that run at the same time. A file system commits them together. */
+  /** The maximum number of concurrent fsyncs. A file system can commit them together. */
   private static final int PARALLEL_MAX = 32;
 
   private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 
-  /** The pauses between the tries of a call double up to this one, and add up to 1.3 seconds. */
+  /** The longest pause between retries. The pauses double up to it, and total 1.3 seconds. */
   private static final long PAUSE_MILLIS_MAX = 640;
 
   @FunctionalInterface
@@ -93,7 +93,10 @@ public final class Disk {
             || failure.getClass() == FileSystemException.class);
   }
 
-  /** Virus scanners and the search index open each new file for some milliseconds. */
+  /**
+   * Retries a call after a sharing violation on Windows, where virus scanners and the search
+   * indexer briefly open each new file.
+   */
   private static <T> T patiently(FileCall<T> call) throws IOException {
     for (long pauseMillis = 10; ; pauseMillis *= 2) {
       try {
@@ -107,7 +110,7 @@ public final class Disk {
     }
   }
 
-  /** Waits until the content of a file, or the entries of a directory, are on the disk. */
+  /** Fsyncs the content of a file or the entries of a directory. */
   public static void sync(Path path) throws IOException {
     boolean isDirectory = Files.isDirectory(path);
     if (isDirectory && IS_WINDOWS) {
@@ -118,7 +121,7 @@ public final class Disk {
     } catch (FileSystemException | ClosedByInterruptException notSynced) {
       throw notSynced;
     } catch (IOException failed) {
-      // Some network file systems have no sync of a directory, and answer EINVAL.
+      // Some network file systems cannot fsync a directory, and return EINVAL.
       if (!isDirectory || !"Invalid argument".equals(failed.getMessage())) {
         throw DiskException.of(path, failed);
       }
@@ -126,11 +129,11 @@ public final class Disk {
   }
 
   /**
-   * Syncs files and directories in no certain order, in about the time of one sync.
+   * Fsyncs files and directories in no particular order, in about the time of one fsync.
    *
-   * <p>Up to 32 are synced in parallel. For more, Linux syncs their file system once. That also
-   * waits for what other programs have written there, which is why a few files do not use it. Other
-   * systems sync 32 at a time.
+   * <p>Up to 32 are synced in parallel. For more, Linux uses one {@code syncfs} call per file
+   * system. That also waits for what other programs have written there, which is why a few files do
+   * not use it. Other systems sync 32 at a time.
    */
   public static void sync(Collection<Path> paths) throws IOException {
     Set<Path> distinct = new LinkedHashSet<>(paths);
@@ -151,7 +154,9 @@ public final class Disk {
     runAll(syncs);
   }
 
-  /** The caller only waits, so that it can be interrupted while a disk hangs. */
+  /**
+   * Runs the syncs on other threads, so that the caller can be interrupted even if a disk hangs.
+   */
   private static void runAll(List<Callable<@Nullable Void>> syncs) throws IOException {
     ExecutorService threads =
         Executors.newFixedThreadPool(

@@ -19,7 +19,7 @@ public sealed class DiskException extends IOException permits DiskFullException 
     this("The disk of %s has failed: %s. Check that disk.".formatted(path, reason));
   }
 
-  /** Names the error of an operation on a file or directory. */
+  /** Wraps the error of a file operation in an exception with a message for an operator. */
   static DiskException of(Path path, IOException cause) {
     if (cause instanceof DiskException named) {
       return named;

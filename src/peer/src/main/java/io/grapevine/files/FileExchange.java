@@ -37,23 +37,23 @@ public interface FileExchange {
   void allow(Object owner, PeerId reader);
 
   /**
-   * Serves the blocks of a tree that have come from a source to each peer that shows a ticket, as
-   * long as they are here. It pins nothing, and does not block.
+   * Lets any peer that presents this ticket fetch those blocks of the tree that came from the
+   * source, as long as they are in the store. It pins nothing, and does not block.
    */
   void acceptTicket(BlobId tree, PeerId source, Digest ticket);
 
   /**
-   * Brings all blocks of a tree into the store, and blocks until they are durable. It continues
-   * after a break. Calls for the same tree run one after the other, so only the first moves bytes.
-   * The tree stays pinned after a failure, too.
+   * Brings all blocks of a tree into the store, and blocks until they are durable. It resumes after
+   * a broken connection. Calls for the same tree run one after the other, so only the first moves
+   * bytes. The tree stays pinned after a failure, too.
    *
-   * <p>A tree can name any block. So one that is here is spared only if these sources have had it
+   * <p>A tree can name any block. So a local block is reused only if these sources have had it
    * before: see {@link Inventory}.
    *
    * @param sources peers that share the tree with this one. With none, or with this peer among
-   *     them, the tree is trusted: each block that is here is spared, and the source of a kept tree
-   *     is asked, too
-   * @return the bytes of the blocks that came, before compression
+   *     them, the tree is trusted: every local block is reused, and the source of a kept tree is
+   *     asked, too
+   * @return the number of bytes received, before compression
    * @throws DiskException if the tree does not fit, or the disk fails
    * @throws java.nio.file.NoSuchFileException if all sources answer that they do not share it
    * @throws IOException if the tree is malformed, or if no block has come for two minutes
@@ -62,8 +62,8 @@ public interface FileExchange {
       throws IOException, InterruptedException;
 
   /**
-   * Does {@link #fetch}, and checks the blocks that were here already. It is for a caller that lets
-   * the sources give up their copies afterwards.
+   * Like {@link #fetch}, but also verifies the blocks that were already here. Use it when the
+   * sources may delete their copies afterwards.
    */
   default void fetchChecked(Object owner, BlobId tree, List<PeerId> sources, Listener listener)
       throws IOException, InterruptedException {
@@ -71,8 +71,8 @@ public interface FileExchange {
   }
 
   /**
-   * Does {@link #fetchChecked} for a trusted tree, from peers that have {@linkplain #acceptTicket
-   * accepted} these tickets.
+   * Like {@link #fetchChecked}, but for a trusted tree, from peers that have {@linkplain
+   * #acceptTicket accepted} these tickets.
    */
   void fetchWithTickets(Object owner, BlobId tree, Map<PeerId, Digest> tickets)
       throws IOException, InterruptedException;
@@ -99,8 +99,9 @@ public interface FileExchange {
   record Fetched(Bytes bytes, Runnable release) {}
 
   /**
-   * Fetches a payload or result, until the first break. Its blocks are pinned until they are
-   * released. They stay for a minute after a failure. Those of a payload are cached after that.
+   * Fetches a payload or result, without retrying a broken stream. Its blocks are pinned until they
+   * are released, and those of a payload then stay in an LRU cache. After a failure, the blocks are
+   * kept for a minute so that the fetch can resume.
    *
    * @throws DiskFullException if it does not fit together with a copy of it
    */
@@ -108,15 +109,18 @@ public interface FileExchange {
       Bytes reference, long size, PeerId source, boolean isPayload, Listener listener)
       throws IOException, InterruptedException;
 
-  /** Ends the shares and pins of an owner. It does not block. */
+  /** Stops serving an owner's trees and content, and unpins them. It does not block. */
   void release(Object owner);
 
-  /** Follows a fetch, on the thread that called it. */
+  /** Receives the progress of a fetch, on the thread that started it. */
   @FunctionalInterface
   interface Listener {
     Listener NONE = (_, _) -> {};
 
-    /** Runs an action at each call, and ends the transfer when its attempt is over. */
+    /**
+     * Returns a listener that runs an action on each report, and aborts the transfer once its
+     * attempt is over.
+     */
     static Listener until(BooleanSupplier isOver, Runnable onProgress) {
       return (_, _) -> {
         if (isOver.getAsBoolean()) {
@@ -135,7 +139,10 @@ public interface FileExchange {
      */
     void progressed(long presentBytes, long totalBytes) throws IOException;
 
-    /** Waits for work on the disk and reports meanwhile, so that a slow disk loses no lease. */
+    /**
+     * Runs disk work on another thread and keeps reporting progress, so that a slow disk does not
+     * cause a lease to expire.
+     */
     default void during(long totalBytes, IoAction work) throws IOException, InterruptedException {
       FutureTask<@Nullable Void> task =
           new FutureTask<>(

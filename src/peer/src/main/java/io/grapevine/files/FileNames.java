@@ -16,15 +16,17 @@ import java.util.StringJoiner;
 import java.util.regex.Pattern;
 
 /**
- * Converts the paths of a tree. On Unix a name is bytes, and Java's text of a path loses those that
- * the locale cannot show. Its URI keeps them.
+ * Converts between the paths in a tree and those of the local file system. On Unix a file name is a
+ * byte string, and {@link Path#toString} loses the bytes that the locale cannot decode. The path's
+ * URI preserves them.
  */
 public final class FileNames {
   private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 
   /**
-   * The places that make a name impossible on Windows, by Microsoft's "Naming Files, Paths, and
-   * Namespaces". Most such names would not fail, but lead to another file.
+   * Matches the parts that make a name invalid on Windows, according to Microsoft's "Naming Files,
+   * Paths, and Namespaces". Most such names would not cause an error, but refer to a different
+   * file.
    */
   private static final Pattern IMPOSSIBLE_ON_WINDOWS =
       Pattern.compile(
@@ -43,9 +45,8 @@ public final class FileNames {
   private FileNames() {}
 
   /**
-   * Returns the name of a file if a system can have it, and otherwise a similar one that it can
-   * have. On Windows, {@code 12:30.log} becomes {@code 12_30.log} and {@code aux.c} becomes {@code
-   * aux_.c}.
+   * Returns the file name if it is valid on this system, and otherwise a similar valid one. On
+   * Windows, {@code 12:30.log} becomes {@code 12_30.log} and {@code aux.c} becomes {@code aux_.c}.
    *
    * @param name without slashes, and neither "." nor ".."
    */
@@ -60,7 +61,7 @@ public final class FileNames {
     };
   }
 
-  /** Whether a system can have all names of a path with slashes. */
+  /** Whether every name in a slash-separated path is valid on this system. */
   public static boolean isPossibleOn(OperatingSystem system, String path) {
     for (String name : path.split("/", -1)) {
       if (!name.equals(".") && !name.equals("..") && !possibleOn(system, name).equals(name)) {
@@ -70,7 +71,10 @@ public final class FileNames {
     return true;
   }
 
-  /** The bytes of a path: UTF-8, and one byte for each lone surrogate. */
+  /**
+   * Encodes a path as UTF-8. A lone surrogate from U+DC80 to U+DCFF stands for one raw byte, as in
+   * Python's {@code surrogateescape}.
+   */
   public static byte[] toBytes(String path) {
     if (isAscii(path)) {
       return path.getBytes(US_ASCII);
@@ -91,7 +95,10 @@ public final class FileNames {
     return isAscii(path) ? path.length() : toBytes(path).length;
   }
 
-  /** Whether a path has no NUL, and is the text that {@link #fromBytes} gives for its bytes. */
+  /**
+   * Whether a path has no NUL and survives a round trip through {@link #toBytes} and {@link
+   * #fromBytes}.
+   */
   static boolean isCanonical(String path) {
     return path.indexOf(0) < 0 && (isAscii(path) || fromBytes(toBytes(path)).equals(path));
   }
@@ -110,14 +117,16 @@ public final class FileNames {
     return text.flip().toString();
   }
 
-  /** A path for a terminal or a log: at most 200 characters, and none that controls them. */
+  /**
+   * Makes a path safe for a terminal or a log: at most 200 characters, and no control characters.
+   */
   public static String printable(String path) {
     String start = path.length() > 200 ? path.substring(0, 199) + "…" : path;
     return start.replaceAll("[\\p{Cc}\\p{Cf}\\p{Cs}]", "?");
   }
 
   /**
-   * The path on this system for that of an entry, or for one that the user wrote.
+   * Converts a path from a tree, or one that the user typed, to a local path.
    *
    * @throws ImpossibleNameException if this system cannot have the name
    */
@@ -133,7 +142,7 @@ public final class FileNames {
     return path.startsWith("/") ? absolute : absolute.subpath(0, absolute.getNameCount());
   }
 
-  /** The text of a relative path. */
+  /** Converts a relative local path to the slash-separated form that trees use. */
   public static String of(Path relative) {
     String plain = relative.toString();
     if (!IS_WINDOWS && !relative.isAbsolute() && isAscii(plain) && !plain.endsWith("/")) {
@@ -156,7 +165,7 @@ public final class FileNames {
     return path.toString();
   }
 
-  /** The path of the folder; empty at the top. */
+  /** The path of the parent folder; empty for a top-level entry. */
   public static String parent(String path) {
     return path.substring(0, Math.max(0, path.lastIndexOf('/')));
   }
@@ -169,7 +178,7 @@ public final class FileNames {
     return folder.isEmpty() ? name : folder + "/" + name;
   }
 
-  /** Whether a text is the same in each locale. */
+  /** Whether a text is pure ASCII, and so has the same bytes in every locale. */
   public static boolean isAscii(String text) {
     for (int i = 0; i < text.length(); i++) {
       if (text.charAt(i) > 127) {

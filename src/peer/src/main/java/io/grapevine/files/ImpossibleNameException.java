@@ -2,11 +2,11 @@ package io.grapevine.files;
 
 import java.nio.file.FileSystemException;
 
-/** This system cannot have a file with this name, as Windows cannot have {@code a:b}. */
+/** Signals a file name that is invalid on this system, such as {@code a:b} on Windows. */
 public final class ImpossibleNameException extends FileSystemException {
   private static final long serialVersionUID = 1;
 
-  /** For a name or a path, which may come from another machine. */
+  /** Creates the exception. The path is sanitized, because it may come from another machine. */
   public ImpossibleNameException(String path) {
     super(FileNames.printable(path), null, "this system cannot have such a name");
   }

@@ -8,13 +8,14 @@ import org.jspecify.annotations.Nullable;
  * The blocks of a store that count as present for one party, and which subtrees of them are whole.
  * It answers from memory. Safe for use by many threads.
  *
- * <p>The author of a tree can name any digest in it. If a worker spared each block that it has, a
+ * <p>The author of a tree can name any digest in it. If a worker reused every block that it has, a
  * borrower could name the file of another borrower, and its command would read that file. So for
- * another peer only the blocks count that this peer has received from it or sent to it. The second
- * half lets a result spare the blocks of the input, and the next input those of the result.
+ * another peer a block counts only if this peer has received it from that peer or sent it there.
+ * Counting sent blocks lets a result reuse the blocks of the input, and the next input those of the
+ * result.
  */
 public final class Inventory {
-  /** Forgetting which nodes are whole costs one more walk. */
+  /** The size limit of the cache of complete nodes. Clearing it only costs another walk. */
   private static final int WHOLE_MAX = 100_000;
 
   private final Packs packs;
@@ -33,7 +34,7 @@ public final class Inventory {
     this.known = known;
   }
 
-  /** Whether a block is here and counts. It is not read. */
+  /** Whether a block is stored and counts as present for this party. The block is not read. */
   public boolean has(BlobId block) {
     return (known == null || known.contains(block.digest())) && packs.has(block);
   }
@@ -45,7 +46,7 @@ public final class Inventory {
     }
   }
 
-  /** Saves what was added. If that fails or is lost, some blocks travel once more. */
+  /** Persists the added blocks. If that fails, some blocks are merely transferred again. */
   public void flush() {
     if (known != null) {
       known.flush();
@@ -81,7 +82,7 @@ public final class Inventory {
     return new Walk(digest -> packs.open(digest).readAllBytes(), this::has, memory).isWhole(root);
   }
 
-  /** Whether {@link #isWhole} has found so for this node, and no block was lost since then. */
+  /** Whether {@link #isWhole} has found this node complete, and no block has been lost since. */
   public synchronized boolean wasFoundWhole(Node node) {
     return epoch == packs.index.epoch() && whole.contains(node);
   }
@@ -96,7 +97,7 @@ public final class Inventory {
     }
   }
 
-  /** Entries on the heap. */
+  /** The number of entries that this inventory holds on the heap. */
   synchronized int size() {
     return whole.size() + (known == null ? 0 : known.size());
   }

@@ -21,9 +21,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The trees that a store keeps across a restart. Each has a file, its mark, whose time says until
- * when. Its lines name the peers that may read the tree, and the one that it came from. Safe for
- * use by many threads.
+ * The trees that a store keeps across a restart. Each has a marker file, its mark, whose mtime is
+ * the expiry time. The file lists the peers that may read the tree, and the peer that it came from.
+ * Safe for use by many threads.
  */
 final class KeptTrees {
   private static final String SOURCE = "from ";
@@ -31,7 +31,10 @@ final class KeptTrees {
   private final Path folder;
   private final InstantSource clock;
 
-  /** Writers share it. A sweep takes it alone, since it deletes drafts and expired marks. */
+  /**
+   * Writers of marks take the shared lock. A sweep takes the exclusive one, because it deletes
+   * temporary files and expired marks.
+   */
   private final ReadWriteLock writing = new ReentrantReadWriteLock();
 
   KeptTrees(Path folder, InstantSource clock) {
@@ -39,7 +42,7 @@ final class KeptTrees {
     this.clock = clock;
   }
 
-  /** Writes marks, durably unless their time has passed. */
+  /** Writes the marks of trees, and fsyncs them unless they have already expired. */
   void mark(Collection<BlobId> trees, Instant until, List<String> readers, @Nullable PeerId source)
       throws IOException {
     boolean isKept = until.isAfter(clock.instant());
@@ -55,7 +58,7 @@ final class KeptTrees {
         Path draft = Files.write(folder.resolve("draft-" + UUID.randomUUID()), lines);
         Files.setLastModifiedTime(draft, FileTime.from(until));
         if (isKept && isKept(tree)) {
-          Disk.sync(draft); // A loss of power must leave one of the two marks.
+          Disk.sync(draft); // One of the two marks must survive a power loss.
         }
         Disk.rename(draft, mark(tree));
         written.add(mark(tree));

@@ -15,13 +15,13 @@ import java.nio.file.Path;
 /**
  * The stored blocks that one other peer is known to have had. Safe for use by many threads.
  *
- * <p>Its file is a row of keys of 16 bytes. It is never synced: a key that is lost or damaged only
- * makes a block travel again.
+ * <p>Its file is a sequence of 16-byte keys. It is never synced: a key that is lost or damaged only
+ * causes a block to be transferred again.
  */
 final class KnownBlocks {
   private static final int KEY_SIZE = 2 * Long.BYTES;
 
-  /** Keys of blocks that have left the store are dropped when there are at least so many. */
+  /** How many keys of evicted blocks are tolerated before the file is rewritten. */
   private static final int STALE_MAX = 4096;
 
   private final Path file;
@@ -29,7 +29,7 @@ final class KnownBlocks {
   private final ByteArrayOutputStream unsaved = new ByteArrayOutputStream();
   private DigestTable keys = new DigestTable(0);
 
-  /** Whether the file consists of whole keys, and has few stale ones. */
+  /** Whether the file can be appended to, because it has no torn key and few stale ones. */
   private boolean isFileSound;
 
   KnownBlocks(Path file, BlockIndex index) {

@@ -16,11 +16,14 @@ import java.util.Set;
  * many threads.
  */
 final class Leases {
-  /** The blocks of an older tree count as last used when they were last read or written. */
+  /**
+   * The maximum number of leases. When one is dropped, its blocks fall back to their own last-use
+   * times.
+   */
   private static final int LEASES_MAX = 16_384;
 
   /**
-   * @param second of the last use, since 1970
+   * @param second the time of the last use, in epoch seconds
    */
   record Lease(Node root, long second) {}
 

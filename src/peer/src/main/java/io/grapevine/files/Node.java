@@ -13,11 +13,11 @@ import java.util.Optional;
  * <p>The same bytes can be a file in one place and a directory in another. What is known of a node
  * therefore holds only for the same kind and block.
  *
- * <p>A step checks one block. A walk must itself visit each node only once, and limit their number,
- * since a few blocks can name each other billions of times. Only {@link Tree#read} checks the rules
- * that span blocks.
+ * <p>Reading a node's children validates only its own block. A walk must itself visit each node
+ * only once, and limit their number, since a few blocks can name each other billions of times. Only
+ * {@link Tree#read} checks the rules that span blocks.
  *
- * @param block has no index
+ * @param block the id of the node's own block, never that of an indexed blob
  * @param size the bytes of the files below it, holes and repetitions included; 0 for a {@link
  *     Kind#TREE}, whose size is the sum over its children
  */
@@ -47,7 +47,7 @@ public record Node(Kind kind, BlobId block, long size) {
     return new Node(id.hasIndex() ? Kind.INDEX : Kind.DATA, id.block(), id.size());
   }
 
-  /** Reads what {@link #toString} gave; empty if it is malformed. A folder gets the size 0. */
+  /** Parses the output of {@link #toString}; empty if it is malformed. A folder gets the size 0. */
   public static Optional<Node> ofText(String text) {
     int colon = text.indexOf(':') + 1;
     Optional<BlobId> id = BlobId.ofText(text.substring(colon));

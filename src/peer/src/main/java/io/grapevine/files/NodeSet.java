@@ -2,7 +2,10 @@ package io.grapevine.files;
 
 import io.grapevine.files.DigestTable.DigestKey;
 
-/** A compact set of nodes that may forget: it has one role for each block. For one thread. */
+/**
+ * A compact, lossy set of nodes. It keeps one node per block, so adding the same block in another
+ * role replaces the earlier node. Not thread-safe.
+ */
 public final class NodeSet {
   private final DigestTable table = new DigestTable(1);
 

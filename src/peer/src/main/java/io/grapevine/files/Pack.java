@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * have four bytes and are big-endian. An entry with the length -1 withdraws a damaged record.
  *
  * <p>A record is entered in the index only after the pack has been synced. So a loss of power can
- * damage only the records behind the last entry, and {@link #recover} checks these by their
- * digests. The index needs no sync of its own: if it is lost, the same check rebuilds it.
+ * damage only the records after the last entry, and {@link #recover} checks these by their digests.
+ * The index needs no sync of its own: if it is lost, the same check rebuilds it.
  *
  * <p>It uses {@link RandomAccessFile}, because an interrupt of one thread would close a {@code
  * FileChannel} for all.
@@ -38,7 +38,7 @@ final class Pack {
   static final String SUFFIX = ".pack";
   static final int HEADER_SIZE = Digest.SIZE_BYTES + 2 * Integer.BYTES;
 
-  /** A pack that has reached one of these takes no more blocks. */
+  /** A pack is full once it reaches this size or {@link #RECORDS_FULL} records. */
   private static final int SIZE_FULL = 32 << 20;
 
   private static final int RECORDS_FULL = 16_384;
@@ -83,7 +83,7 @@ final class Pack {
     return file.toPath();
   }
 
-  /** Bytes of its records, also of those that are garbage. */
+  /** The total size of the records in bytes, including garbage. */
   int size() {
     return size;
   }
@@ -169,7 +169,7 @@ final class Pack {
     position = at + length;
   }
 
-  /** Writes behind {@link #size}. One thread at a time writes a record and then commits it. */
+  /** Writes beyond {@link #size}. Only one thread at a time may write and commit a record. */
   synchronized void write(long at, byte[] source, int offset, int length) throws IOException {
     seek(at).write(source, offset, length);
     position = at + length;
@@ -193,7 +193,7 @@ final class Pack {
     return open;
   }
 
-  /** Counts a record that has been written at the end. */
+  /** Makes a record that was written at the end part of the pack. */
   synchronized void commit(Entry entry) throws IOException {
     if (!isWritable) {
       throw new IOException("an earlier write to it was lost");
@@ -203,7 +203,7 @@ final class Pack {
     size = entry.end();
   }
 
-  /** Cuts off what was written and not committed. */
+  /** Truncates the file to its last committed record. */
   synchronized void rollBack() {
     close();
     if (file.length() > size) {
@@ -219,12 +219,15 @@ final class Pack {
     return !unsynced.isEmpty();
   }
 
-  /** Whether no sync has covered the pack, and so its name, yet. */
+  /** Whether the pack has never been fsynced, so that its directory needs an fsync too. */
   synchronized boolean isNew() {
     return indexSize == 0 && unindexed.isEmpty();
   }
 
-  /** Enters the records in the index that a sync of so many bytes has covered. */
+  /**
+   * Adds the records within the first {@code bytes} bytes, which are now durable, to the index
+   * file.
+   */
   synchronized void synced(int bytes) {
     unsynced.stream().filter(entry -> entry.end() <= bytes).forEach(unindexed::add);
     unsynced.removeIf(entry -> entry.end() <= bytes);
@@ -232,8 +235,8 @@ final class Pack {
   }
 
   /**
-   * Gives up the unsynced records after a failed sync, and returns them. They are cut off, since
-   * Linux would go on showing them although the disk may lack them.
+   * Discards and returns the unsynced records after a failed fsync. They are truncated away,
+   * because Linux would keep serving them from the page cache although the disk may not have them.
    */
   synchronized List<Entry> abandonUnsynced() {
     List<Entry> lost = List.copyOf(unsynced);
@@ -275,7 +278,7 @@ final class Pack {
     try (RandomAccessFile _ = handle) {
       handle = null;
     } catch (IOException _) {
-      // A write that was lost shows at the next sync.
+      // The next fsync reports any lost write.
     }
   }
 

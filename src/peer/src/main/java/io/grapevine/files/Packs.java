@@ -110,7 +110,9 @@ final class Packs {
     }
   }
 
-  /** The last use of a block is not stored. After a restart it is the last write to its pack. */
+  /**
+   * Adds a pack to the index. Last-use times are not persisted, so its blocks get the pack's mtime.
+   */
   private void load(Pack pack) {
     long used = pack.path().toFile().lastModified() / 1000;
     lastNumber = Math.max(lastNumber, pack.number);
@@ -129,7 +131,9 @@ final class Packs {
     return use(digest, clock.millis() / 1000);
   }
 
-  /** Finds a block, and moves its last use forward to a second. */
+  /**
+   * Finds a block, and advances its last use to the given epoch second. Passing 0 only looks it up.
+   */
   @Nullable Place use(Digest digest, long second) {
     load();
     return index.use(DigestKey.of(digest), second);
@@ -144,8 +148,8 @@ final class Packs {
   // Reading
 
   /**
-   * Opens a block. The stream checks it before it gives the last 64 KiB, and so a small block
-   * before this method returns.
+   * Opens a block. The stream verifies it before returning the last 64 KiB, so a small block is
+   * verified before this method returns.
    *
    * @throws NoSuchFileException here or from a read, if the block is missing, or was damaged and
    *     has been removed
@@ -154,7 +158,7 @@ final class Packs {
     return open(digest, find(digest));
   }
 
-  /** Does {@link #open(Digest)} at the place that a lookup gave. */
+  /** Like {@link #open(Digest)}, for a block that has already been looked up. */
   BlockInput open(Digest digest, @Nullable Place place) throws IOException {
     if (place == null) {
       throw missing(digest);
@@ -166,7 +170,7 @@ final class Packs {
     return new NoSuchFileException(digest.hex(), null, "this peer does not have the block");
   }
 
-  /** The bytes of one block. It holds no resource, and is for one thread. */
+  /** A stream over one block. It needs no closing, and is not thread-safe. */
   final class BlockInput extends InputStream {
     private final Digest digest;
     private final CRC32 crc = new CRC32();
@@ -218,7 +222,7 @@ final class Packs {
       return rest;
     }
 
-    /** Reads to the end without giving the bytes. */
+    /** Reads and discards the rest of the block, to verify its checksum. */
     void check() throws IOException {
       while (loaded < place.recordSize()) {
         fill();
@@ -250,7 +254,7 @@ final class Packs {
           opened(place.pack()).read((long) place.offset() + loaded, buffer, 0, count);
           return;
         } catch (NoSuchFileException deleted) {
-          // A compaction has moved the block, unless somebody else has deleted the pack.
+          // Either a compaction has moved the block, or another program has deleted the pack.
           index.remove(place.pack());
           Place moved = find(digest);
           if (moved == null) {
@@ -299,9 +303,9 @@ final class Packs {
   /**
    * Appends the next bytes of a stream as a block.
    *
-   * @param isRight asked after the last byte whether the bytes have the digest of the block
-   * @param used the second of the block's last use
-   * @return false if they have not; then nothing is stored
+   * @param isRight called after the last byte, to check that the bytes match the block's digest
+   * @param used the block's last use, in epoch seconds
+   * @return false if the digest does not match, in which case nothing is stored
    * @throws DiskException if the disk fails. Other exceptions are those of the stream
    */
   boolean append(String account, BlobId block, InputStream in, BooleanSupplier isRight, long used)
@@ -323,7 +327,7 @@ final class Packs {
     }
   }
 
-  /** A small block takes one write. Of a large one the header is written last. */
+  /** Writes a record. A small block takes a single write, and a large one gets its header last. */
   private boolean writeRecord(Pack pack, Pack.Entry entry, InputStream in, BooleanSupplier isRight)
       throws IOException {
     boolean isSmall = entry.length() <= BUFFER_SIZE;
@@ -360,7 +364,10 @@ final class Packs {
     }
   }
 
-  /** The pack's monitor keeps a failed sync from abandoning the record before it is entered. */
+  /**
+   * Commits and indexes a record under the pack's lock, so that a failed sync cannot discard it in
+   * between.
+   */
   private void commit(Pack pack, Pack.Entry entry, long used) throws DiskException {
     synchronized (pack) {
       try {
@@ -512,10 +519,10 @@ final class Packs {
   // Compacting
 
   /**
-   * Copies the blocks that were used at or after a second to another pack, and deletes this one.
-   * The copies are durable before that. If the disk fails, the blocks stay where they were.
+   * Copies the blocks that were used at or after {@code usedBefore} to another pack, fsyncs the
+   * copies, and deletes this pack. If the disk fails, the blocks stay where they were.
    *
-   * @return false if the pack is being written, and stays
+   * @return false if the pack was not deleted, because it is being written or the copies were lost
    */
   boolean compact(Pack pack, long usedBefore) throws IOException {
     synchronized (this) {
@@ -537,7 +544,7 @@ final class Packs {
       if (!moved.isEmpty()) {
         sync();
       }
-      // The failed sync of another thread may have taken the copies.
+      // A failed sync on another thread may have discarded the copies.
       isDurable = moved.stream().allMatch(place -> index.contains(place.key()));
     } finally {
       if (!isDurable) {
@@ -555,7 +562,7 @@ final class Packs {
     return isDurable;
   }
 
-  /** Returns false for a block that is damaged. */
+  /** Copies a block to another pack. Returns false if the block is damaged. */
   private boolean move(Place place) throws IOException {
     byte[] name = new byte[Digest.SIZE_BYTES];
     byte[] block;

@@ -6,13 +6,16 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
 
-/** Reads stored blocks as one run of bytes, fastest in order. Safe for use by many threads. */
+/** Reads a stored blob as one byte sequence. Sequential reads are the fastest. Thread-safe. */
 final class StoredBytes implements Bytes.Source {
   private final BlockStore store;
   private final Blobs.Extents extents;
   private final Runnable repair;
 
-  /** The rest of the current block, which begins at {@link #next}; -1 if there is none. */
+  /**
+   * The unread rest of the current block. It starts at offset {@link #next}, which is -1 if there
+   * is none.
+   */
   private InputStream rest = InputStream.nullInputStream();
 
   private long next = -1;

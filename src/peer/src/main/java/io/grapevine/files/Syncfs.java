@@ -27,14 +27,17 @@ import java.util.regex.Pattern;
 /** The call syncfs(2) of Linux, which writes all changes of one file system to its disk. */
 @SuppressWarnings("restricted") // the manifest of the jar allows native access
 final class Syncfs {
-  /** On others, such as those of FUSE, the call may return before the data is durable. */
+  /**
+   * The file systems on which syncfs is trusted. On others, such as FUSE, it may return before the
+   * data is durable.
+   */
   private static final Set<String> TYPES = Set.of("ext4", "xfs", "btrfs", "f2fs", "overlay");
 
   private static final int O_RDONLY_CLOEXEC = 0x80000;
 
   private Syncfs() {}
 
-  /** Linked at the first call, since that takes time. */
+  /** Holds the native functions, which are linked lazily because that is slow. */
   private static final class C {
     static final MethodHandle OPEN =
         link(
@@ -50,7 +53,10 @@ final class Syncfs {
     }
   }
 
-  /** One directory of each file system with these paths, or none if the call does not fit all. */
+  /**
+   * Returns one directory on each file system that holds these paths, or an empty list if syncfs
+   * cannot be used for all of them.
+   */
   static List<Path> oneOfEach(Collection<Path> paths) throws IOException {
     if (!OperatingSystem.LINUX.isCurrent()
         || !reportsErrors(System.getProperty("os.version", ""))
@@ -62,7 +68,7 @@ final class Syncfs {
       if (!path.getFileSystem().equals(FileSystems.getDefault())) {
         return List.of();
       }
-      // On overlayfs, only directories have the device of the mount.
+      // Use directories, because on overlayfs only they report the device number of the mount.
       BasicFileAttributes own =
           Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS);
       Path real = own.isSymbolicLink() ? path.toRealPath() : path;
@@ -84,7 +90,7 @@ final class Syncfs {
 
   private static boolean fits(Path directory) {
     try {
-      // Other names have bytes that depend on the locale.
+      // Require ASCII, because the bytes of other names depend on the locale.
       return directory.toString().chars().allMatch(letter -> letter < 128)
           && TYPES.contains(Files.getFileStore(directory).type());
     } catch (IOException noMountFound) {
@@ -92,7 +98,7 @@ final class Syncfs {
     }
   }
 
-  /** Before Linux 5.8 the call succeeded even if the disk failed. */
+  /** Whether this kernel's syncfs reports write errors, which it does since Linux 5.8. */
   static boolean reportsErrors(String kernel) {
     Matcher version = Pattern.compile("(\\d{1,4})\\.(\\d{1,3})").matcher(kernel);
     return version.lookingAt()

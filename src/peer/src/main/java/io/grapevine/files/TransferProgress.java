@@ -1,8 +1,8 @@
 package io.grapevine.files;
 
-/** Follows work on files, in bytes. It may be called from any thread. */
+/** Receives the progress of work on files, in bytes. It may be called from any thread. */
 public interface TransferProgress {
-  /** Ignores all. */
+  /** Ignores all progress. */
   TransferProgress NONE =
       new TransferProgress() {
         @Override

@@ -71,7 +71,7 @@ public final class Tree {
    * A file, a folder or a symbolic link.
    *
    * @param path relative, with slashes; at most 2 048 bytes and 128 names of 255 bytes each. A byte
-   *     that is no UTF-8 is the lone surrogate U+DC00 plus its value
+   *     that is not valid UTF-8 is represented by the lone surrogate U+DC00 plus its value
    * @param mode the permission bits, 0 to 0777; others, such as setuid, are dropped. A link has
    *     0777
    * @param modifiedNanos since 1970; 0 unless this is a file
@@ -110,7 +110,6 @@ public final class Tree {
       return folder(path, 0755);
     }
 
-    /** A folder. */
     public static Entry folder(String path, int mode) {
       return new Entry(path, Type.FOLDER, mode, 0, null, null);
     }
@@ -120,7 +119,7 @@ public final class Tree {
       return new Entry(path, Type.LINK, 0777, 0, null, target);
     }
 
-    /** Bytes of a file; else 0. */
+    /** The size of a file in bytes, or 0 for a folder or symlink. */
     public long size() {
       return content == null ? 0 : content.size();
     }
@@ -130,7 +129,10 @@ public final class Tree {
       return type == Type.FILE && (mode & 0100) != 0;
     }
 
-    /** Whether the two differ at most in path, time, and mode bits other than the owner's x. */
+    /**
+     * Whether two entries are equal apart from their path, mtime, and mode bits other than the
+     * owner's execute bit.
+     */
     public boolean isLike(@Nullable Entry other) {
       return other != null
           && type == other.type
@@ -150,7 +152,7 @@ public final class Tree {
 
     /** The number of names in a path; the largest int if the path is malformed. */
     static int depth(String path) {
-      // Two texts must not stand for the same bytes.
+      // Reject non-canonical paths, so that two different strings cannot name the same file.
       if (FileNames.length(path) > PATH_LENGTH_MAX || !FileNames.isCanonical(path)) {
         return Integer.MAX_VALUE;
       }
@@ -159,7 +161,7 @@ public final class Tree {
         to = path.indexOf('/', from);
         to = to < 0 ? path.length() : to;
         int length = to - from;
-        // The empty name, "." and ".." are the beginnings of "..".
+        // One prefix match against ".." rejects the empty name, "." and "..".
         if (path.regionMatches(from, "..", 0, length)
             || (length > NAME_LENGTH_MAX / 4
                 && FileNames.length(path.substring(from, to)) > NAME_LENGTH_MAX)) {
@@ -169,7 +171,7 @@ public final class Tree {
       return depth;
     }
 
-    /** Whether a symlink with this path and this text can be in a tree. */
+    /** Whether a symlink at this path with this target stays inside the tree. */
     public static boolean staysInside(String path, String target) {
       return climbs(target) < depth(path);
     }
@@ -222,7 +224,10 @@ public final class Tree {
     this.salt = salt;
   }
 
-  /** The salt is the digest of the secret and the entries, so it tells nothing of other trees. */
+  /**
+   * Creates a tree whose salt is a hash of the secret and the entries, so it reveals nothing about
+   * other trees.
+   */
   private static Tree salted(Directory top, byte[] secret) {
     ByteBuffer both = ByteBuffer.allocate(secret.length + Digest.SIZE_BYTES);
     both.put(secret).put(top.id().digest().toBytes());
@@ -350,7 +355,10 @@ public final class Tree {
     };
   }
 
-  /** Each block comes after those that it names, and the root is the last. */
+  /**
+   * The directory blocks in post-order: each follows the blocks that it refers to, and the root is
+   * last.
+   */
   private Map<Digest, Block> ownBlocks() {
     Map<Digest, Block> blocks = new LinkedHashMap<>();
     addBlocksBelow(top, blocks);
@@ -372,7 +380,7 @@ public final class Tree {
     }
   }
 
-  /** The blocks of the directories in one array, for a file on this machine. */
+  /** Serializes the directory blocks into one array, for storage in a local file. */
   public byte[] toBytes() {
     Collection<Block> blocks = ownBlocks().values();
     int size = 0;
@@ -387,9 +395,9 @@ public final class Tree {
   }
 
   /**
-   * Reads what {@link #toBytes} gave.
+   * Parses the output of {@link #toBytes}.
    *
-   * @throws IOException if the bytes are no valid tree
+   * @throws IOException if the bytes are not a valid tree
    */
   public static Tree parse(byte[] encoded) throws IOException {
     Map<Digest, Block> blocks = new HashMap<>();
@@ -465,7 +473,7 @@ public final class Tree {
     return child == null || child.inner() == null ? Directory.EMPTY : child.inner();
   }
 
-  /** The contents of its files, each once. */
+  /** The distinct blobs of the tree's files. */
   public List<BlobId> blobs() {
     Set<BlobId> blobs = new LinkedHashSet<>();
     for (Entry entry : entries()) {
@@ -486,13 +494,12 @@ public final class Tree {
     return top.count;
   }
 
-  /** Whether it has no entry. */
   public boolean isEmpty() {
     return top.count == 0;
   }
 
   /**
-   * The entries of both. Those of {@code later} replace those with the same path.
+   * Merges two trees. Where both have a path, the entry of {@code later} wins.
    *
    * @throws IllegalArgumentException as {@link #of}
    */
@@ -552,7 +559,7 @@ public final class Tree {
     return Directory.of(kept);
   }
 
-  /** The entries with such a path, and their parents. */
+  /** Returns a tree with the entries whose paths match the predicate, and their parent folders. */
   public Tree filter(Predicate<String> path) {
     return salted(filter(top, "", path), salt);
   }
@@ -575,9 +582,9 @@ public final class Tree {
   }
 
   /**
-   * The paths whose entries are not equal, be it only in mode or time, in the order of {@link
-   * #entries}. Each entry below a folder that is new or gone has a change of its own. A directory
-   * that is the same in both trees costs nothing.
+   * Lists the paths whose entries differ, even if only in mode or mtime, in the order of {@link
+   * #entries}. Each entry below an added or removed folder is listed too. Directories that are
+   * identical in both trees are skipped.
    */
   public static List<Change> diff(Tree before, Tree after) {
     List<Change> changes = new ArrayList<>();

@@ -7,13 +7,13 @@ import java.util.function.Predicate;
 
 /**
  * Visits the stored blocks below a node depth first, and finds out whether all are here. It goes on
- * after a missing block, and enters each directory once, also over several calls. For one thread.
+ * after a missing block, and enters each directory once, also over several calls. Not thread-safe.
  */
 final class Walk {
   /** Most blocks that one call visits. A hostile tree can name a few blocks billions of times. */
   private static final int STEPS_MAX = 4_000_000;
 
-  /** Remembers whole nodes beyond one walk. */
+  /** A cache of complete nodes that outlives a single walk. */
   interface Memory {
     Memory NONE =
         new Memory() {
@@ -47,7 +47,10 @@ final class Walk {
     this.memory = memory;
   }
 
-  /** False also if a block is malformed, or if the tree passes the limits of {@link Branch}. */
+  /**
+   * Whether all blocks below a node are present and well-formed, and within the limits of {@link
+   * Branch}.
+   */
   boolean isWhole(Node root) {
     steps = 0;
     return visit(root, Branch.TOP);

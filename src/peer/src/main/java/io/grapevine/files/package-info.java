@@ -1,6 +1,6 @@
 /**
- * Bytes of any size, and folders, named by their content. {@link io.grapevine.files.Blobs} cuts
- * bytes into blocks, a {@link io.grapevine.files.BlockStore} keeps them on disk, and a {@link
+ * Content-addressed storage for blobs of any size and for folders. {@link io.grapevine.files.Blobs}
+ * cuts bytes into blocks, a {@link io.grapevine.files.BlockStore} keeps them on disk, and a {@link
  * io.grapevine.files.FileExchange} moves them between peers. The command line uses this package
  * too, so it needs the JDK only.
  */

@@ -23,10 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Both ends of a worker's question whether an attempt is still wanted. A cancellation needs the
- * work stream, so it is lost when the worker is out of reach. The worker asks instead of the
- * requester repeating it, because the answer comes from the journal: it holds after any restart,
- * and the requester need not remember workers that may never come back.
+ * The client and server of the protocol by which a worker asks whether an attempt is still wanted.
+ * A cancellation needs the work stream, so it is lost when the worker is out of reach. The worker
+ * polls, rather than the requester resending the cancellation, because the answer comes from the
+ * journal: it holds after any restart, and the requester need not remember workers that may never
+ * come back.
  *
  * <p>Safe for use by many threads. One thread and one stream serve all questions to a requester.
  */
@@ -94,7 +95,7 @@ final class AttemptChecks {
     return left == null || left.isEmpty() ? null : left.removeFirst();
   }
 
-  /** The worker repeats a check that is dropped here. */
+  /** Discards a requester's queue. Dropping a check is safe, because the worker repeats it. */
   private synchronized void finished(PeerId requester) {
     waiting.remove(requester);
   }

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  * #sendOutput}.
  */
 interface AttemptExchange {
-  /** Messages that may wait. An attempt has a handful, and heartbeats come seconds apart. */
+  /**
+   * The capacity of the send queue. An attempt has only a handful of messages, and heartbeats are
+   * seconds apart.
+   */
   int QUEUE_MAX = 16;
 
   /** Longest wait for the last message to be written. */
@@ -36,7 +39,7 @@ interface AttemptExchange {
     send(new Outbound(message, null, false));
   }
 
-  /** Sends an outbound message that another thread makes. */
+  /** Queues a message that is built lazily on another thread. */
   void sendLater(Supplier<Outbound> outbound);
 
   /**
@@ -46,7 +49,7 @@ interface AttemptExchange {
    */
   void sendOutput(WorkMessage.Output output) throws IOException, InterruptedException;
 
-  /** Another attempt begins: the other side has read everything so far. */
+  /** Prepares the channel for the next attempt. The other side has read all earlier messages. */
   default void renew() {}
 
   /** Whether earlier messages still wait to be sent. */
@@ -66,7 +69,7 @@ interface AttemptExchange {
    */
   Bytes readContent(long size, Spool.Scope spool, Runnable onArrival) throws IOException;
 
-  /** Ends the channel in order when there is nothing more to send. */
+  /** Closes the channel gracefully, after the queued messages have been sent. */
   void close();
 
   /** Ends both directions at once. */
@@ -75,7 +78,10 @@ interface AttemptExchange {
   /** Waits until the last message is written, and resets the channel if that takes too long. */
   void awaitEnd(Duration limit);
 
-  /** Whether the connection closes after its last stream, so that a next attempt needs another. */
+  /**
+   * Whether the connection will close after its last stream, so that the next attempt needs a new
+   * one.
+   */
   default boolean goingAway() {
     return false;
   }

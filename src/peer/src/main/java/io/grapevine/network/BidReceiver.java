@@ -11,12 +11,14 @@ import java.time.Duration;
 
 /** Receives bids and refusals for the offers of this peer. */
 final class BidReceiver {
-  /** One in use, and one that a peer opens after a reconnection that it noticed first. */
+  /**
+   * Allows a second stream, which a peer opens if it notices a reconnection before this side does.
+   */
   private static final int STREAMS_PER_PEER = 2;
 
   private static final int MESSAGES_PER_SECOND = 5_000;
 
-  /** An honest sender closes its idle stream long before. */
+  /** The idle timeout of a stream. A well-behaved sender closes an idle stream much sooner. */
   private static final Duration SILENCE_MAX = Duration.ofMinutes(10);
 
   private final NetworkContext context;
@@ -39,7 +41,7 @@ final class BidReceiver {
     context.host().register(new ProtocolBinding(Topics.BID_PROTOCOL, STREAMS_PER_PEER, server));
   }
 
-  /** Passes a message on. The identity of the sender is proven. */
+  /** Passes a message from an authenticated sender to the scheduler. */
   void receive(PeerId sender, BidMessage message) {
     var allowed = context.config().allowedWorkers();
     switch (message) {

@@ -101,7 +101,9 @@ final class BidSenders {
       }
     }
 
-    /** Tries a second stream if the first one broke since its last message. */
+    /**
+     * Sends a message, and retries once on a new stream if the reused one turns out to be broken.
+     */
     private void deliver(BidMessage message) {
       boolean fresh = stream == null;
       try {

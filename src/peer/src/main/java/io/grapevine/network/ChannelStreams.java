@@ -39,10 +39,14 @@ public final class ChannelStreams implements JobChannels {
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(8);
   private static final Duration ACCEPT_LIMIT = Duration.ofSeconds(30);
 
-  /** For the requester to read the last window of a channel whose handler has returned. */
+  /**
+   * How long the requester has to read the remaining data after the channel's handler has returned.
+   */
   private static final Duration DRAIN_LIMIT = Duration.ofMinutes(10);
 
-  /** The same for a requester that still sends data, which nobody reads any more. */
+  /**
+   * How long incoming data is discarded after the handler has returned, before the stream is reset.
+   */
   private static final Duration DISCARD_LIMIT = Duration.ofSeconds(5);
 
   /** A channel may be idle or blocked for as long as its attempt runs. */
@@ -56,7 +60,7 @@ public final class ChannelStreams implements JobChannels {
   private final Swarm host;
   private final Server server;
 
-  /** Serves the protocol from now on. */
+  /** Registers the channel protocol with the host. */
   public ChannelStreams(Swarm host, Server server) {
     this.host = host;
     this.server = server;
@@ -112,7 +116,7 @@ public final class ChannelStreams implements JobChannels {
   }
 
   private static FramedJobChannel channelOn(Stream stream, String name, boolean isWorker) {
-    // A channel lives long, and someone waits for each burst of bytes on it.
+    // Channels are long-lived and sensitive to latency, so load the faster native cipher.
     Libcrypto.linkInBackground();
     stream.readTimeout(UNLIMITED);
     stream.writeTimeout(UNLIMITED);
@@ -124,7 +128,8 @@ public final class ChannelStreams implements JobChannels {
   public static JobChannel openLocal(String name, Handler handler) throws IOException {
     Pipe up = Pipe.open();
     Pipe down = Pipe.open();
-    // The way back closes first, so the handler cannot answer the abort with an error.
+    // Close the pipe to the client first, so that the handler cannot answer the abort with an
+    // error.
     Runnable abort = () -> closeAll(down.sink(), down.source(), up.sink(), up.source());
     Runnable finish = () -> closeAll(up.sink(), down.source());
     InputStream in = inputOf(up);
@@ -164,7 +169,10 @@ public final class ChannelStreams implements JobChannels {
         stream.input());
   }
 
-  /** The requester closes first, since a reset from here would destroy what it has not read. */
+  /**
+   * Runs the handler, and then waits for the requester to close first, because a reset from this
+   * side would discard data that the requester has not read.
+   */
   private static void serve(Handler handler, FramedJobChannel channel, InputStream raw) {
     try (channel) {
       ChannelException error = null;
@@ -194,7 +202,10 @@ public final class ChannelStreams implements JobChannels {
     }
   }
 
-  /** Only a reset tells a sender that its bytes are lost, as in TCP. */
+  /**
+   * Discards input for a limited time, and then resets the stream. As in TCP, only a reset tells
+   * the sender that its bytes are lost.
+   */
   private static void discard(InputStream raw, JobChannel channel) throws IOException {
     CompletableFuture<Void> discarded = closeUnlessDone(channel, DISCARD_LIMIT);
     try {

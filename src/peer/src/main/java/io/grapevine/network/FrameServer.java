@@ -16,8 +16,8 @@ import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves streams whose frames are handled one by one, each behind its length. The rate is limited
- * on each stream: the frames of one second may come at once, and further ones wait.
+ * Serves streams of length-prefixed frames, one frame at a time. Each stream is rate-limited: it
+ * may send one second's worth of frames in a burst, and further frames are delayed.
  */
 public final class FrameServer implements StreamHandler {
   private final int frameMax;
@@ -34,7 +34,7 @@ public final class FrameServer implements StreamHandler {
   }
 
   /**
-   * Limits and a handler.
+   * Creates a server that passes each frame to the handler.
    *
    * @param frameMax longest frame, in bytes
    * @param framesPerSecond average rate of one stream

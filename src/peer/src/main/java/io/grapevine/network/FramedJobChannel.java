@@ -43,7 +43,7 @@ final class FramedJobChannel implements JobChannel {
   private final Input input = new Input();
   private final Output output = new Output();
 
-  /** Keeps frames whole. It guards the writes of the next two fields. */
+  /** Prevents frames from interleaving, and guards writes to the next two fields. */
   private final Lock sending = new ReentrantLock();
 
   private volatile boolean owesAcceptance;
@@ -53,7 +53,8 @@ final class FramedJobChannel implements JobChannel {
   /**
    * @param isWorker whether this end has to accept the channel
    * @param abort ends both streams without blocking
-   * @param finish does the same after both directions have ended, and spares the bytes in transit
+   * @param finish closes both streams gracefully after both directions have ended, so that bytes in
+   *     transit still arrive
    */
   FramedJobChannel(
       String name,
@@ -114,7 +115,7 @@ final class FramedJobChannel implements JobChannel {
     send(END, new byte[0], 0, 0);
   }
 
-  /** Ends this direction with an error, unless it has ended in order. */
+  /** Ends this direction with an error, unless it is already closed. */
   void fail(ChannelException error) throws IOException {
     byte[] text = printable(String.valueOf(error.getMessage())).getBytes(UTF_8);
     send(error.isTemporary() ? TEMPORARY_ERROR : ERROR, text, 0, text.length);
@@ -152,7 +153,10 @@ final class FramedJobChannel implements JobChannel {
     return (int) UnsignedVarint.read(in, BODY_MAX);
   }
 
-  /** The text of another machine ends up in a terminal. */
+  /**
+   * Truncates a text and blanks its control characters, because it comes from another machine and
+   * may be printed to a terminal.
+   */
   private static String printable(String text) {
     return text.substring(0, Math.min(text.length(), MESSAGE_CHARACTERS_MAX))
         .replaceAll("\\p{Cc}", " ");
@@ -160,7 +164,7 @@ final class FramedJobChannel implements JobChannel {
 
   @Override
   public void close() {
-    // The end that finishes last has no other way to let its last bytes arrive.
+    // Close gracefully if both directions have ended, because a reset could discard the last bytes.
     (hasSentEnd && hasReceivedEnd ? finish : abort).run();
   }
 

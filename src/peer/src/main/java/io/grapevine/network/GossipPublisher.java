@@ -47,9 +47,10 @@ final class GossipPublisher {
   }
 
   /**
-   * The time for which outcomes are collected after an envelope with so many. An envelope costs
-   * each peer as much as a hundred outcomes in it, and no client waits for one. So the interval
-   * grows once more than 20 jobs end in a second. An outcome after a quiet interval leaves at once.
+   * Returns how long to collect outcomes after publishing an envelope of this size. An envelope
+   * costs each peer as much as a hundred of the outcomes in it, and no client waits for it, so the
+   * interval grows once more than 20 jobs end per second. After a quiet interval, an outcome is
+   * published at once.
    */
   static Duration intervalAfter(int outcomes) {
     return Duration.ofMillis(
@@ -76,7 +77,7 @@ final class GossipPublisher {
     announcements.add(announcement);
   }
 
-  /** Publishes what waits, for a moment at most. */
+  /** Flushes the pending messages, waiting at most {@link #CLOSE_LIMIT}. */
   void close() {
     outcomes.hurry();
     threads.shutdown();

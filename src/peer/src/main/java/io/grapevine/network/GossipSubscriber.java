@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 
 /** Receives offers, outcomes and announcements, and rejects those that break a rule. */
 final class GossipSubscriber {
-  /** Time for which the addresses of a requester are stored, in which it may get a bid. */
+  /** How long a requester's addresses are remembered, so that a bid can be sent to it. */
   private static final Duration ADDRESS_LIFE = Duration.ofMinutes(10);
 
   private final NetworkContext context;

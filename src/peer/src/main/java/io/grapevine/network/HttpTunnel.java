@@ -43,7 +43,7 @@ final class HttpTunnel implements PeerHttp {
   /** Longest request with its headers, in bytes. */
   static final int REQUEST_MAX = 16 << 10;
 
-  /** Most calls are short; the others follow events. */
+  /** The limit on concurrent calls per peer. Most calls are short, but event streams stay open. */
   private static final int STREAMS_PER_PEER = 256;
 
   private static final String END_OF_HEAD = "\r\n\r\n";
@@ -52,7 +52,10 @@ final class HttpTunnel implements PeerHttp {
   private static final Pattern REQUEST_LINE =
       Pattern.compile("([A-Z]+) ([!->@-~]+)((?:\\?[!-~]*)?) HTTP/1\\.1");
 
-  /** No other header is passed on: no key, none that announces a body, none that names a peer. */
+  /**
+   * The allowlist of forwarded headers. It excludes API keys, headers that announce a body, and the
+   * header that identifies the calling peer.
+   */
   private static final Pattern HEADER =
       Pattern.compile(
           "(?i:%s|%s|%s):[ -~]*".formatted(CLIENT, PROOF, String.join("|", CLIENT_HEADERS)));
@@ -102,8 +105,8 @@ final class HttpTunnel implements PeerHttp {
   /**
    * Reads the status and the headers of a response.
    *
-   * @param head gives these
-   * @param rest gives what follows them
+   * @param head the stream from which the status and headers are read
+   * @param rest the stream from which the body is read
    */
   static Response response(String method, InputStream head, InputStream rest, Runnable end)
       throws IOException {
@@ -168,7 +171,8 @@ final class HttpTunnel implements PeerHttp {
   }
 
   /**
-   * The request for the own web server, with the calling peer in a header.
+   * Validates a request and rewrites it for the local web server, adding the caller's id as a
+   * header.
    *
    * @throws MalformedException if the peer may not make this request
    */
@@ -189,7 +193,7 @@ final class HttpTunnel implements PeerHttp {
     return request.append("\r\n").toString();
   }
 
-  /** Flushes every piece, since events come slowly. */
+  /** Copies a stream and flushes after every read, so that server-sent events are not delayed. */
   private static void copy(InputStream from, OutputStream to) throws IOException {
     byte[] buffer = new byte[16 << 10];
     for (int count = from.read(buffer); count >= 0; count = from.read(buffer)) {

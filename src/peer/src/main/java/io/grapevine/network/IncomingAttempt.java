@@ -80,7 +80,7 @@ final class IncomingAttempt {
   private static final List<Semaphore> TRANSFERS =
       Stream.generate(() -> new Semaphore(16, true)).limit(64).toList();
 
-  /** A result that is not acknowledged in this time gives up its permit, so that others can go. */
+  /** A result that is not acknowledged within this time releases its permit for other results. */
   private static final Duration TURN_MAX = Duration.ofSeconds(30);
 
   private final CountDownLatch ended = new CountDownLatch(1);
@@ -95,7 +95,7 @@ final class IncomingAttempt {
   private volatile boolean needsPayload;
   private volatile boolean confirmed;
 
-  /** Whether the worker has reported a failure, so that nothing is acknowledged. */
+  /** Whether the worker has reported a failure, in which case no acknowledgement follows. */
   private volatile boolean failed;
 
   private boolean payloadReceived;
@@ -139,8 +139,8 @@ final class IncomingAttempt {
     } finally {
       ended.countDown();
       if (fetcher != null) {
-        // By repeating one block, a requester can cheaply send a payload that takes minutes to
-        // hash.
+        // Abort the fetch. By repeating one block, a requester can cheaply send a payload that
+        // takes minutes to hash.
         fetcher.interrupt();
       }
     }
@@ -206,7 +206,10 @@ final class IncomingAttempt {
     }
   }
 
-  /** False after the last message of the requester, or if the next attempt begins. */
+  /**
+   * Handles one message. Returns false after the requester's last message, or when the next attempt
+   * begins.
+   */
   private boolean receive(WorkMessage message) throws IOException {
     return switch (message) {
       case WorkMessage.Payload payload when mayCome(payload) -> {
@@ -221,7 +224,8 @@ final class IncomingAttempt {
         if (payload.inBlocks()) {
           Bytes reference = context.readReference(channel, payload.size(), takesBlocks, spool());
           if (needsPayload) {
-            // This thread reads on, so that a cancel or a break ends the fetch.
+            // Fetch on another thread, so that this one can notice a cancellation or a broken
+            // stream.
             fetcher =
                 Thread.ofVirtual().name("grapevine-payload").start(() -> fetch(payload, reference));
           }
@@ -263,7 +267,7 @@ final class IncomingAttempt {
       received(payload, spool().adopt(fetched.bytes(), fetched.release()));
     } catch (DiskException failed) {
       String detail = "the worker cannot store the payload. " + failed.getMessage();
-      reportRequesterLost(); // which frees the slot
+      reportRequesterLost(); // This frees the slot.
       sendFailure(Failure.transientFailure(FailureCode.WORK_FAILED, detail), false, Duration.ZERO);
     } catch (IOException | InterruptedException broken) {
       if (!isOver()) {
@@ -299,7 +303,10 @@ final class IncomingAttempt {
     }
   }
 
-  /** Whether a payload is in turn. Only a small one may come before the award is confirmed. */
+  /**
+   * Whether the protocol allows a payload now. Only a small one may precede the award's
+   * confirmation.
+   */
   private boolean mayCome(WorkMessage.Payload payload) {
     return !payloadReceived
         && (confirmed || payload.size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX);
@@ -357,7 +364,8 @@ final class IncomingAttempt {
     if (!confirmed || position > digest.size()) {
       throw new IOException("the output began on another stream");
     }
-    // After a reconnect a share begins with its first line again, which may have come here already.
+    // After a reconnect, a share resends from its first line. Skip what this stream has already
+    // sent.
     long known = Math.min(digest.size() - position, written.size());
     if (known > 0 && known == written.size()) {
       return;
@@ -369,8 +377,8 @@ final class IncomingAttempt {
   }
 
   /**
-   * Signs for the lines of a share up to this piece, so that the ledger counts them even if this
-   * worker is lost. Null if the piece ends within a line.
+   * Signs a receipt for the lines of a share up to this piece, so that the ledger counts them even
+   * if this worker is lost. Null if the piece ends within a line.
    */
   private @Nullable Bytes receiptAfter(Bytes piece) {
     Optional<Digest> lines = digest.peek(piece);
@@ -403,8 +411,8 @@ final class IncomingAttempt {
   }
 
   /**
-   * Sends the result, without the pieces that went ahead on this channel. Another thread signs the
-   * receipt.
+   * Sends the result, without the pieces that were already streamed on this channel. Another thread
+   * signs the receipt.
    */
   void sendResult(WorkerEffect.SendResult done) {
     if (!confirmed) {
@@ -449,7 +457,10 @@ final class IncomingAttempt {
     }
   }
 
-  /** The digest may take longer than a lease, so heartbeats go on meanwhile. */
+  /**
+   * Hashes and sends a large result. Hashing may outlast the lease, so heartbeats continue
+   * meanwhile.
+   */
   private void sendLarge(Content result, WorkerEffect.SendResult done) {
     try {
       Runnable heartbeat = () -> renewLease(() -> sendHeartbeat(null));
@@ -480,7 +491,7 @@ final class IncomingAttempt {
         false);
   }
 
-  /** Resets this channel without a report, since the requester uses another one. */
+  /** Resets this channel without notifying the worker core, because another channel replaces it. */
   void replace() {
     synchronized (this) {
       replaced = true;
@@ -488,7 +499,10 @@ final class IncomingAttempt {
     channel.reset();
   }
 
-  /** Ends the channel without a report; a last message may still be written within the limit. */
+  /**
+   * Closes the channel without notifying the worker core. A final message may still be written
+   * within the limit.
+   */
   void close(Duration limit) {
     if (channel.isFinishing()) {
       channel.awaitEnd(limit);

@@ -79,7 +79,8 @@ final class IncomingAttempts {
   }
 
   private void serve(AttemptExchange channel, WorkMessage.Award first) throws IOException {
-    // Not the attempt, which may have a second stream before the first one ends.
+    // Tag the protection by thread, because one attempt may get a second stream before the first
+    // ends.
     String purpose = "work " + Thread.currentThread().threadId();
     context.host().protect(channel.remotePeer(), purpose);
     try {
@@ -114,7 +115,7 @@ final class IncomingAttempts {
     return Optional.ofNullable(attempts.get(assignment));
   }
 
-  /** Does something with an attempt, if there is one. */
+  /** Applies the action to the attempt, if it exists. */
   void with(Assignment assignment, Consumer<IncomingAttempt> action) {
     find(assignment).ifPresent(action);
   }

@@ -23,9 +23,11 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Jobs over a libp2p network, which the caller closes. */
+/**
+ * Implements {@link JobNetwork} on libp2p. The caller owns the underlying network and closes it.
+ */
 public final class Libp2pJobNetwork implements JobNetwork {
-  /** Longest wait at the end for last messages to attempts. */
+  /** How long shutdown waits for the final messages of attempts to be written. */
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
 
   private final PeerNetwork network;
@@ -34,7 +36,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
   private final JobTracing tracing;
   private volatile @Nullable Parts parts;
 
-  /** What exists from the start on. */
+  /** The components that {@link #start} creates. */
   private record Parts(
       BidReceiver bidReceiver,
       BidSenders bidSenders,
@@ -44,7 +46,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
       GossipPublisher publisher) {}
 
   /**
-   * Not started yet.
+   * Creates the job network without starting it.
    *
    * @param tracing gives the traces that payloads carry
    */
@@ -122,9 +124,10 @@ public final class Libp2pJobNetwork implements JobNetwork {
   }
 
   /**
-   * Keeps a pace with other workers, and answers them. Usable after the start, once.
+   * Creates the rate limiter that workers share, and serves its protocol. Call it once, after the
+   * start.
    *
-   * @param workers that have announced themselves recently
+   * @param workers supplies the workers that have announced themselves recently
    */
   public SharedPace pace(Supplier<List<KnownPeer>> workers) {
     PaceKeepers keepers = new PaceKeepers(self(), network.host(), workers);
@@ -174,7 +177,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
     parts().publisher().publish(announcement);
   }
 
-  /** Messages of this peer to itself need no stream. */
+  /** Sends a bid or refusal. If this peer is the requester, it is delivered without a stream. */
   private void answerOffer(PeerId peer, BidMessage message) {
     if (peer.equals(self())) {
       parts().bidReceiver().receive(peer, message);

@@ -52,7 +52,7 @@ final class LocalAttemptExchange implements AttemptExchange {
     this.reset = reset;
   }
 
-  /** The end of the requester. */
+  /** Creates the requester's end. */
   LocalAttemptExchange(PeerId self) {
     this(
         self,
@@ -61,7 +61,7 @@ final class LocalAttemptExchange implements AttemptExchange {
         new AtomicBoolean());
   }
 
-  /** The end of the worker. */
+  /** Creates the worker's end. */
   LocalAttemptExchange otherEnd() {
     return new LocalAttemptExchange(
         self, /* incoming= */ outgoing, /* outgoing= */ incoming, reset);
@@ -126,7 +126,8 @@ final class LocalAttemptExchange implements AttemptExchange {
     }
     Outbound outbound = sent.get();
     content = outbound.content();
-    // Texts have the same limits as those of other peers.
+    // Round-trip through the codec, so that local messages get the same length limits as remote
+    // ones.
     return WorkCodec.decode(WorkCodec.encode(outbound.message()));
   }
 

@@ -17,7 +17,6 @@ import java.util.function.Predicate;
  */
 public record NetworkConfig(
     Spool spool, FileExchange files, Predicate<WorkType> hasSecrets, Set<PeerId> allowedWorkers) {
-  /** Copies the set. */
   public NetworkConfig {
     allowedWorkers = Set.copyOf(allowedWorkers);
   }

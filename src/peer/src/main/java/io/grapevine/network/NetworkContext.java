@@ -27,7 +27,10 @@ record NetworkContext(
     return size > 2L * BlobId.BLOCK_SIZE && size <= BlobId.SIZE_MAX;
   }
 
-  /** Secrets and live calls get into no cache, and the own worker needs no copy. */
+  /**
+   * Whether a content may be transferred through the block store. Secrets and live jobs must not be
+   * cached, and the local worker needs no copy.
+   */
   boolean allowsBlocks(PeerId other, WorkType type, boolean isLive) {
     return !isLive && !other.equals(host().peerId()) && !config.hasSecrets().test(type);
   }

@@ -20,6 +20,8 @@ public interface NetworkObserver extends HostObserver, PubSubObserver {
   /** A dial of discovery ended. */
   default void peerDialled(boolean reached) {}
 
-  /** A bid, refusal or rejection could not be sent, or a bid came from a peer that may not work. */
+  /**
+   * A bid or refusal could not be sent, or a bid came from a peer that is not an allowed worker.
+   */
   default void bidDropped() {}
 }

@@ -72,7 +72,10 @@ import org.slf4j.LoggerFactory;
 final class OutgoingAttempt {
   private static final Logger LOG = LoggerFactory.getLogger(OutgoingAttempt.class);
 
-  /** A heartbeat that follows the last one sooner is dropped, so a worker cannot flood the loop. */
+  /**
+   * Heartbeats that arrive faster than this are dropped, so that a worker cannot flood the event
+   * loop.
+   */
   private static final Duration HEARTBEAT_INTERVAL_MIN = Duration.ofMillis(20);
 
   /** While output or a result arrives, the lease is renewed this many times per lease period. */
@@ -93,14 +96,14 @@ final class OutgoingAttempt {
    */
   private final Bytes digestKey = randomKey();
 
-  // Only for the thread of the stream.
+  // These fields are confined to the thread that reads the stream.
   private long heartbeatAt = System.nanoTime() - HEARTBEAT_INTERVAL_MIN.toNanos();
   private boolean confirmed;
   private boolean lastReceived;
   private final KeyedDigest digest = new KeyedDigest(digestKey);
   private @Nullable ShareOutput lines;
 
-  /** The size of the first lines of a share, whose files are on the disk of this peer. */
+  /** How many bytes of a share's result lines have already had their files fetched. */
   private long fetched;
 
   // Guarded by this: one thread opens the channel while another may end the attempt.
@@ -241,7 +244,7 @@ final class OutgoingAttempt {
     return over.getCount() == 0;
   }
 
-  /** Whether the result has come, which the scheduler acknowledges. */
+  /** Whether the result has arrived, so that the scheduler will acknowledge it. */
   synchronized boolean isDelivered() {
     return delivered;
   }
@@ -251,8 +254,8 @@ final class OutgoingAttempt {
   /**
    * Handles a message of the worker.
    *
-   * @param onLast gets how long the worker holds the slot for the next award, zero if it does not,
-   *     before the scheduler hears that the attempt is over
+   * @param onLast runs on the worker's last message, before the scheduler is notified. It receives
+   *     how long the worker holds the slot for the next award, or zero if it does not
    */
   void receive(AttemptExchange open, WorkMessage message, Consumer<Duration> onLast)
       throws IOException {
@@ -336,7 +339,10 @@ final class OutgoingAttempt {
     }
   }
 
-  /** Lines count only when their files are here. After a failure, later pieces try again. */
+  /**
+   * Fetches the files of new result lines, which count only once their files are here. Returns
+   * false on a failure, and a later piece then tries again.
+   */
   private boolean fetchFilesAhead(Bytes all) throws IOException {
     try {
       fetchFiles(ShareFormat.result(all.slice(fetched, all.size())));
@@ -355,7 +361,10 @@ final class OutgoingAttempt {
     context.events().fetchFiles(job, result, award.worker(), until(this::isOver, onProgress));
   }
 
-  /** The receipt for the first lines of a share; empty if it is forged or for other bytes. */
+  /**
+   * Verifies the receipt for a share's lines so far. Returns empty if it is forged or does not
+   * match.
+   */
   private static Optional<Receipt> open(Bytes signed, Digest lines, long size) {
     try {
       return Optional.of(ReceiptCodec.open(signed.array()))
@@ -378,12 +387,13 @@ final class OutgoingAttempt {
       require(
           !job.isLive() || digest.size() == 0 || result.size() == 0,
           "the output is followed by more bytes");
-      // The worker sends no heartbeats behind its result, so progress here renews the lease.
+      // The worker stops its heartbeats once it sends the result, so transfer progress renews the
+      // lease.
       Runnable onProgress = () -> renewLease(leasePart(), null);
       Bytes bytes = read(open, result, onProgress);
       Bytes whole = lines == null ? bytes : lines.finish().followedBy(bytes);
       Content content = Content.of(result.mediaType(), whole, this::digesting);
-      // A signature takes a tenth of the time of a short job, and this peer can trust its own.
+      // Skip verifying this peer's own signature, which would cost a tenth of a short job's time.
       byte[] envelope = result.receipt().array();
       Receipt receipt =
           award.worker().equals(context.host().peerId())
@@ -425,8 +435,8 @@ final class OutgoingAttempt {
   }
 
   /**
-   * Is called while a result is hashed. By repeating one block, a worker can cheaply send a result
-   * that takes minutes to hash, so the hashing stops when the attempt is over.
+   * Renews the lease while a result is hashed. By repeating one block, a worker can cheaply send a
+   * result that takes minutes to hash, so the hashing stops when the attempt is over.
    */
   private void digesting() {
     if (isOver()) {
@@ -452,9 +462,10 @@ final class OutgoingAttempt {
   }
 
   /**
-   * The stream ended. The award can be presented on another one if the worker has not answered it.
+   * Detaches the attempt from a stream that has ended.
    *
-   * @return false if it has, or if the attempt is over
+   * @return true if the award can be presented on another stream, because the worker has not
+   *     confirmed it and the attempt is not over
    */
   synchronized boolean leaveStream() {
     channel = null;
@@ -468,7 +479,7 @@ final class OutgoingAttempt {
     }
   }
 
-  /** The stream broke, or could not be opened. */
+  /** Handles a stream that broke or could not be opened. */
   void fail(IOException failure) {
     boolean expected;
     synchronized (this) {

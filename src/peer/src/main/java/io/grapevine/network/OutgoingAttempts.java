@@ -24,7 +24,7 @@ final class OutgoingAttempts {
   private final ChannelOpener opener;
   private final Map<AttemptId, Placed> attempts = new ConcurrentHashMap<>();
 
-  /** Streams on which the worker waits for another award; some have ended meanwhile. */
+  /** The pool of idle streams on which a worker waits for another award. Some may have closed. */
   private final Map<PeerId, Deque<SlotStream>> free = new ConcurrentHashMap<>();
 
   /** Opens channels to workers, this peer included. */
@@ -65,10 +65,10 @@ final class OutgoingAttempts {
     return streams == null ? null : streams.pollLast();
   }
 
-  /** An attempt is over, and the worker holds the slot for another award on this stream. */
+  /** Returns a stream to the pool, because its worker holds the slot for another award. */
   void streamFreed(SlotStream stream, OutgoingAttempt last) {
     if (!last.isDelivered()) {
-      // Nothing is left to say about it.
+      // There is no result to acknowledge, so the attempt can be forgotten now.
       attempts.remove(last.award().attempt());
     }
     free.compute(
@@ -80,7 +80,9 @@ final class OutgoingAttempts {
         });
   }
 
-  /** The stream ended before the worker answered an award that was not the first one on it. */
+  /**
+   * Retries an award on a new stream, because the reused stream closed before the worker answered.
+   */
   void streamMissed(OutgoingAttempt attempt) {
     SlotStream opened = new SlotStream(attempt, this);
     Placed placed =
@@ -97,7 +99,8 @@ final class OutgoingAttempts {
   }
 
   private void run(PeerId worker, SlotStream stream) {
-    // Not the attempt, which may have a second stream before the first one ends.
+    // Tag the protection by thread, because one attempt may get a second stream before the first
+    // ends.
     String purpose = "slot " + Thread.currentThread().threadId();
     context.host().protect(worker, purpose);
     try {
@@ -114,7 +117,6 @@ final class OutgoingAttempts {
     }
   }
 
-  /** Sends the payload of an attempt. */
   void sendPayload(AttemptId id, Content payload, @Nullable TraceParent trace) {
     Placed placed = attempts.get(id);
     if (placed != null) {
@@ -130,7 +132,6 @@ final class OutgoingAttempts {
     }
   }
 
-  /** Acknowledges a result. */
   void acknowledge(AttemptId id) {
     Placed placed = attempts.remove(id);
     if (placed != null) {

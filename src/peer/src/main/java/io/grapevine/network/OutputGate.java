@@ -7,8 +7,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Lets a handler write output no faster than the other side reads it, and leaves room in the queue
- * of the channel for other messages.
+ * Applies backpressure to a handler's output. Output may fill only half of the channel's queue,
+ * which leaves space for other messages.
  */
 final class OutputGate {
   private static final int WAITING_MAX = AttemptExchange.QUEUE_MAX / 2;
@@ -19,7 +19,7 @@ final class OutputGate {
    * Waits until the queue has room for another piece.
    *
    * @param isOver whether the channel has ended, so that nothing leaves the queue any more
-   * @return the message, which makes room again when it leaves the queue
+   * @return a supplier of the message, which releases its permit when the message is dequeued
    */
   Supplier<AttemptExchange.Outbound> enter(
       AttemptExchange.Outbound outbound, BooleanSupplier isOver)

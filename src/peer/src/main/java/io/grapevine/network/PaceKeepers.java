@@ -31,11 +31,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One worker keeps the turns of each subject, and the others ask it. All workers know which one it
- * is without talking about it: the one with the lowest hash of subject and peer (rendezvous
- * hashing, Thaler and Ravishankar 1998). If it is gone, the next one replaces it. So the pace can
- * be broken for a moment when workers come and go, but no work waits for a peer that does not
- * answer.
+ * A rate limiter that workers share. For each subject, such as a web site, one worker is the
+ * keeper: it hands out turns, which are start times for requests, and the others ask it. The keeper
+ * is the worker with the lowest hash of subject and peer id (rendezvous hashing, Thaler and
+ * Ravishankar 1998), so no election is needed. If it does not answer, the next one replaces it. The
+ * rate can therefore be exceeded briefly when workers come and go, but an unresponsive peer never
+ * stalls the work.
  */
 final class PaceKeepers implements SharedPace {
   private static final Logger LOG = LoggerFactory.getLogger(PaceKeepers.class);
@@ -48,12 +49,14 @@ final class PaceKeepers implements SharedPace {
   private static final int SUBJECTS_MAX = 10_000;
   private static final Duration INTERVAL_MAX = Duration.ofMinutes(5);
 
-  /** Keepers that are asked before this peer relies on its own turns. */
+  /** How many keepers are tried before this peer falls back to its local rate limiter. */
   private static final int ASKED_MAX = 2;
 
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(2);
 
-  /** A keeper that names a later turn is not believed: so many requests are hardly waiting. */
+  /**
+   * A wait of more than this many intervals is implausible, and the keeper's answer is rejected.
+   */
   private static final int TURNS_MAX = 200;
 
   /** Time for which a keeper that did not answer is not asked again. */
@@ -65,7 +68,10 @@ final class PaceKeepers implements SharedPace {
   private final InstantSource clock = new MonotonicClock();
   private final Turns<Digest> turns = new Turns<>(SUBJECTS_MAX);
 
-  /** Turns that were too far away. Their keepers are asked again when the turns are near. */
+  /**
+   * Caches turns that were too far ahead to reserve. The keeper is not asked again until they are
+   * near.
+   */
   private final Map<Digest, Instant> farTurns =
       Collections.synchronizedMap(new BoundedMap<>(SUBJECTS_MAX));
 

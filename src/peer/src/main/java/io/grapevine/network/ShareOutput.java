@@ -8,12 +8,14 @@ import io.grapevine.job.data.Bytes;
 import java.io.IOException;
 import java.util.Optional;
 
-/** The beginning of the result of a share, which comes in pieces. For one thread. */
+/** Collects the result lines that a worker streams while it runs a share. Not thread-safe. */
 final class ShareOutput {
   private final Spool.Writer bytes;
   private long size;
 
-  /** One for each item, so that a worker cannot flood the scheduler. */
+  /**
+   * The remaining reports to the scheduler. Each item allows one, so that a worker cannot flood it.
+   */
   private int reportsLeft;
 
   ShareOutput(Spool.Scope spool, int items) {
@@ -21,7 +23,10 @@ final class ShareOutput {
     this.reportsLeft = items;
   }
 
-  /** Adds a piece. Returns all whole lines so far if it has completed one. */
+  /**
+   * Adds a piece. If it completes a line and reports remain, this returns all complete lines so
+   * far.
+   */
   Optional<Bytes> add(byte[] piece) throws IOException {
     size += piece.length;
     require(size <= ShareFormat.RESULT_SIZE_MAX, "the output of the share is too large");
@@ -35,7 +40,7 @@ final class ShareOutput {
     return Optional.empty();
   }
 
-  /** All pieces. */
+  /** Ends the output, and returns all pieces joined together. */
   Bytes finish() throws IOException {
     return bytes.finish();
   }

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class SlotStream {
   /**
-   * Leases without a message after which the stream ends. The scheduler ends the attempt after one;
-   * this is for streams that it has forgotten, or has no job for.
+   * The stream's idle timeout, in lease periods. The scheduler ends an attempt after one silent
+   * period, so this only closes streams that it has forgotten or has no job for.
    */
   private static final int SILENCE_LEASES = 4;
 
@@ -50,7 +50,7 @@ final class SlotStream {
       fail(failure);
     } finally {
       current().discardLines();
-      // The end of the worker's direction does not cut off a last message to it.
+      // Let a final message be written, even if the worker has already closed its direction.
       endChannel(AttemptExchange.END_LIMIT);
     }
   }
@@ -80,7 +80,7 @@ final class SlotStream {
     }
   }
 
-  /** After a failure nothing is acknowledged, so the next attempt can begin. */
+  /** Starts the next attempt at once after a failure, which needs no acknowledgement. */
   private synchronized void advanceIfOver() {
     if (isReusable && current.isOver()) {
       advance();
@@ -91,7 +91,10 @@ final class SlotStream {
     return current;
   }
 
-  /** Awards the next attempt on this stream; false if it has ended, or its connection is to end. */
+  /**
+   * Queues the next attempt on this stream. Returns false if the stream is closed, already has a
+   * next attempt, or its connection is going away.
+   */
   synchronized boolean follow(OutgoingAttempt attempt) {
     if (isClosed || next != null || (channel != null && channel.goingAway())) {
       return false;
@@ -115,7 +118,7 @@ final class SlotStream {
     }
   }
 
-  /** The result of this attempt is stored. */
+  /** Acknowledges the stored result of an attempt, and starts the next attempt if one is queued. */
   synchronized void acknowledge(OutgoingAttempt attempt) {
     attempt.acknowledge(!isReusable);
     isClosed |= !isReusable;
@@ -124,7 +127,7 @@ final class SlotStream {
     }
   }
 
-  /** The worker is to stop this attempt, which ends the stream. */
+  /** Cancels an attempt. Cancelling the current one also ends the stream. */
   synchronized void abandon(OutgoingAttempt attempt, AttemptEnd reason) {
     attempt.abandon(reason);
     if (attempt == current) {
@@ -139,7 +142,7 @@ final class SlotStream {
     owner.streamFreed(this, current);
   }
 
-  /** Ends this attempt without a word to its worker, which continues. */
+  /** Ends an attempt locally without cancelling it, so that its worker keeps running. */
   synchronized void detach(OutgoingAttempt attempt) {
     attempt.end();
     if (attempt == next) {
@@ -152,7 +155,10 @@ final class SlotStream {
     }
   }
 
-  /** Ends the stream without a report; a last message may still be written within the limit. */
+  /**
+   * Closes the stream without notifying the scheduler. A final message may still be written within
+   * the limit.
+   */
   void close(Duration limit) {
     synchronized (this) {
       isClosed = true;
@@ -196,7 +202,10 @@ final class SlotStream {
     }
   }
 
-  /** The worker may have ended the idle stream just before the award came. */
+  /**
+   * Fails an attempt, or retries it if its award went unanswered on a reused stream. The worker may
+   * have closed the idle stream just before the award arrived.
+   */
   private void fail(OutgoingAttempt attempt, IOException failure) {
     if (attempt != first && attempt.leaveStream()) {
       owner.streamMissed(attempt);

@@ -20,25 +20,31 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A channel over a work stream. The caller's thread writes as long as the buffer of the stream has
- * room, which is enough for a small job. What is larger, or takes time to make, is written by a
- * thread of the channel.
+ * room, which is enough for a small job. Messages that are larger, or expensive to build, go to a
+ * writer thread.
  */
 final class StreamAttemptExchange implements AttemptExchange {
   private static final Logger LOG = LoggerFactory.getLogger(StreamAttemptExchange.class);
 
-  /** Longest wait of the channel's thread for room. */
+  /** The write timeout of the writer thread. */
   private static final Duration WAIT_MAX = Duration.ofSeconds(30);
 
-  /** Longest pause of a client that reads output. Its buffers hide short ones. */
+  /**
+   * The write timeout for output, which is how long a client may stop reading. Buffers absorb short
+   * pauses.
+   */
   private static final Duration PAUSE_MAX = Duration.ofMinutes(10);
 
   private final Stream stream;
   private final BlockingQueue<Supplier<Outbound>> queue = new ArrayBlockingQueue<>(QUEUE_MAX);
 
-  /** Bytes that the stream still takes without a wait; guarded by this. */
+  /** How many more bytes can be written without blocking. Guarded by this. */
   private int promptBytes;
 
-  /** Writes everything while it is there; set while this is locked. */
+  /**
+   * The writer thread, or null. While it exists, it does all the writing. Set under this object's
+   * lock.
+   */
   private volatile @Nullable Thread writer;
 
   private volatile boolean finishing;
@@ -48,7 +54,8 @@ final class StreamAttemptExchange implements AttemptExchange {
   StreamAttemptExchange(Stream stream) {
     this.stream = stream;
     this.promptBytes = stream.promptBytes();
-    // There is no room if the remote peer holds too much memory. Callers must not wait for that.
+    // Even a small write could block if the remote peer ties up too much memory. Fail instead,
+    // because callers must never block.
     stream.writeTimeout(Duration.ZERO);
   }
 
@@ -77,7 +84,10 @@ final class StreamAttemptExchange implements AttemptExchange {
     }
   }
 
-  /** A full queue means that the remote peer does not read, so the stream is reset. */
+  /**
+   * Queues a message for the writer thread. A full queue means that the remote peer has stopped
+   * reading, so the stream is reset.
+   */
   @Override
   public synchronized void sendLater(Supplier<Outbound> outbound) {
     if (!queue.offer(outbound)) {
@@ -102,7 +112,10 @@ final class StreamAttemptExchange implements AttemptExchange {
         });
   }
 
-  /** The remote peer may not have made room for the second half of what it has read. */
+  /**
+   * Restores only half of the budget for non-blocking writes, because the remote peer may not have
+   * sent a window update for the rest.
+   */
   @Override
   public synchronized void renew() {
     promptBytes = stream.promptBytes() / 2;
@@ -125,7 +138,7 @@ final class StreamAttemptExchange implements AttemptExchange {
         Outbound outbound = next.get();
         write(LengthPrefixed.frame(WorkCodec.encode(outbound.message())), outbound);
         synchronized (this) {
-          promptBytes = 0; // It is not known how much of this the remote peer has read.
+          promptBytes = 0; // The remaining send window is now unknown.
         }
       }
     } catch (IOException broken) {
@@ -133,7 +146,10 @@ final class StreamAttemptExchange implements AttemptExchange {
     }
   }
 
-  /** The next message; if there is none, the thread ends and callers write again. */
+  /**
+   * Takes the next message. If there is none, the writer thread ends and callers write directly
+   * again.
+   */
   private synchronized @Nullable Supplier<Outbound> next() {
     Supplier<Outbound> next = Thread.currentThread().isInterrupted() ? null : queue.poll();
     if (next == null && !finishing && !over) {
@@ -166,7 +182,7 @@ final class StreamAttemptExchange implements AttemptExchange {
     return finishing;
   }
 
-  /** The limit is for each byte of the message. */
+  /** Reads a message. The timeout applies to each read, and not to the message as a whole. */
   @Override
   public WorkMessage read(Duration limit) throws IOException {
     stream.readTimeout(limit);

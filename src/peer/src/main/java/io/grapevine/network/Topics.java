@@ -11,7 +11,7 @@ public final class Topics {
   /** Announcements of all peers. */
   public static final String PEERS = "/grapevine/1/peers";
 
-  /** Stream for bids, refusals and rejections. */
+  /** Stream for bids and refusals. */
   public static final String BID_PROTOCOL = "/grapevine/1/bid";
 
   /** Stream of one attempt. */

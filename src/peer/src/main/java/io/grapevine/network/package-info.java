@@ -4,7 +4,7 @@
  *
  * <ul>
  *   <li>{@code GossipPublisher} and {@code GossipSubscriber}: offers, outcomes and announcements
- *   <li>{@code BidSenders} and {@code BidReceiver}: bids, refusals and rejections
+ *   <li>{@code BidSenders} and {@code BidReceiver}: bids and refusals
  *   <li>{@code OutgoingAttempts} and {@code IncomingAttempts}: one {@code AttemptExchange} for each
  *       attempt, seen by the requester and by the worker
  *   <li>{@code HttpTunnel}: HTTP between peers

@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 
 /**
  * Every meter of Grapevine. The constant gives the name: {@code JOBS_ACTIVE} is {@code
- * grapevine.jobs.active}, and {@code grapevine_jobs_active} in Prometheus. Tags have few values:
- * never a job, and of work types only the first ones.
+ * grapevine.jobs.active}, and {@code grapevine_jobs_active} in Prometheus. Tags have low
+ * cardinality: they never contain a job id, and the number of work types is capped.
  *
  * <p>Counters are {@linkplain #declare declared} at 0. Prometheus computes a rate from two samples,
  * so a series that is born with its first event hides that event from {@code rate()} and from
@@ -220,7 +220,7 @@ public enum GrapevineMeter {
         .record(time.isNegative() ? Duration.ZERO : time);
   }
 
-  /** Reads a number at each look. */
+  /** Registers a gauge that calls the supplier at each scrape. */
   public void gauge(MeterRegistry registry, Supplier<Number> value, String... tagValues) {
     Gauge.builder(meterName(), value)
         .description(description)
@@ -229,7 +229,10 @@ public enum GrapevineMeter {
         .register(registry);
   }
 
-  /** Reads a count of the source, which the registry does not keep from being collected. */
+  /**
+   * Registers a counter that reads its value from the source. The registry holds the source only
+   * weakly.
+   */
   public <T> void counts(
       MeterRegistry registry, T source, ToDoubleFunction<T> count, String... tagValues) {
     FunctionCounter.builder(meterName(), source, count)
@@ -239,7 +242,7 @@ public enum GrapevineMeter {
         .register(registry);
   }
 
-  /** As {@link #counts}, for a sum of times. */
+  /** Like {@link #counts}, but registers a timer with a count and a total time. */
   public <T> void times(
       MeterRegistry registry, T source, ToLongFunction<T> count, ToDoubleFunction<T> nanos) {
     FunctionTimer.builder(meterName(), source, count, nanos, TimeUnit.NANOSECONDS)

@@ -22,7 +22,10 @@ import java.util.function.Supplier;
 public final class HostGauges {
   private HostGauges() {}
 
-  /** All gauges for the own stack. Another stack reports only its connections. */
+  /**
+   * Returns all gauges for Grapevine's own libp2p stack, and only the connection gauges for another
+   * stack.
+   */
   public static MeterBinder of(Swarm host) {
     if (host instanceof Host own) {
       return of(own::resources, own.limits());

@@ -2,7 +2,7 @@ package io.grapevine.observability;
 
 import io.grapevine.job.JobEvent;
 
-/** A batch is cut into shares, and the batch and its shares are jobs too. */
+/** The kind of a job in meters and logs. A batch is split into shares, and both are jobs too. */
 enum JobKind {
   SINGLE,
   BATCH,
@@ -11,7 +11,7 @@ enum JobKind {
   /** The first event of the job is not known. */
   UNKNOWN;
 
-  /** By the first entry of the history. */
+  /** Determines the kind from the first entry of a job's history. */
   static JobKind of(JobEvent first) {
     if (!(first instanceof JobEvent.Submitted submitted)) {
       return UNKNOWN;
@@ -22,7 +22,7 @@ enum JobKind {
     return submitted.spec().batch() == null ? SINGLE : SHARE;
   }
 
-  /** In a line of the log. */
+  /** The word for this kind in log lines. */
   String word() {
     return this == BATCH || this == SHARE ? GrapevineMeter.tag(this) : "job";
   }

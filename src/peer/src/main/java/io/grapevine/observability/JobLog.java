@@ -31,8 +31,8 @@ import org.slf4j.spi.LoggingEventBuilder;
  * why, and how it ended; and each peer that joins. The facts are key-value pairs too, for
  * structured logs.
  *
- * <p>The payloads and results of live jobs are on no disk, so their errors, which may quote them,
- * are not in the log.
+ * <p>The payloads and results of live jobs must not be persisted, so their error details, which may
+ * quote them, are not logged.
  */
 public final class JobLog implements CoordinationListener {
   private static final Logger LOG = LoggerFactory.getLogger(JobLog.class);
@@ -128,7 +128,7 @@ public final class JobLog implements CoordinationListener {
         reason(outcome.failure(), job.filter(known -> known.isLive).isPresent()));
   }
 
-  /** The attempts of a batch are its shares. */
+  /** Describes the number of attempts, which for a batch is the number of its shares. */
   private static String attempts(JobKind kind, int count) {
     return count <= 1 ? "" : " after " + count + (kind == JobKind.BATCH ? " shares" : " attempts");
   }
@@ -141,12 +141,18 @@ public final class JobLog implements CoordinationListener {
     };
   }
 
-  /** The lines of a batch stand for its shares, of which there are many. */
+  /**
+   * The normal log level. Shares are logged at DEBUG, because there are many and their batch is
+   * logged.
+   */
   private static Level usual(JobKind kind) {
     return kind == JobKind.SHARE ? Level.DEBUG : Level.INFO;
   }
 
-  /** Warns of a lost worker at the end of the job if no fail-over did. */
+  /**
+   * Whether a job failed after losing its worker. That deserves a warning, because no fail-over has
+   * logged it.
+   */
   private static boolean isLoss(Optional<LoggedJob> job, Outcome outcome) {
     return outcome.status() == JobStatus.FAILED
         && job.map(known -> known.lastEnd).filter(JobLog::isLoss).isPresent();
@@ -162,7 +168,9 @@ public final class JobLog implements CoordinationListener {
         : ": " + failure.code() + (isLive ? "" : ", " + printable(failure.detail()));
   }
 
-  /** Escapes a worker's text, which could pretend to be a line of this peer or reverse the line. */
+  /**
+   * Escapes a worker's text against log injection, such as forged lines or bidirectional overrides.
+   */
   private static String printable(String text) {
     return UNPRINTABLE
         .matcher(text)
@@ -218,7 +226,10 @@ public final class JobLog implements CoordinationListener {
       worker = award.worker();
     }
 
-    /** A worker may be full by now, or return a job that it has not begun. */
+    /**
+     * Whether a fail-over deserves a warning. It is normal for a worker to decline an award, or to
+     * return a job that it has not started.
+     */
     private static boolean isFault(AttemptEnd end) {
       return end != AttemptEnd.DECLINED && end != AttemptEnd.NOT_BEGUN;
     }

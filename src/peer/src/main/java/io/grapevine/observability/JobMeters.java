@@ -52,11 +52,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Meters of a peer's jobs, as requester and as worker. Times are those of the histories. */
+/**
+ * Meters of a peer's jobs, as requester and as worker. Durations come from the timestamps in job
+ * histories.
+ */
 public final class JobMeters implements CoordinationListener {
   /**
-   * Work types with a tag value of their own, beside those that this peer knows. Clients may ask
-   * for any type, and each costs a time series for every outcome.
+   * How many unknown work types get their own tag value. The cap bounds cardinality, because
+   * clients can name any type and each adds a time series for every outcome.
    */
   static final int OTHER_TYPES_MAX = 30;
 
@@ -144,7 +147,10 @@ public final class JobMeters implements CoordinationListener {
     }
   }
 
-  /** Measures no phases of a resumed job, since the peer may have been off in between. */
+  /**
+   * Tracks a resumed job. Its time to the first award is not measured, because the peer may have
+   * been off.
+   */
   @Override
   public void jobResumed(List<JobEvent> history) {
     JobEvent first = history.getFirst();
@@ -224,7 +230,9 @@ public final class JobMeters implements CoordinationListener {
     return tagged.contains(type) ? type.name() : OTHER_TYPE;
   }
 
-  /** A requester learns of most work types from its workers, well before the first job. */
+  /**
+   * Declares the meters for a new peer's work types, so that they exist at 0 before the first job.
+   */
   @Override
   public void peerJoined(Announcement announcement) {
     announcement.workTypes().forEach(this::typeTag);

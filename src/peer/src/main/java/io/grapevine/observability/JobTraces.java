@@ -41,7 +41,7 @@ public final class JobTraces implements CoordinationListener, JobTracing {
   private final CoordinationListener log;
   private final Map<JobId, JobSpans> jobs = new BoundedMap<>(JobMeters.JOBS_MAX);
 
-  /** The requests of jobs that have not reached the loop thread yet. */
+  /** The trace contexts of the requests whose jobs have not reached the loop thread yet. */
   private final Map<JobId, TraceContext> requests = new ConcurrentHashMap<>();
 
   /** The traces that awards carried; guarded by itself. */

@@ -31,7 +31,7 @@ public final class NetworkMeters implements NetworkObserver {
 
   private final MeterRegistry registry;
 
-  /** Of the topics that this peer subscribes to. */
+  /** The mesh size of each topic that this peer subscribes to. */
   private final Map<String, Integer> meshSizes = new ConcurrentHashMap<>();
 
   /** The protocols whose counters are declared. */
@@ -74,7 +74,10 @@ public final class NetworkMeters implements NetworkObserver {
         .sum();
   }
 
-  /** The kind of a topic; offers have a topic for each work type, and clients can name any. */
+  /**
+   * Maps a topic to a tag value. All offer topics share one value, because clients can name any
+   * work type.
+   */
   private static String kind(String topic) {
     return switch (topic) {
       case Topics.OUTCOMES -> "outcomes";

@@ -32,7 +32,7 @@ public final class Spans {
     return Optional.ofNullable(tracer.currentSpan()).map(Span::context);
   }
 
-  /** A span with this parent, or of a new trace. */
+  /** Builds a child span of this parent, or a root span if the parent is null. */
   Span.Builder below(@Nullable TraceContext parent) {
     Span.Builder span = tracer.spanBuilder();
     return parent == null ? span.setNoParent() : span.setParent(parent);
@@ -50,7 +50,7 @@ public final class Spans {
     return Optional.ofNullable(carrier.get(HEADER)).flatMap(TraceParent::parse);
   }
 
-  /** Makes a span the one of this thread, so that its log lines have the trace. */
+  /** Makes a span current on this thread, so that log lines carry its trace id. */
   Tracer.SpanInScope enter(Span span) {
     return tracer.withSpan(span);
   }
@@ -75,7 +75,7 @@ public final class Spans {
     span.error(new Unsuccessful(why));
   }
 
-  /** The reason in a span, without a stack. */
+  /** An exception without a stack trace, which carries the reason for a failed span. */
   private static final class Unsuccessful extends RuntimeException {
 
     Unsuccessful(String why) {

@@ -24,7 +24,10 @@ public enum BaseDirectory {
     this.standard = standard;
   }
 
-  /** The folder of a user. A relative path in its variable is invalid, and is ignored. */
+  /**
+   * Resolves this folder for a user. A relative path in the environment variable is invalid, and is
+   * ignored.
+   */
   public Path of(Path home, Function<String, @Nullable String> environment) {
     String value = environment.apply(variable);
     return value != null && Path.of(value).isAbsolute() ? Path.of(value) : home.resolve(standard);

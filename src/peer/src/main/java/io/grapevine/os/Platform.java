@@ -13,7 +13,10 @@ public record Platform(OperatingSystem system, String arch) {
   public static final Platform CURRENT =
       new Platform(OperatingSystem.CURRENT, System.getProperty("os.arch", ""));
 
-  /** Gives an architecture one name, since Java on macOS has its own. */
+  /**
+   * Normalizes the name of the architecture, which differs between systems, as in {@code x86_64}
+   * and {@code amd64}.
+   */
   public Platform {
     arch = arch.toLowerCase(Locale.ROOT);
     arch = arch.equals("x86_64") ? "amd64" : arch.equals("arm64") ? "aarch64" : arch;
@@ -39,7 +42,7 @@ public record Platform(OperatingSystem system, String arch) {
     return system == machine.system && (arch.isEmpty() || arch.equals(machine.arch));
   }
 
-  /** For people, such as "macOS on aarch64". */
+  /** A readable name, such as "macOS on aarch64". */
   @Override
   public String toString() {
     String name =

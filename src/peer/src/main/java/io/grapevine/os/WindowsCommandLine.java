@@ -4,18 +4,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Converts between words and the one line that a Windows process gets, by the rules of Microsoft's
- * "Parsing C command-line arguments". Wildcards are ordinary characters.
+ * Converts between a list of arguments and the single command line that a Windows process gets, by
+ * the rules of Microsoft's "Parsing C command-line arguments". Wildcards are ordinary characters.
  */
 public final class WindowsCommandLine {
   private WindowsCommandLine() {}
 
-  /** The words of this process, beginning with its program. Use it only on Windows. */
+  /** The arguments of this process, starting with the program's name. Use it only on Windows. */
   public static List<String> ofThisProcess() {
     return split(Kernel32.string(Kernel32.call("GetCommandLineW").value()));
   }
 
-  /** Splits a line into words. */
   public static List<String> split(String line) {
     List<String> words = new ArrayList<>();
     StringBuilder word = null;
@@ -50,7 +49,9 @@ public final class WindowsCommandLine {
     return words;
   }
 
-  /** The line that {@link #split} turns into these words. It is not safe for cmd.exe. */
+  /**
+   * Quotes arguments into a command line that {@link #split} reverses. It is not safe for cmd.exe.
+   */
   public static String join(List<String> words) {
     return String.join(
         " ",

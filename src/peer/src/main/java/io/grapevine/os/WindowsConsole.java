@@ -29,7 +29,8 @@ public final class WindowsConsole {
 
   /**
    * Makes {@link System#out} and {@link System#err} write UTF-8, which is what remote commands
-   * print too. A console decodes that until this process ends, and obeys ANSI escape sequences.
+   * print too. It also switches the console to the UTF-8 code page until this process ends, and
+   * enables ANSI escape sequences.
    */
   public static void useUtf8() {
     System.setOut(utf8(FileDescriptor.out));

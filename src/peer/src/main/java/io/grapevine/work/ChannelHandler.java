@@ -11,7 +11,7 @@ public interface ChannelHandler {
   /**
    * Serves one channel, on a platform thread of its own. The first call of {@link JobChannel#input}
    * or {@link JobChannel#output} accepts the channel; the client waits for that for 30 seconds at
-   * most. Returning ends the output in order, and discards further input, so do not close the
+   * most. Returning ends the output gracefully, and discards further input, so do not close the
    * channel.
    *
    * @throws ChannelException to refuse the channel, or to end it later, with a message

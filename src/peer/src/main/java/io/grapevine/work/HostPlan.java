@@ -5,14 +5,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The default plan of a batch: items with a {@code url} near their beginning take turns by its
- * host, so that one slow site does not hold up the others.
+ * The default plan of a batch. It groups items by the host of a {@code url} member near their
+ * start. The groups take turns, so that one slow site does not hold up the others.
  */
 public class HostPlan implements BatchPlan {
-  /** Characters of an item that are searched; it may have megabytes. */
+  /** How many leading characters of an item are searched. An item may be megabytes long. */
   private static final int SEARCHED_LENGTH = 1_024;
 
-  /** Group: host and port. */
+  /** Captures the host and port of the {@code url} member. */
   private static final Pattern HOST =
       Pattern.compile("\"url\"\\s*+:\\s*+\"https?://([^/?#\"\\\\]{1,255})");
 

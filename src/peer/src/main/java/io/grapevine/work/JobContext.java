@@ -33,8 +33,9 @@ public interface JobContext {
   Content payload();
 
   /**
-   * The client that submitted the job, with the peer that accepted it and signed the name. Decide
-   * by both, since each peer names its own clients. Empty if that peer names none.
+   * The client that submitted the job, with the peer that accepted it and signed the name. Base
+   * access decisions on both, because each peer names its own clients. Empty if that peer names
+   * none.
    */
   default Optional<Client> submitter() {
     return Optional.empty();
@@ -67,17 +68,18 @@ public interface JobContext {
   }
 
   /**
-   * Whether other jobs wait for the slot of this one, so that it should end as soon as it loses
-   * nothing by that. Only a job that requires the attribute {@link io.grapevine.job.Kind#YIELDS} is
-   * asked. The request is withdrawn when the others no longer wait.
+   * Whether other jobs wait for the slot of this one, so that it should end as soon as it can
+   * without losing work. Only a job that requires the attribute {@link
+   * io.grapevine.job.Kind#YIELDS} is asked. The request is withdrawn when the others no longer
+   * wait.
    */
   default boolean isAskedToYield() {
     return false;
   }
 
   /**
-   * Calls a listener after each change of {@link #signal} or {@link #isAskedToYield} from now on,
-   * in place of an earlier one. The listener must not block.
+   * Sets the listener that runs whenever {@link #signal} or {@link #isAskedToYield} changes,
+   * replacing any earlier one. The listener must not block.
    */
   default void onSignal(Runnable listener) {}
 
@@ -108,22 +110,24 @@ public interface JobContext {
   void progress(int percent, String message);
 
   /**
-   * Waits before the work begins, for something that only time brings. An item of a batch does not
-   * keep its slot meanwhile: this throws, and the handler runs again after the pause. The other
+   * Waits before the work begins, for example until a rate limit allows it. An item of a batch does
+   * not keep its slot meanwhile: this throws, and the handler runs again after the pause. The other
    * items of its {@linkplain io.grapevine.job.batch.BatchPlan#group group} wait with it.
    *
-   * @param time in a batch a minute at most; the handler may have to wait again
-   * @throws WorkException for the handler to pass on
+   * @param time how long to wait. In a batch it is capped at a minute, so the handler may have to
+   *     wait again
+   * @throws WorkException in a batch; the handler must let it propagate
    */
   default void pause(Duration time) throws InterruptedException {
     Thread.sleep(time);
   }
 
   /**
-   * Begins a result that is made piece by piece; return {@link WorkResult#WRITTEN} at its end.
-   * Another call begins again, which is possible until the first piece has left. If the client
-   * reads it while the job runs, each write leaves at once, waits while the client reads slowly,
-   * and has no limit of size. Otherwise the pieces are collected, on the disk if they are large.
+   * Opens a stream to which the handler writes its result; return {@link WorkResult#WRITTEN}
+   * afterwards. Calling it again starts over, which is possible until the first piece has been
+   * sent. If the client reads the result while the job runs, each write is sent at once and blocks
+   * while the client is slow, and there is no size limit. Otherwise the output is buffered, on disk
+   * if it is large.
    *
    * <p>From the first write on, a failure of a live job is final. So write nothing before the work
    * is likely to succeed, and return a short result as a whole.

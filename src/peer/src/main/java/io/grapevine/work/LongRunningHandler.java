@@ -4,9 +4,9 @@ import io.grapevine.job.Content;
 
 /**
  * A handler whose jobs may run for hours, so that it is better to wait for a silent worker than to
- * begin again. They have no timeout by default, and no item of a batch is stopped for the sake of
- * others. Their worker may be silent for a tenth of the time that it has worked, 30 s to 1 h. A
- * restart of its peer does not end them: see {@link JobContext#isResumed}.
+ * begin again. By default they get the peer's maximum timeout, and no item of a batch is stopped
+ * for the sake of others. Their worker may be silent for a tenth of the time that it has worked, 30
+ * s to 1 h. A restart of its peer does not end them: see {@link JobContext#isResumed}.
  */
 public interface LongRunningHandler extends WorkHandler {
   /**

@@ -26,8 +26,9 @@ public interface PayloadInspector extends WorkHandler {
   }
 
   /**
-   * The members of a payload or an item whose values are secret. Clients get {@code ***} in their
-   * place, for an object in place of each of its values. When the job is over, so does the journal.
+   * The members of a payload or an item whose values are secret. Clients see {@code ***} instead of
+   * the value, or instead of each value if the member is an object. When the job is over, the
+   * stored payload is redacted in the same way.
    */
   default Set<String> secrets() {
     return Set.of();

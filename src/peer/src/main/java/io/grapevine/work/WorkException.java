@@ -8,7 +8,8 @@ import java.time.Duration;
  * The work cannot be done. The client sees the detail, so it says what happened and what to do, and
  * contains no secrets.
  *
- * <p>The exception is unchecked, because Spring commits a transaction that a checked one ends.
+ * <p>The exception is unchecked, because Spring does not roll a transaction back on a checked
+ * exception.
  */
 public final class WorkException extends RuntimeException {
   private Failure failure;
@@ -42,10 +43,10 @@ public final class WorkException extends RuntimeException {
   }
 
   /**
-   * Nothing was done, because a service that all such jobs need has a limit, as with status 429.
-   * This uses up no attempt, also of a job that may run at most once. The requester pauses these
-   * jobs for the time of {@link #after}, or a second, and then finds a pace that the service
-   * allows.
+   * Nothing was done, because a service that all such jobs need is rate-limiting them, as with
+   * status 429. This does not use up an attempt, even for a job that may run at most once. The
+   * requester pauses these jobs for the time of {@link #after}, or a second, and then finds a pace
+   * that the service allows.
    */
   public static WorkException throttled(String detail) {
     return new WorkException(Failure.transientFailure(FailureCode.THROTTLED, detail));
@@ -60,8 +61,8 @@ public final class WorkException extends RuntimeException {
   }
 
   /**
-   * Sets the least pause before this worker gets the job again. Other workers may try immediately.
-   * A shorter pause than the usual one has no effect.
+   * Sets the minimum pause before this worker gets the job again. Other workers may try
+   * immediately. A shorter pause than the usual one has no effect.
    *
    * @param pause at most a day; a longer one is shortened. With {@link #unreachable}, a day means
    *     that no job waits for this worker

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A work type. To add one, implement this interface and make the class a bean. The peer then bids
- * for such jobs, and checks their payloads in any case.
+ * for such jobs, and validates the payloads that are submitted to it.
  *
  * <p>One instance serves all runs at once, so keep the state of a run in local variables. Each run
  * has a platform thread of its own, of low priority: it may compute and it may block. A job may run
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public interface WorkHandler {
-  /** The worker finds the best number of runs at once, and begins with that of its processors. */
+  /** Lets the worker tune the number of concurrent runs, starting from its number of processors. */
   int FOUND_BY_WORKER = 0;
 
   /** The name of the work type. */

@@ -19,11 +19,11 @@ public record WorkResult(Content content, @Nullable String failure) {
   }
 
   /**
-   * The same result as that of work which was done and has failed, such as a command with an exit
-   * code other than 0, or tests with their report. The job or item is {@code FAILED} with the code
-   * {@code FAILED_RESULT}, and its client gets the result and its files as after a success. This is
-   * final: no other worker tries, and it does not count against this one. If the work could not be
-   * done, throw a {@link WorkException} instead.
+   * Returns this result marked as a failure. Use it for work that ran but did not succeed, such as
+   * a command with an exit code other than 0, or tests with their report. The job or item is {@code
+   * FAILED} with the code {@code FAILED_RESULT}, and its client gets the result and its files as
+   * after a success. This is final: no other worker tries, and it does not count against this one.
+   * If the work could not be done, throw a {@link WorkException} instead.
    *
    * @param detail for people, at most 2 000 characters; it goes to the requester only
    */

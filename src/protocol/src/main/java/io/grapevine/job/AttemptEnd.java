@@ -2,9 +2,9 @@ package io.grapevine.job;
 
 /** Why an attempt is over. */
 public enum AttemptEnd {
-  /** It delivered the result. */
+  /** The worker delivered a result that reports no failure. */
   SUCCEEDED,
-  /** It delivered a result that reports a failure. */
+  /** The worker delivered a result that reports a failure. */
   FAILED_RESULT,
   /** The worker could not be reached, or did not answer the award. */
   DIAL_FAILED,
@@ -18,11 +18,11 @@ public enum AttemptEnd {
   WORK_FAILED,
   /** What the worker delivered does not match its own receipt. */
   INVALID_RESULT,
-  /** It exceeded the time for one attempt. */
+  /** The attempt exceeded the job's {@code attemptTimeout}. */
   TIMED_OUT,
   /** The worker is about to stop, and gave the job back after it had begun. */
   HANDED_BACK,
-  /** The worker gave the job back before its work began: it stops, or met a limit. */
+  /** The worker returned the job unstarted, because it is shutting down or hit a rate limit. */
   NOT_BEGUN,
   /** The client cancelled the job, or another attempt delivered first. */
   CANCELLED,

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  * @param max the longest pause
  */
 public record BackoffPolicy(Duration initial, Duration max) {
-  /** The longest pause of a client that names none. */
+  /** The maximum pause if the client does not specify one. */
   public static final Duration DEFAULT_MAX = Duration.ofHours(6);
 
   /** Jitter lengthens a pause by at most this many thousandths. */
@@ -38,7 +38,7 @@ public record BackoffPolicy(Duration initial, Duration max) {
     return pause(attempts, Math.floorMod(31L * job.hashCode() + 37L * attempts, JITTER_MAX + 1));
   }
 
-  /** The most time that a job with so many attempts can spend in pauses. */
+  /** The longest total time that a job with the given number of attempts can spend in backoff. */
   public Duration total(int attempts) {
     return IntStream.range(1, attempts)
         .mapToObj(attempt -> pause(attempt, JITTER_MAX))

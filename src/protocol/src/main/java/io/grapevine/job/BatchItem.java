@@ -10,13 +10,13 @@ import io.grapevine.job.data.Bytes;
  * @param payload for the handler: one JSON value without line breaks
  */
 public record BatchItem(int number, int attempt, Bytes payload) {
-  /** Most items of a batch, further ones included. */
+  /** The maximum number of items in a batch, including those that are added while it runs. */
   public static final int NUMBER_MAX = 400_000;
 
-  /** Most bytes of the payload of an item that a client submits. */
+  /** The maximum payload size of a submitted item, in bytes. */
   public static final int SIZE_MAX = 1 << 20;
 
-  /** Most attempts that are counted. */
+  /** The highest attempt number that an item can have. */
   public static final int ATTEMPT_MAX = 100_000;
 
   /**

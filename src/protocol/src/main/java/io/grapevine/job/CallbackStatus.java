@@ -4,7 +4,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the delivery of a job's callback has come.
+ * The delivery state of a job's callback (webhook).
  *
  * @param attempts requests that were begun, including one that is under way
  * @param lastAttemptAt when the latest one began; absent before the first

@@ -5,14 +5,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of a peer. Each peer names its own clients, so a name counts only together with its
- * peer.
+ * A client of a peer. Each peer names its own clients, so a name is unique only within one peer.
  *
  * @param name of its key, or {@code oidc:} and the subject of its token
  * @param peer that gave it the name; absent for a client of this peer
  */
 public record Client(String name, @Nullable PeerId peer) {
-  /** Begins the names of the clients of an OIDC issuer; no key has such a name. */
+  /** The name prefix of clients that authenticate through OIDC. No API key has such a name. */
   public static final String SUBJECT = "oidc:";
 
   private static final Pattern NAME = Pattern.compile("[!-~]([ -~]{0,126}[!-~])?");

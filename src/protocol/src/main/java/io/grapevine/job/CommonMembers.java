@@ -7,15 +7,16 @@ import java.util.List;
 import java.util.RandomAccess;
 
 /**
- * The items of a batch that stores the members which all of them have only once, in its first line.
- * For example, the lines {@code {"a":1}}, {@code {"b":2}} and {@code {}} are the two items {@code
- * {"a":1,"b":2}} and {@code {"a":1}}. An item is put together when it is asked for, so the list
- * takes no more memory than the lines. Lines that are no JSON objects give items that are no JSON,
- * and the check of the items refuses these.
+ * The items of a batch whose first line holds the JSON members that all items share. For example,
+ * the lines {@code {"a":1}}, {@code {"b":2}} and {@code {}} are the two items {@code {"a":1,"b":2}}
+ * and {@code {"a":1}}. An item is put together when it is asked for, so the list takes no more
+ * memory than the lines. Lines that are not JSON objects produce invalid JSON, which is rejected
+ * when the items are validated.
  */
 public final class CommonMembers extends AbstractList<Bytes> implements RandomAccess {
   /**
-   * Most bytes of all items together, each with the common members. It limits the work for them.
+   * The maximum total size of the expanded items in bytes, which bounds the cost of processing
+   * them.
    */
   public static final int TOTAL_SIZE_MAX = 128 << 20;
 
@@ -33,7 +34,10 @@ public final class CommonMembers extends AbstractList<Bytes> implements RandomAc
     }
   }
 
-  /** The members of two JSON objects in one. Neither may begin or end with white space. */
+  /**
+   * Merges the members of two JSON objects into one object. Neither may begin or end with white
+   * space.
+   */
   public static byte[] join(byte[] common, byte[] own) {
     if (isEmpty(common) || isEmpty(own)) {
       return isEmpty(common) ? own : common;

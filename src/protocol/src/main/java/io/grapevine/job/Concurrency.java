@@ -4,10 +4,10 @@ import io.grapevine.job.data.WellFormedText;
 
 /**
  * Limits how many jobs of one client with the same key are released at once, for example to one for
- * each customer. A job has its key from its release to its outcome, also during a backoff.
+ * each customer. A job holds its key from its release to its outcome, also during a backoff.
  *
  * @param key 1 to {@value #KEY_LENGTH_MAX} characters
- * @param limit the job waits while so many others have the key; 1 to {@value #LIMIT_MAX}
+ * @param limit the job waits while this many other jobs hold the key; 1 to {@value #LIMIT_MAX}
  */
 public record Concurrency(String key, int limit) {
   public static final int KEY_LENGTH_MAX = 255;

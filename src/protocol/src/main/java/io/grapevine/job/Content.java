@@ -46,7 +46,7 @@ public record Content(String mediaType, Bytes bytes, Digest digest) {
     return new Content(mediaType, bytes, Digest.ofDigest(digest.digest()));
   }
 
-  /** The same content, read from another place. */
+  /** Returns the same content backed by another copy of its bytes. The digest is not recomputed. */
   public Content from(Bytes copy) {
     return new Content(mediaType, copy, digest);
   }
@@ -56,7 +56,6 @@ public record Content(String mediaType, Bytes bytes, Digest digest) {
     return bytes.size();
   }
 
-  /** Whether the content is JSON. */
   public boolean isJson() {
     return isJson(mediaType);
   }

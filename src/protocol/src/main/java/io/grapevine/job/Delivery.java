@@ -7,9 +7,9 @@ public enum Delivery {
   /** If a worker may have started the job, no other worker gets it. */
   AT_MOST_ONCE,
   /**
-   * The client reads the output while the worker makes it. Until the first piece has left for the
-   * client, another worker may get the job; after that, none. The job ends with its client, and
-   * payload and output are not stored.
+   * The output is streamed to the client as the worker produces it. The job can fail over only
+   * until the first chunk has been sent to the client. It ends when the client disconnects, and
+   * neither payload nor output is stored.
    */
   LIVE
 }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Why a job or an attempt did not succeed.
  *
- * @param code for programs
+ * @param code the machine-readable cause
  * @param detail for people: what happened and what to do; at most 2 000 characters
  * @param retryable whether the same request may succeed later, or at another worker
  * @param retryAfter the pause that the failed worker asks for, from 1 ms to a day; absent if it
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Failure(
     FailureCode code, String detail, boolean retryable, @Nullable Duration retryAfter) {
-  /** Longest detail. */
+  /** The maximum length of the detail, in characters. */
   public static final int DETAIL_LENGTH_MAX = 2_000;
 
   /** Longest {@code retryAfter}. */
@@ -33,7 +33,7 @@ public record Failure(
     }
   }
 
-  /** A failure without a pause. */
+  /** Creates a failure without a {@code retryAfter}. */
   public Failure(FailureCode code, String detail, boolean retryable) {
     this(code, detail, retryable, null);
   }

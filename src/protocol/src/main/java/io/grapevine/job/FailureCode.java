@@ -1,6 +1,6 @@
 package io.grapevine.job;
 
-/** The kind of a failure, for programs. */
+/** The machine-readable cause of a failure. */
 public enum FailureCode {
   /** No peer that knows the work type could be reached, or none answered. */
   NO_WORKERS,
@@ -24,9 +24,11 @@ public enum FailureCode {
   WORKER_STOPPING,
   /** A defect of Grapevine, or damage in its store. */
   INTERNAL,
-  /** Nothing was done, because a limit holds for all jobs of this kind. It uses up no attempt. */
+  /**
+   * The work did not start because of a rate limit on all jobs of this kind. No attempt is used up.
+   */
   THROTTLED,
-  /** Likewise, but the limit holds only for this job, or for the group of this item. */
+  /** Like {@link #THROTTLED}, but the limit applies only to this job or to this item's group. */
   DEFERRED,
   /**
    * The work was done, and its result reports a failure, as an exit code other than 0 does. The job
@@ -34,7 +36,7 @@ public enum FailureCode {
    */
   FAILED_RESULT;
 
-  /** Whether the work was not begun, and only has to wait. */
+  /** Whether a rate limit kept the work from starting, so that the job only has to wait. */
   public boolean isLimit() {
     return this == THROTTLED || this == DEFERRED;
   }

@@ -25,7 +25,7 @@ public record Job(
     @Nullable Outcome outcome,
     @Nullable Instant finishedAt) {
 
-  /** Most bids that are recorded with an award, and most refusals of a job. */
+  /** The maximum number of bids recorded with an award, and of refusals recorded for a job. */
   public static final int BIDS_MAX = 16;
 
   /** A job that was just submitted. */
@@ -50,7 +50,6 @@ public record Job(
     return job;
   }
 
-  /** The id in the specification. */
   public JobId id() {
     return spec.id();
   }

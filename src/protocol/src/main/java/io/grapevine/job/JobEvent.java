@@ -18,13 +18,15 @@ import org.jspecify.annotations.Nullable;
  * Awarded} also has the offer and the bids that led to the award.
  */
 public sealed interface JobEvent {
-  /** The job to which the entry belongs. */
   JobId job();
 
   /** The time, by the requester's clock. */
   Instant at();
 
-  /** Whether other peers decide how often such an entry comes, as with progress. */
+  /**
+   * Whether other peers control how often this entry occurs. Such entries are dropped when the
+   * journal falls behind.
+   */
   default boolean isRepetitive() {
     return this instanceof BidRefused || this instanceof ProgressReported;
   }
@@ -34,7 +36,7 @@ public sealed interface JobEvent {
     return (Submitted) history.getFirst();
   }
 
-  /** A copy of a history whose submission has this job. */
+  /** Returns a copy of the history with the given specification in its submission entry. */
   static List<JobEvent> withSpec(List<JobEvent> history, JobSpec spec) {
     Submitted first = submission(history);
     List<JobEvent> changed = new ArrayList<>(history);
@@ -74,7 +76,7 @@ public sealed interface JobEvent {
   /**
    * A slot was chosen; its worker is dialled.
    *
-   * @param reservation that of the slot
+   * @param reservation the reservation id of the slot
    * @param slot the offer and the bid that won the slot
    * @param bids the workers that were considered, this one first; at most {@value Job#BIDS_MAX}
    */
@@ -87,7 +89,6 @@ public sealed interface JobEvent {
       SlotOrigin slot,
       List<ScoredBid> bids)
       implements JobEvent {
-    /** Copies the list. */
     public Awarded {
       bids = List.copyOf(bids);
     }
@@ -139,7 +140,7 @@ public sealed interface JobEvent {
    *     #LINES_SIZE_MAX} bytes
    */
   record Narrowed(JobId job, Instant at, int item, PeerId worker, Bytes lines) implements JobEvent {
-    /** Twice the size of the lines at which a worker begins no further item. */
+    /** The maximum size of {@code lines}: twice the size at which a worker stops starting items. */
     public static final int LINES_SIZE_MAX = ShareFormat.RESULT_SIZE_MAX / 4;
 
     /** Whether this is the item that stays. */

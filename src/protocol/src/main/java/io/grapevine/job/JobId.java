@@ -13,7 +13,8 @@ public record JobId(UUID value) implements Comparable<JobId> {
   private static final int TEXT_LENGTH = 36;
 
   /**
-   * Bits from the peer id. Among 100 requesters two have the same bits in 0.03 % of all networks.
+   * The number of bits that are taken from the requester's peer id. Among 100 requesters two have
+   * the same bits in 0.03 % of all networks.
    */
   private static final int HINT_BITS = 24;
 
@@ -53,7 +54,10 @@ public record JobId(UUID value) implements Comparable<JobId> {
     return at(epochMillis, counter, (hint(requester) << HINT_SHIFT) | rest);
   }
 
-  /** Whether the job may be one of this requester: always if it is, seldom if it is not. */
+  /**
+   * Whether this requester may have created the id. False positives are rare, and false negatives
+   * impossible.
+   */
   public boolean mayBelongTo(PeerId requester) {
     return ((value.getLeastSignificantBits() >>> HINT_SHIFT) & HINT_MASK) == hint(requester);
   }
@@ -63,7 +67,10 @@ public record JobId(UUID value) implements Comparable<JobId> {
     return value.getMostSignificantBits() >>> 16;
   }
 
-  /** The end of a peer id is part of a key or of a digest, hence as good as random. */
+  /**
+   * Returns the last bits of a peer id, which are effectively random because they come from a key
+   * or a digest.
+   */
   private static long hint(PeerId peer) {
     byte[] bytes = peer.toBytes();
     long hint = 0;

@@ -57,13 +57,13 @@ public record JobOptions(
     @Nullable Concurrency concurrency,
     @Nullable List<JobId> after,
     @Nullable JobId retryOf) {
-  /** Most jobs that one job can wait for. */
+  /** The maximum number of jobs in {@code after}. */
   public static final int PREDECESSORS_MAX = 100;
 
-  /** Most workers that can be named. */
+  /** The maximum number of workers that a job can be restricted to. */
   public static final int WORKERS_MAX = 64;
 
-  /** The options of a client that chooses nothing. */
+  /** The options that apply if the client specifies none. */
   public static final JobOptions DEFAULTS = builder().build();
 
   /**
@@ -239,7 +239,7 @@ public record JobOptions(
       return this;
     }
 
-    /** The options; throws as their constructor does. */
+    /** Builds the options, which the record's constructor validates. */
     public JobOptions build() {
       return new JobOptions(
           timeout,

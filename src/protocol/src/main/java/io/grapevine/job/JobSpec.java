@@ -32,7 +32,7 @@ public record JobSpec(
     }
   }
 
-  /** The time from when the job first becomes due to its outcome. */
+  /** The time that the job may take, counted from when it first becomes due. */
   public Duration timeout() {
     return Objects.requireNonNull(options.timeout());
   }
@@ -42,7 +42,7 @@ public record JobSpec(
     return Objects.requireNonNull(options.maxAttempts());
   }
 
-  /** Whether its client reads the output as it comes. No journal keeps such a job. */
+  /** Whether the output is streamed to the client. Live jobs are never persisted. */
   public boolean isLive() {
     return options.delivery() == Delivery.LIVE;
   }

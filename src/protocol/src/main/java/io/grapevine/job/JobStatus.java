@@ -1,6 +1,5 @@
 package io.grapevine.job;
 
-/** The status of a job. */
 public enum JobStatus {
   /**
    * The job is not due yet, and is only in the store. It waits for its time, the end of a backoff,

@@ -3,12 +3,16 @@ package io.grapevine.job;
 import io.grapevine.job.selection.Requirement;
 import java.util.List;
 
-/** Jobs for which the same slots are good: of one type, with the same hard requirements. */
+/**
+ * A class of jobs that can use the same slots, because they have the same work type and hard
+ * requirements.
+ */
 public record Kind(WorkType type, List<Requirement> requirements) {
   /**
-   * The attribute that jobs require if they end on request when others wait for their slots. Its
-   * value names their pool. A pool is thus a kind of its own: it gets its own share of a worker,
-   * and the lifetimes of its jobs stay out of the run times of other jobs.
+   * The attribute by which a job declares that it ends on request when other jobs need its slot
+   * (cooperative preemption). Its value names the job's pool. A pool is thus a kind of its own: it
+   * gets its own share of a worker, and the lifetimes of its jobs stay out of the run times of
+   * other jobs.
    */
   public static final String YIELDS = "yields";
 

@@ -7,8 +7,8 @@ import java.util.Objects;
 import java.util.RandomAccess;
 
 /**
- * The lines of a text without the empty ones, as a view that takes eight bytes for each. A batch
- * keeps its payload anyway, and copies of its lines would more than double its memory. Immutable.
+ * A view of the non-empty lines of a text, which costs eight bytes per line. A batch keeps its
+ * payload anyway, and copies of its lines would more than double its memory. Immutable.
  */
 final class Lines extends AbstractList<Bytes> implements RandomAccess {
   private final byte[] text;
@@ -19,7 +19,7 @@ final class Lines extends AbstractList<Bytes> implements RandomAccess {
   private int count;
 
   /**
-   * @throws IllegalArgumentException if there are more lines than a batch has items
+   * @throws IllegalArgumentException if there are more lines than a batch may have items
    */
   Lines(byte[] text) {
     this.text = text;

@@ -53,7 +53,7 @@ public record Outcome(
     return receipt != null && (failure == null || failure.code() == FailureCode.FAILED_RESULT);
   }
 
-  /** The same outcome with the receipt of its worker for a part of the work. */
+  /** Returns this outcome with the worker's receipt for the part of the work that it finished. */
   public Outcome withReceipt(Receipt part) {
     return new Outcome(job, type, status, requester, worker, attempts, failure, part);
   }

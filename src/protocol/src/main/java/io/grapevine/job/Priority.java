@@ -2,10 +2,10 @@ package io.grapevine.job;
 
 /** The priority of a job in the queue. A lower priority gets a smaller share of the turns. */
 public enum Priority {
-  /** Before the others. */
+  /** Gets the largest share of the turns. */
   HIGH,
-  /** What is not said otherwise. */
+  /** The default priority. */
   NORMAL,
-  /** When there is room. */
+  /** Gets the smallest share of the turns, but never starves. */
   LOW
 }

@@ -12,7 +12,7 @@ public record Progress(int percent, String message) {
   private static final int MESSAGE_LENGTH_MAX = 200;
 
   /**
-   * @throws IllegalArgumentException if the share is outside 0 to 100
+   * @throws IllegalArgumentException if the percentage is outside 0 to 100
    */
   public Progress {
     if (percent < 0 || percent > 100) {

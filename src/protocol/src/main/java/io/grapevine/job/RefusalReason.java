@@ -8,7 +8,7 @@ public enum RefusalReason {
   NOT_ALLOWED,
   /** The worker is about to stop. */
   SHUTTING_DOWN,
-  /** It does not meet a requirement of the offer. */
+  /** The worker does not meet a requirement of the offer. */
   UNSUITABLE,
   /** Something that the work needs at this worker, such as an HTTP endpoint, is down now. */
   UNAVAILABLE

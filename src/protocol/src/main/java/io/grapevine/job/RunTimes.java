@@ -3,8 +3,8 @@ package io.grapevine.job;
 import java.util.Arrays;
 
 /**
- * How long jobs take: the median of the latest runs, so that a single long job changes nothing. For
- * one thread.
+ * Estimates the run time of jobs as the median of the latest runs, which ignores outliers. Not
+ * thread-safe.
  */
 public final class RunTimes {
   private static final int RUNS_MAX = 9;
@@ -13,7 +13,7 @@ public final class RunTimes {
   private long count;
   private double median;
 
-  /** Adds a run of so many seconds. */
+  /** Records the duration of one run. */
   public void add(double seconds) {
     latest[(int) (count++ % RUNS_MAX)] = seconds;
     double[] sorted = Arrays.copyOf(latest, (int) Math.min(count, RUNS_MAX));

@@ -33,16 +33,19 @@ public final class ShareFormat {
   /** Media type of the items of a batch whose first line has their {@link CommonMembers}. */
   public static final String COMMON_ITEMS_MEDIA_TYPE = ITEMS_MEDIA_TYPE + ";header=common";
 
-  /** Most bytes of the payload of a share. */
+  /** The maximum payload size of a share, in bytes. */
   public static final int SIZE_MAX = 2 << 20;
 
-  /** Most bytes of the result of a share. Its lines are parsed on the heap. */
+  /** The maximum result size of a share in bytes, since its lines are parsed on the heap. */
   public static final int RESULT_SIZE_MAX = 8 << 20;
 
-  /** Most bytes of a line besides the item's payload. */
+  /** The maximum number of bytes that a line adds to the payload of its item. */
   public static final int OVERHEAD_MAX = 64;
 
-  /** No item of a share begins after this time, so that results arrive soon and work is spread. */
+  /**
+   * The time slice of a share. The worker starts no further item after it, so that results arrive
+   * early and the remaining items can go to other slots.
+   */
   public static final Duration SLICE = Duration.ofMillis(500);
 
   /** The item that is under way when its share has run for this time counts as long. */
@@ -51,7 +54,10 @@ public final class ShareFormat {
   private static final Pattern HEAD =
       Pattern.compile("\\{\"item\":([0-9]{1,9}),\"attempt\":([0-9]{1,9}),\"payload\":");
 
-  /** The last form has parameters for the {@link BatchPlan}. */
+  /**
+   * Matches the media types of a batch. The last alternative carries parameters for the {@link
+   * BatchPlan}.
+   */
   private static final Pattern ITEMS =
       Pattern.compile(
           ITEMS_MEDIA_TYPE
@@ -85,7 +91,7 @@ public final class ShareFormat {
     return count;
   }
 
-  /** As many whole lines from the beginning as fit into a size, on the heap. */
+  /** Copies as many complete leading lines as fit into {@code sizeMax} bytes to the heap. */
   public static Bytes wholeLines(Bytes lines, int sizeMax) {
     byte[] first = lines.slice(0, Math.min(lines.size(), sizeMax)).array();
     int end = first.length;
@@ -121,8 +127,7 @@ public final class ShareFormat {
   /**
    * Reads the items of a share. Their payloads are not checked.
    *
-   * @throws IllegalArgumentException with a sentence if a line has another form or there are too
-   *     many
+   * @throws IllegalArgumentException if a line is malformed or there are too many
    */
   public static List<BatchItem> decode(Content payload) {
     List<BatchItem> items = new ArrayList<>();
@@ -153,7 +158,9 @@ public final class ShareFormat {
         : lines;
   }
 
-  /** Whether the first line of a batch is no item, but has the members that all its items share. */
+  /**
+   * Whether the first line of a batch holds the members that all items share, instead of an item.
+   */
   public static boolean hasCommonMembers(Content batch) {
     return batch.mediaType().equals(COMMON_ITEMS_MEDIA_TYPE);
   }
@@ -161,7 +168,7 @@ public final class ShareFormat {
   /**
    * The lines of a content, without the empty ones.
    *
-   * @throws IllegalArgumentException if there are more lines than a batch has items
+   * @throws IllegalArgumentException if there are more lines than a batch may have items
    */
   public static List<byte[]> lines(Content content) {
     return new Lines(content.bytes().array()).stream().map(Bytes::array).toList();

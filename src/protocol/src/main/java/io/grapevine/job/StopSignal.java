@@ -20,7 +20,7 @@ public enum StopSignal {
   /** The longest time from {@link #TERMINATE} until the result and its files have arrived. */
   public static final Duration DELIVERY_MAX = Duration.ofHours(1);
 
-  /** Whether this signal asks for everything that the other one does. */
+  /** Whether this signal is at least as strong as the other one. */
   public boolean covers(StopSignal other) {
     return compareTo(other) >= 0;
   }

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * @param text exactly 55 characters
  */
 public record TraceParent(String text) {
-  /** Longest text that is read, because versions after 00 may be longer. */
+  /** The maximum length that is parsed. Versions after 00 may be longer than 55 characters. */
   public static final int LENGTH_MAX = 256;
 
   private static final int LENGTH = 55;
@@ -28,8 +28,8 @@ public record TraceParent(String text) {
   }
 
   /**
-   * Reads the value of another system. Of an unknown version, the known part is used, as the
-   * specification requires.
+   * Parses a {@code traceparent} header. If its version is unknown, only the fields of version 00
+   * are used, as the specification requires.
    *
    * @return empty if it is malformed
    */

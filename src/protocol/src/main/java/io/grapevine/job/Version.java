@@ -12,7 +12,8 @@ import java.util.Optional;
  */
 public final class Version {
   /**
-   * That of this program. The manifest has it, since an embedding application has its own build.
+   * The running version. It comes from the jar's manifest, because the build information of an
+   * embedding application describes that application.
    */
   public static final String CURRENT =
       Objects.requireNonNullElse(
@@ -30,7 +31,7 @@ public final class Version {
     return version.matches("[\\w.+-]{1,64}");
   }
 
-  /** The version in an agent of Identify; empty for another program. */
+  /** Extracts the version from an Identify agent string; empty if the agent is not Grapevine. */
   public static Optional<String> ofAgent(String agent) {
     return Optional.of(agent)
         .filter(name -> name.startsWith(AGENT_PREFIX))

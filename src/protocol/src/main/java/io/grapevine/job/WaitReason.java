@@ -46,9 +46,9 @@ public record WaitReason(
     TURN,
     /** The work failed, and is tried again after a pause. */
     RETRY,
-    /** Workers have met a limit of what they call; the refusals say which. */
+    /** Workers have hit a rate limit of a service that they call. The refusals give the details. */
     THROTTLED,
-    /** This requester has as many running jobs as it may. */
+    /** This requester has reached its limit of active jobs. */
     REQUESTER_FULL
   }
 }

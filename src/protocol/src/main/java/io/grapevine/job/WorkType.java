@@ -22,7 +22,7 @@ public record WorkType(String name) implements Comparable<WorkType> {
     }
   }
 
-  /** Whether a text from outside may become a work type. */
+  /** Whether the text is a valid name for a work type. */
   public static boolean isValid(String name) {
     return NAME.matcher(name).matches();
   }

@@ -48,7 +48,6 @@ public interface OutcomeLedger extends AutoCloseable {
   /** The work of each peer, as the requesters state it; the longest run time first. */
   List<WorkTotal> totals(WorkRole role);
 
-  /** Statistics of the ledger. */
   LedgerStats stats();
 
   /** Writes what was appended, for a few seconds at most. */

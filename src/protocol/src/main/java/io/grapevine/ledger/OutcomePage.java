@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
  * @param next to be passed as {@link OutcomeQuery#before} for the next page; absent on the last one
  */
 public record OutcomePage(List<LedgerEntry> outcomes, @Nullable Long next) {
-  /** A page from up to one entry more than it has room for. */
+  /**
+   * Builds a page from up to {@code limit + 1} entries. The extra entry shows that there is a next
+   * page.
+   */
   public static OutcomePage of(List<LedgerEntry> found, int limit) {
     if (found.size() <= limit) {
       return new OutcomePage(found, null);

@@ -21,10 +21,10 @@ public record OutcomeQuery(
     @Nullable PeerId worker,
     @Nullable WorkType type,
     @Nullable Instant since) {
-  /** Largest page. */
+  /** The maximum page size. */
   public static final int LIMIT_MAX = 1_000;
 
-  /** All outcomes. */
+  /** Creates a query without filters. */
   public OutcomeQuery(long before, int limit) {
     this(before, limit, null, null, null, null, null);
   }

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.SequencedMap;
 
 /**
- * The recent run time of each worker, for the policy {@code FAIR}. It halves with each half-life.
- * Above the limit, the worker without news for the longest time is removed. Peer ids cost nothing
- * to make, so work for this peer is stored separately: invented workers cannot push it out.
+ * The recent run time of each worker with exponential decay, for the policy {@code FAIR}. At the
+ * size limit, the least recently updated worker is evicted. Peer ids cost nothing to create, so
+ * work done for this peer is stored separately, where a flood of fake workers cannot evict it.
  */
 public final class RecentWork {
   private final Duration halfLife;
@@ -22,7 +22,7 @@ public final class RecentWork {
   private final SequencedMap<PeerId, Sum> own;
   private final SequencedMap<PeerId, Sum> others;
 
-  /** A sum at a time. */
+  /** A decaying sum of run times, as of the instant {@code at}. */
   private record Sum(double nanos, Instant at) {
     double at(Instant now, Duration halfLife) {
       double halves =

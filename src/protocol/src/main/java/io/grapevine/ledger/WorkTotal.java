@@ -16,12 +16,11 @@ import java.time.Duration;
  */
 public record WorkTotal(
     PeerId peer, long jobs, Duration runTime, long payloadBytes, long resultBytes) {
-  /** No work. */
   public static WorkTotal none(PeerId peer) {
     return new WorkTotal(peer, 0, Duration.ZERO, 0, 0);
   }
 
-  /** With one more job. A sum that overflows stays at its maximum. */
+  /** Adds one job. The sums saturate instead of overflowing. */
   public WorkTotal plus(Usage usage) {
     return new WorkTotal(
         peer,

@@ -17,7 +17,7 @@ import java.util.Map;
  * threads.
  */
 public final class WorkTotals {
-  /** Most peers in one role. */
+  /** The maximum number of peers that are counted in each role. */
   public static final int PEERS_MAX = 10_000;
 
   private final Map<WorkRole, Map<PeerId, WorkTotal>> totals = new EnumMap<>(WorkRole.class);
@@ -31,8 +31,8 @@ public final class WorkTotals {
   }
 
   /**
-   * Records that an entry was dropped. The ledger would take its outcome for a new one, so jobs of
-   * that requester up to this one do not count any more.
+   * Records that an entry was dropped from the ledger. A replay of its outcome would now look new,
+   * so that requester's jobs up to this one are no longer added to the totals.
    *
    * @return whether this is the requester's youngest job that was dropped, which has to be stored
    */

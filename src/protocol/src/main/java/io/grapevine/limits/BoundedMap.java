@@ -5,7 +5,7 @@ import java.util.Map;
 
 /**
  * A map of limited size. Above the limit, each new entry removes the oldest one. {@code putLast}
- * makes an entry the newest; {@code put} does not move a known one. For one thread.
+ * makes an entry the newest; {@code put} does not move a known one. Not thread-safe.
  */
 public final class BoundedMap<K, V> extends LinkedHashMap<K, V> {
   private final int sizeMax;

@@ -5,15 +5,18 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the memory of large things that have to be on the heap. A caller reserves what it will
- * need, and waits while others have it. All peers of a process share the budgets, as they share the
- * heap. Safe for use by many threads.
+ * Limits the total size of large objects on the heap. A caller reserves the memory that it will
+ * need, and waits if the budget is exhausted. All peers in a process share the budgets, as they
+ * share the heap. Thread-safe.
  */
 public final class HeapBudget {
   /** A quarter of the heap, for texts that are parsed. */
   public static final HeapBudget PARSING = ofHeap(4);
 
-  /** So many bytes of a body are not counted, so that small ones always pass. */
+  /**
+   * The first bytes of each body are exempt from the budget, so that small bodies are never
+   * rejected.
+   */
   private static final int FREE = 8 << 10;
 
   private static final int UNIT = 1_024;
@@ -31,29 +34,32 @@ public final class HeapBudget {
       this.isTemporary = isTemporary;
     }
 
-    /** Others have the memory now. */
+    /** Creates the exception for a budget that is temporarily exhausted. */
     public static NoMemoryException busy() {
       return new NoMemoryException(
           "This peer is short of memory. Retry later or use another peer.", true);
     }
 
-    /** Whether others have the memory; otherwise the heap is too small. */
+    /**
+     * Whether a retry may succeed once other callers release memory. If not, the heap is too small.
+     */
     public boolean isTemporary() {
       return isTemporary;
     }
   }
 
   /**
-   * @param waitMax longest wait for memory that others have
+   * @param waitMax how long a caller waits for memory to be released
    */
   public HeapBudget(long bytes, Duration waitMax) {
     this.units = Math.clamp(bytes / UNIT, 1, Integer.MAX_VALUE);
-    // Not fair: a large request that waits would hold up the small ones that fit.
+    // The semaphore is unfair, because a large waiting request would otherwise block small ones
+    // that fit.
     this.free = new Semaphore(units);
     this.waitMax = waitMax;
   }
 
-  /** A new budget of one part in so many of the heap. */
+  /** Creates a budget of {@code 1/parts} of the maximum heap size. */
   public static HeapBudget ofHeap(int parts) {
     return new HeapBudget(Runtime.getRuntime().maxMemory() / parts, Duration.ofSeconds(20));
   }
@@ -88,7 +94,7 @@ public final class HeapBudget {
         return new Reserved(wanted);
       }
     } catch (InterruptedException _) {
-      // The caller stops, and gets the same answer.
+      // An interrupted caller gets the same exception as one that timed out.
     }
     throw NoMemoryException.busy();
   }
@@ -116,10 +122,10 @@ public final class HeapBudget {
     }
 
     /**
-     * Grows to the size of a body. It does not wait, since bodies would wait for each other. Bodies
-     * above 1 MiB leave a quarter to the others.
+     * Grows the reservation to the size of a body. This never waits, because partly read bodies
+     * could deadlock. A body above 1 MiB must leave a quarter of the budget free for smaller ones.
      *
-     * @throws NoMemoryException if others have the memory
+     * @throws NoMemoryException if the budget is exhausted
      */
     public Reserved growTo(long bytes) {
       if (!tryGrowTo(bytes)) {
@@ -128,7 +134,10 @@ public final class HeapBudget {
       return this;
     }
 
-    /** As {@link #growTo}; false if others have the memory, or if this is closed. */
+    /**
+     * Like {@link #growTo}, but returns false if the budget is exhausted or the reservation is
+     * closed.
+     */
     public synchronized boolean tryGrowTo(long bytes) {
       int spare = spare(bytes);
       int wanted = Math.max(held, Math.clamp((bytes - FREE) / UNIT, 0, units - spare));

@@ -10,42 +10,54 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Learns how fast a service may be called from its refusals. There is no pace before the first one.
- * After a refusal all calls pause. Then they follow each other evenly, a little more slowly than
- * those that passed within the length of that pause. This pace holds for a while, and then gets
- * faster with each call, until there is another refusal or no pace is left. For one thread.
+ * An adaptive rate limiter that learns from a service's refusals how fast it may be called.
+ *
+ * <p>Calls are unlimited until the first refusal, which pauses all of them. After the pause they
+ * are evenly spaced, at slightly less than the rate that the service accepted before it refused.
+ * That rate holds for a while and then rises with each call, until the service refuses again or the
+ * limit disappears. Not thread-safe.
  *
  * @param <K> identifies a call
  */
 public final class Pace<K> {
-  /** The latest calls that are remembered. */
+  /** The number of recent calls that are remembered. */
   private static final int CALLS_MAX = 256;
 
   private static final Duration PAUSE_MIN = Duration.ofMillis(100);
 
-  /** A shorter interval is none. */
+  /** Pacing ends when the interval falls below this value. */
   private static final Duration INTERVAL_MIN = Duration.ofMillis(1);
 
-  /** Calls do not arrive as evenly as they leave. */
+  /**
+   * A safety factor on the interval, because jitter makes calls arrive less evenly than they are
+   * sent.
+   */
   private static final double MARGIN = 1.05;
 
   /**
-   * The first measurement counts the calls of so many pauses, since first calls are slow to arrive.
-   * A pace that is too fast costs one more pause; one that is too slow costs much more.
+   * The window of the first measurement, in multiples of the pause. It is longer than later ones
+   * because the first calls are slow to arrive. A pace that is too fast costs one more pause; one
+   * that is too slow costs much more.
    */
   private static final int FIRST_WINDOW = 3;
 
-  /** The pace holds for this time for each call that it was measured with. */
+  /** How long a new rate stays constant, per accepted call in its measurement. */
   private static final Duration STEADY_PER_CALL = Duration.ofSeconds(3);
 
   private static final int STEADY_CALLS_MAX = 5;
 
-  /** It holds for so many more calls for each pause before, since the limit seems to stay. */
+  /**
+   * Each earlier pause keeps the rate constant for this many more calls, since the limit seems
+   * permanent.
+   */
   private static final int STEADY_PER_PAUSE = 4;
 
   private static final int PAUSES_MAX = 4;
 
-  /** Afterwards the n-th call shortens the interval by the n-th power of this. */
+  /**
+   * After the steady period, the n-th call multiplies the interval by the n-th power of this
+   * factor.
+   */
   private static final double FASTER = 0.9;
 
   private final Map<K, Call> calls = new BoundedMap<>(CALLS_MAX);
@@ -57,18 +69,18 @@ public final class Pace<K> {
   private int faster;
   private int pauses;
 
-  /** When the call began whose refusal led to the latest pause, and the interval that it had. */
+  /** The start time of the call whose refusal caused the latest pause. */
   private Instant refusedAt = Instant.EPOCH;
 
   private Duration refusedInterval = Duration.ZERO;
 
-  /** Since when no call has passed. */
+  /** The time since which the service has refused every call. */
   private Instant closedSince = Instant.EPOCH;
 
   private record Call(Instant at, int count) {}
 
   /**
-   * No pace yet.
+   * Creates a limiter that does not delay any call yet.
    *
    * @param usual the interval that the caller keeps anyway; zero if it keeps none
    */
@@ -76,12 +88,18 @@ public final class Pace<K> {
     this.usual = usual;
   }
 
-  /** So many calls begin together. They count as passed unless they are refused. */
+  /**
+   * Records that {@code count} calls start together. They count as accepted unless they are refused
+   * later.
+   */
   public void started(K key, int count, Instant now) {
     calls.put(key, new Call(now, count));
   }
 
-  /** So many calls have used their turns: the next one has to wait. */
+  /**
+   * Delays the next call by {@code count} intervals, and raises the rate if the steady period is
+   * over.
+   */
   public void advance(int count, Instant now) {
     if (now.isAfter(steadyUntil) && interval.isPositive()) {
       interval = times(interval, Math.pow(FASTER, ++faster));
@@ -104,7 +122,8 @@ public final class Pace<K> {
       K key, int passed, @Nullable Duration asked, Predicate<K> isLimited, Instant now) {
     Instant began = calls.getOrDefault(key, new Call(now, 0)).at();
     calls.put(key, new Call(began, passed));
-    // Calls that were on their way tell of the same overload.
+    // Refusals of calls that were already in flight belong to the same overload, so they do not
+    // count again.
     if (!began.isBefore(pausedUntil)) {
       boolean wasOpen = interval.isZero() || passedSince(pausedUntil, isLimited) > 0;
       closedSince = wasOpen ? began : closedSince;

@@ -6,18 +6,18 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Limits a rate: one event in each interval on average, and a burst of events after a pause. For
- * one thread.
+ * A token-bucket rate limiter: it allows one event per interval on average, and a burst after an
+ * idle period. Not thread-safe.
  */
 public final class RateLimit {
   private final Duration interval;
   private final Duration pause;
 
-  /** The events so far use up the rate until this time. */
+  /** The time up to which past events have consumed the allowance. */
   private Instant usedUntil = Instant.MIN;
 
   /**
-   * @param burst most events at once, after a pause in which as many intervals passed
+   * @param burst the capacity of the bucket, which refills by one event per interval
    */
   public RateLimit(Duration interval, int burst) {
     this.interval = interval;

@@ -18,8 +18,8 @@ public final class RetryPause {
   private RetryPause() {}
 
   /**
-   * The pause of work that has met a limit. It grows with the wait, so work that is refused for
-   * ever lets other work pass, and is tried about a hundred times in a week.
+   * The pause for work that has hit a rate limit. It grows with the time already waited, so work
+   * that is always refused makes way for other work and is tried only about a hundred times a week.
    *
    * @param waited since the work first met a limit
    */

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Keeps the actions on each subject apart by an interval. Each caller gets the next free turn, in
- * the order of the calls. Safe for use by many threads.
+ * Enforces a minimum interval between actions on the same subject, such as requests to one host.
+ * Each caller gets the next free turn, in the order of the calls. Safe for use by many threads.
  */
 public final class Turns<K> {
   /** When the next turn of each subject begins, at the earliest. */
@@ -19,7 +19,7 @@ public final class Turns<K> {
   }
 
   /**
-   * Reserves the next turn, if it is near.
+   * Reserves the next turn if it begins within {@code waitMax}.
    *
    * @param interval until the turn after this one
    * @param waitMax a turn that is further away stays free

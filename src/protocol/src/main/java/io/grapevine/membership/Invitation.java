@@ -41,17 +41,17 @@ public record Invitation(
    *     otherwise null
    */
   public record Ticket(Digest network, Digest secret, @Nullable PeerId owner) {
-    /** Does not tell the secret. */
+    /** Omits the secret, so that it cannot leak into logs. */
     @Override
     public String toString() {
       return "ticket for " + network;
     }
   }
 
-  /** Most addresses in a line. */
+  /** The maximum number of addresses in an invitation. */
   public static final int ADDRESSES_MAX = 8;
 
-  /** How a line begins. */
+  /** The prefix of every encoded invitation. */
   public static final String PREFIX = "grapevine-";
 
   private static final byte KEY_ONLY = 1;
@@ -59,7 +59,7 @@ public record Invitation(
   private static final byte FOR_OWN_MACHINE = 3;
   private static final int CHECKSUM_BYTES = 4;
 
-  /** Keeps the first addresses. */
+  /** Drops the addresses beyond {@link #ADDRESSES_MAX}. */
   public Invitation {
     addresses = addresses.stream().limit(ADDRESSES_MAX).toList();
   }
@@ -75,7 +75,10 @@ public record Invitation(
     return ticket != null && ticket.owner() != null;
   }
 
-  /** The line. */
+  /**
+   * Encodes the invitation as one line: the prefix, then the content and its checksum in URL-safe
+   * Base64.
+   */
   public String toLine() {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
     write(content, version.getBytes(US_ASCII));
@@ -95,7 +98,10 @@ public record Invitation(
     return PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(content.toByteArray());
   }
 
-  /** Addresses are those of TCP and short, or names of at most 253 characters. */
+  /**
+   * Writes a field with a two-byte length prefix, which is enough even for an address with a DNS
+   * name.
+   */
   private static void write(ByteArrayOutputStream content, byte[] bytes) {
     content.write(bytes.length >> 8);
     content.write(bytes.length);
@@ -167,7 +173,7 @@ public record Invitation(
     return Statement.next(content, Short.toUnsignedInt(content.getShort()));
   }
 
-  /** Does not tell the key. */
+  /** Omits the key, so that it cannot leak into logs. */
   @Override
   public String toString() {
     return "invitation by " + inviter;

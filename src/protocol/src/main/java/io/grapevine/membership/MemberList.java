@@ -37,10 +37,13 @@ import java.util.stream.Stream;
  * </ul>
  */
 public final class MemberList {
-  /** Most terms in the life of a network, with the founder's. */
+  /** The maximum number of terms over the life of a network, including the founder's. */
   public static final int TERMS_MAX = 16;
 
-  /** Room of one term in bytes. Half is reserved for removals; the rest holds 380 admissions. */
+  /**
+   * The maximum total size of the statements of one term, in bytes. Half is reserved for removals;
+   * the rest holds 380 admissions.
+   */
   public static final int TERM_BYTES_MAX = 128 << 10;
 
   private static final Digest NO_TERM = Digest.ofDigest(new byte[Digest.SIZE_BYTES]);
@@ -59,7 +62,7 @@ public final class MemberList {
   /** The administrators with their terms, by seniority. */
   private final Map<PeerId, Statement> administrators = new LinkedHashMap<>();
 
-  /** The members, each with a statement that makes it one. */
+  /** Maps each member to a statement that grants its membership. */
   private final Map<PeerId, Statement> members = new LinkedHashMap<>();
 
   /**
@@ -96,7 +99,10 @@ public final class MemberList {
         .forEach(statement -> members.putIfAbsent(statement.subject, statement));
   }
 
-  /** While a term is read, the administrators are its own and the more senior ones. */
+  /**
+   * Whether the author may make this statement. Terms are read by seniority, so at this point
+   * {@code administrators} holds nobody who is junior to the author.
+   */
   private boolean isAllowed(Statement statement) {
     return switch (statement.kind) {
       case FOUND -> false;
@@ -174,7 +180,10 @@ public final class MemberList {
     return sign(author, Kind.ADMIT, peer, nonce, removalsOf(peer));
   }
 
-  /** This list with a further machine of the author's owner. Fails like {@link #admit}. */
+  /**
+   * Returns this list with another machine that belongs to the same person as the author. Fails
+   * like {@link #admit}.
+   */
   public MemberList admitOwn(KeyPair author, PeerId peer, Digest nonce) throws MembershipException {
     return sign(author, Kind.ADMIT_OWN, peer, nonce, removalsOf(peer));
   }

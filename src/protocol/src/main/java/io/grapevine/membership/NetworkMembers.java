@@ -8,7 +8,10 @@ import java.util.Set;
 
 /** Invites machines to the private network and removes them. */
 public interface NetworkMembers {
-  /** Is called on the thread that made the change, under a lock, so it must not block. */
+  /**
+   * Receives membership changes. It is called under a lock on the thread that made the change, so
+   * it must not block.
+   */
   interface Listener {
     /** The list of members has changed. */
     void membersChanged();
@@ -23,7 +26,10 @@ public interface NetworkMembers {
   /** Whether this peer has a private network. */
   boolean isPrivate();
 
-  /** The members, also those that are off. Without a list, the peers that this one knows. */
+  /**
+   * All members, including offline ones. If the network has no member list, these are the known
+   * peers.
+   */
   Set<PeerId> members();
 
   /** How often each peer was removed, also one that is a member again. Empty without a list. */
@@ -72,7 +78,7 @@ public interface NetworkMembers {
   void remove(PeerId peer) throws MembershipException;
 
   /**
-   * Has this peer removed by an administrator that is connected now, and waits for that.
+   * Asks a connected administrator to remove this peer, and waits for the removal.
    *
    * @throws MembershipException if this peer is still a member
    */

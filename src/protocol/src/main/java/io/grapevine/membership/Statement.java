@@ -22,15 +22,15 @@ import java.util.Set;
 public final class Statement {
   /** What happens to the subject. */
   enum Kind {
-    /** It begins a network as its first administrator. */
+    /** The subject founds a network and becomes its first administrator. */
     FOUND,
-    /** It becomes a member. */
+    /** The subject becomes a member. */
     ADMIT,
-    /** It becomes a member and an administrator. */
+    /** The subject becomes a member and an administrator. */
     APPOINT,
-    /** It is neither any more. */
+    /** The subject loses its membership, and its role as an administrator if it had one. */
     REMOVE,
-    /** It becomes a member, and belongs to the same person as the author. */
+    /** The subject becomes a member, and belongs to the same person as the author. */
     ADMIT_OWN;
 
     boolean isAdmission() {
@@ -38,7 +38,7 @@ public final class Statement {
     }
   }
 
-  /** By their numbers on the wire. */
+  /** The kinds, indexed by their numbers in the wire format. */
   private static final List<Kind> KINDS =
       List.of(Kind.FOUND, Kind.ADMIT, Kind.APPOINT, Kind.REMOVE, Kind.ADMIT_OWN);
 
@@ -47,7 +47,9 @@ public final class Statement {
 
   final Kind kind;
 
-  /** The id of the founding or the appointment of the author. */
+  /**
+   * The id of the statement that made the author an administrator: the founding or an appointment.
+   */
   final Digest term;
 
   /** How many statements of this term the author knew. A restored backup may repeat a number. */
@@ -141,12 +143,10 @@ public final class Statement {
     return Arrays.copyOf(encoded, Math.max(0, size() - SIGNATURE_BYTES));
   }
 
-  /** Reads a digest. */
   static Digest digest(ByteBuffer content) {
     return Digest.ofDigest(next(content, Digest.SIZE_BYTES));
   }
 
-  /** Reads so many bytes. */
   static byte[] next(ByteBuffer content, int length) {
     byte[] bytes = new byte[length];
     content.get(bytes);

@@ -1,5 +1,5 @@
 /**
- * Who belongs to the private network, without a machine that has to be on. Administrators sign each
+ * Decides who belongs to the private network, without a central server. Administrators sign each
  * {@link io.grapevine.membership.Statement}, and {@link io.grapevine.membership.MemberList} decides
  * from a set of them which peers are members.
  */

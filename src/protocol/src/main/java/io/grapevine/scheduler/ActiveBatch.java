@@ -70,10 +70,13 @@ import org.jspecify.annotations.Nullable;
  * {@link BatchPlan} finds further items in the results; the {@link Frontier} keeps those.
  */
 final class ActiveBatch extends ActiveJob {
-  /** Pause after a share was not stored or a pinned one not begun, and between journal reads. */
+  /**
+   * The delay before retrying a share that was not stored, a pinned share that did not start, or a
+   * failed read of all shares.
+   */
   private static final Duration RETRY = Duration.ofSeconds(1);
 
-  /** Pause between checks of a share that may end at another requester. */
+  /** The interval for polling the journal for a share that may finish at another requester. */
   private static final Duration CHECK = Duration.ofSeconds(5);
 
   private final Instant deadline;
@@ -104,10 +107,10 @@ final class ActiveBatch extends ActiveJob {
   /** For each group of items, such as the pages of one host, the worker that last met its limit. */
   private final Map<String, PeerId> refusedAt = new LinkedHashMap<>();
 
-  /** When waiting items first met a limit. */
+  /** For each waiting item that has hit a rate limit, when it first did. */
   private final Map<Integer, Instant> limitedSince = new LinkedHashMap<>();
 
-  /** The latest limit that an item met, unless all of them have got past it. */
+  /** The latest rate limit that an item hit; null once all rate-limited items are settled. */
   private @Nullable Refusal limit;
 
   private int finishedShares;
@@ -117,13 +120,15 @@ final class ActiveBatch extends ActiveJob {
   private Instant checkAt = Instant.MAX;
   private @Nullable Failure ending;
 
-  /** What the shares of an ending batch get; absent if they end at once. */
+  /**
+   * The signal for the open shares while the batch is stopping; null if they are cancelled at once.
+   */
   private @Nullable StopSignal signal;
 
   /**
    * A batch that waits for {@link #start} or {@link #resume}.
    *
-   * @param dueAt when its time began
+   * @param dueAt when its timeout started
    * @param cancelShare cancels a share, after the current step
    */
   ActiveBatch(
@@ -199,7 +204,7 @@ final class ActiveBatch extends ActiveJob {
         && worker.isAllowed(spec)
         && (pinned.isEmpty() || queue.canCut(item -> mayRunAt(item, worker.id())))
         && !(hasTried(worker.id()) && isAnotherPresent(worker, now))
-        // More shares would only pile up behind one that it declined a moment ago.
+        // If the worker has just declined a share, more shares would only queue up behind that one.
         && !dispatcher.pausesFor(worker.id(), Kind.of(spec), open.keySet());
   }
 
@@ -227,7 +232,10 @@ final class ActiveBatch extends ActiveJob {
         && queue.allMatch(item -> hasFailedAt(item, worker));
   }
 
-  /** In a batch with pinned items, a failure never keeps an item from a worker that may have it. */
+  /**
+   * Whether the item last failed, or its group hit a rate limit, at this worker. Always false in a
+   * batch with pinned items, which may have no other worker to go to.
+   */
   private boolean hasFailedAt(int item, PeerId worker) {
     return pinned.isEmpty()
         && (Objects.equals(failedAt.get(item), worker)
@@ -255,7 +263,7 @@ final class ActiveBatch extends ActiveJob {
             ShareFormat.encode(items),
             spec.options().toBuilder()
                 .timeout(Duration.between(now, deadline))
-                // The last item to begin still has its whole time.
+                // Add the time slice, so that the last item to start still gets its full timeout.
                 .attemptTimeout(
                     limit == null || items.size() == 1 ? limit : limit.plus(ShareFormat.SLICE))
                 .maxAttempts(isLongRunning ? tally.attemptsLeft(items.getFirst().number()) : 1)
@@ -313,7 +321,10 @@ final class ActiveBatch extends ActiveJob {
     }
   }
 
-  /** The part of a narrowed share comes with each read, and leaves one item once it is counted. */
+  /**
+   * Whether this result has not been counted yet. Every read of a narrowed share repeats its
+   * partial result; once that is counted, the share has only one open item.
+   */
   private boolean isNew(ShareResult result) {
     return !result.isPart() || open.getOrDefault(result.share(), List.of()).size() > 1;
   }
@@ -347,7 +358,7 @@ final class ActiveBatch extends ActiveJob {
     start();
   }
 
-  /** The batch itself or one of its shares is in the journal. */
+  /** Called when the journal has stored the submission of the batch or of one of its shares. */
   void admitted(JobId job) {
     if (job.equals(spec.id())) {
       start();
@@ -356,7 +367,10 @@ final class ActiveBatch extends ActiveJob {
     }
   }
 
-  /** These jobs were not stored. The items of those that are shares of this batch wait again. */
+  /**
+   * Requeues the items of this batch's shares among the given jobs, which the journal did not
+   * store.
+   */
   void sharesRejected(Set<JobId> jobs) {
     for (JobId share : open.keySet().stream().filter(jobs::contains).toList()) {
       Objects.requireNonNull(open.remove(share))
@@ -381,7 +395,7 @@ final class ActiveBatch extends ActiveJob {
     }
   }
 
-  /** The journal cannot be read, or the share is not over: asks again later. */
+  /** Schedules another read, because the journal was unavailable or the share has not finished. */
   void readFailed(SchedulerEffect.ReadShares request) {
     unread.add(request);
     checkAt = min(checkAt, effects.now().plus(request.share() == null ? RETRY : CHECK));
@@ -420,7 +434,7 @@ final class ActiveBatch extends ActiveJob {
       unread.clear();
     }
     if (!now.isBefore(deadline) && !restoring) {
-      // The shares end by themselves, since their time is that of the batch.
+      // The shares expire by themselves, since they have the same deadline as the batch.
       signal = ending == null && isLongRunning ? StopSignal.TERMINATE : signal;
       end(
           Failure.transientFailure(
@@ -492,7 +506,8 @@ final class ActiveBatch extends ActiveJob {
       open.computeIfPresent(
           result.share(),
           (_, all) -> all.stream().filter(item -> !returned.contains(item.number())).toList());
-      // The next items may be long too, and each would hold back the rest of its share.
+      // Shrink the next shares: their items may be long too, and each would delay the rest of its
+      // share.
       queue.learn(1, ShareFormat.LONG_ITEM);
     } else {
       open.remove(result.share());
@@ -512,7 +527,7 @@ final class ActiveBatch extends ActiveJob {
     }
   }
 
-  /** Items that are not settled wait again, after a pause if they failed or came too early. */
+  /** Requeues the unsettled items of a share, after a pause if they failed or were deferred. */
   private void giveBack(ShareResult result) {
     Map<Integer, ItemResult> lines = ShareResult.byItem(result.items(), result.results());
     Duration timeLeft = Duration.between(result.endedAt(), deadline);
@@ -534,7 +549,8 @@ final class ActiveBatch extends ActiveJob {
         Duration pause = chosen == null ? usual : chosen.after(item.attempt(), result.share());
         queue.giveBack(item, result.endedAt().plus(max(asked, pause)));
         if (isLongRunning) {
-          // A share has the attempts of its first item, so all its items must have as many.
+          // A share's attempt limit comes from its first item, so an item with fewer attempts left
+          // runs alone.
           tally.keepAlone(item.number());
         }
         if (result.worker() != null) {
@@ -569,7 +585,7 @@ final class ActiveBatch extends ActiveJob {
     Instant end =
         at.plus(RetryPause.atLimit(line.retryAfter(), waited, Duration.between(at, deadline)));
     if (met.code() == FailureCode.THROTTLED) {
-      // Another worker may have no limit.
+      // The first retry is immediate, because another worker may not be rate-limited.
       queue.giveBack(item, waited.isZero() ? at : end);
     } else {
       refusedAt.put(frontier.group(item.number()), worker);

@@ -37,24 +37,26 @@ abstract sealed class ActiveJob implements WaitingJob permits JobAttempts, Activ
     return outbox.isConcluded();
   }
 
-  /** Whether a worker may have the job. Workers get only the shares of a batch. */
+  /** Whether an attempt is live. Always false for a batch, since workers get only its shares. */
   boolean hasWorker() {
     return false;
   }
 
-  /** The number of slots that it could use now. */
+  /** The number of slots that this job or batch could use now. */
   abstract int slotsWanted();
 
-  /** The workers that must not have it now. */
+  /**
+   * The workers that must not get this job now, because it recently failed or was declined there.
+   */
   abstract Set<PeerId> pausing();
 
-  /** The limit for which it pauses. */
+  /** The rate limit that this job is waiting for, if any. */
   abstract Optional<Refusal> limit(Instant at);
 
   /** When to call {@link #deadlineReached}; empty if no timer is set. */
   abstract Optional<Instant> nextDeadline();
 
-  /** The time named by {@link #nextDeadline} has come, or a little more. */
+  /** Called at or shortly after the time that {@link #nextDeadline} returned. */
   abstract void deadlineReached();
 
   /** Continues after a restart or a take-over. */
@@ -63,6 +65,6 @@ abstract sealed class ActiveJob implements WaitingJob permits JobAttempts, Activ
   /** Handles {@link SchedulerEvent.CancelRequested}. */
   abstract void cancel(String reason, @Nullable StopSignal signal);
 
-  /** It leaves this scheduler. Workers that have it continue. */
+  /** Called when the job is removed from this scheduler. Its workers are not stopped. */
   abstract void detach();
 }

@@ -23,25 +23,36 @@ final class Attempt {
   final ProgressThrottle progress = new ProgressThrottle();
   Phase phase = Phase.DIALING;
 
-  /** What the worker gets. It stays the same if a share is narrowed during the attempt. */
+  /**
+   * The payload that is sent to the worker. It stays the same if a share is narrowed during the
+   * attempt.
+   */
   final Content payload;
 
-  /** Whether the payload is sent before the worker confirms, so that it may begin unheard. */
+  /**
+   * Whether the payload is sent before the confirmation, so the worker may start without the
+   * requester knowing.
+   */
   boolean isEarly;
 
-  /** Whether the payload has left. It waits until the award is durable, which can take long. */
+  /**
+   * Whether the payload has been sent. Sending waits until the award is durable, which can be slow.
+   */
   boolean isPayloadSent;
 
   /** When the worker began, or may have; absent if the attempt does not count as a start. */
   @Nullable Instant startedAt;
 
-  /** When the phase ends without an event: the wait for an answer, the lease, or the pause. */
+  /**
+   * When the current phase times out: the end of the dial timeout, the lease, or the pause before a
+   * redial.
+   */
   Instant dueAt = Instant.MAX;
 
-  /** While it runs: the end of the time for one attempt. */
+  /** When a running attempt exceeds its {@code attemptTimeout}. */
   Instant timesOutAt = Instant.MAX;
 
-  /** While it is lost: when the worker has been out of reach for too long. */
+  /** When the requester stops trying to reconnect to a lost worker. */
   Instant giveUpAt = Instant.MAX;
 
   /** How often the connection was restored, and how many dials have failed since. */
@@ -92,12 +103,14 @@ final class Attempt {
     return phase != Phase.DIALING || isPayloadSent;
   }
 
-  /** When the requester acts on this attempt without an event. */
+  /** The earliest timeout that applies in the current phase. */
   Instant timer() {
     return min(dueAt, phase == Phase.RUNNING ? timesOutAt : giveUpAt);
   }
 
-  /** When it started, but no later than now: a clock that was set back gives it no more time. */
+  /**
+   * The start time, capped at now so that a clock that was set back does not extend the attempt.
+   */
   Instant start(Instant now) {
     return startedAt == null ? now : min(startedAt, now);
   }

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 final class AttemptBudget {
   static final int DIALS_PER_START = 16;
 
-  /** So many attempts that met a limit or had no answer do not even count as dials. */
+  /** Up to this many rate-limited attempts and failed dials are exempt from the limit on dials. */
   static final int LIMITED_MAX = 200;
 
   private final int startsMax;

@@ -9,6 +9,6 @@ package io.grapevine.scheduler;
  * @param clientsMax clients with limits of their own
  */
 public record ClientLimits(int openMax, int perSecond, int burst, int clientsMax) {
-  /** Most clients that are checked to find one that can be forgotten. */
+  /** The maximum number of clients that are examined to find one to evict. */
   public static final int LOOKS_MAX = 16;
 }

@@ -11,9 +11,8 @@ import java.util.SequencedMap;
  * Limits the unfinished jobs and the rate of each client, so that one cannot crowd out the others.
  * The names of clients are not verified here.
  *
- * <p>A client without unfinished jobs, who may submit a whole burst again, can be forgotten; the
- * one that came the longest ago is first. If no client can be forgotten, new ones share one
- * account.
+ * <p>When the table is full, an idle client is evicted in LRU order. A client is idle if it has no
+ * unfinished jobs and its token bucket is full. If none is found, new clients share one account.
  */
 final class ClientQuotas {
   private static final String THE_REST = "";
@@ -35,7 +34,7 @@ final class ClientQuotas {
     return account;
   }
 
-  /** A job of this account is over. */
+  /** Releases the quota that one job of this account held. */
   void leave(String account) {
     Account found = accounts.get(account);
     if (found != null) {

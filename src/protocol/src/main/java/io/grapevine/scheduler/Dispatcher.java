@@ -80,8 +80,9 @@ final class Dispatcher {
   private static final Duration REJOIN_GRACE = Duration.ofSeconds(12);
 
   /**
-   * The positions by which samples move each second. They go round the ring in about three hours,
-   * so every worker gets its turn, and few connections are new: among 3 000, one in three seconds.
+   * How many ring positions the start of the sample moves per second. It goes round the ring in
+   * about three hours, so every worker gets its turn, and few connections are new: among 3 000, one
+   * in three seconds.
    */
   private static final int SAMPLE_DRIFT = 100;
 
@@ -106,7 +107,7 @@ final class Dispatcher {
    */
   private final Set<JobId> replacing = new LinkedHashSet<>();
 
-  /** When to look at the queue again if nothing happens; the far future if it is not needed. */
+  /** When the next pass is due if no event triggers one; {@code Instant.MAX} if none is needed. */
   private Instant dueAt = Instant.MAX;
 
   private boolean isDue;
@@ -171,7 +172,7 @@ final class Dispatcher {
     return pools.computeIfAbsent(kind, _ -> new WorkerRegistry());
   }
 
-  // What changes
+  // Events
 
   /** Asks for a new pass, because a job has begun to wait or a slot may have become free. */
   void changed() {
@@ -227,7 +228,7 @@ final class Dispatcher {
     return known.map(Asked::first);
   }
 
-  /** The last connection with a peer has ended. */
+  /** Forgets the slots of a peer whose last connection has closed. */
   void disconnected(PeerId peer) {
     pools.values().forEach(pool -> pool.absent(peer));
 
@@ -340,7 +341,10 @@ final class Dispatcher {
     return Math.floorMod(Sample.position(self) + now.getEpochSecond() * SAMPLE_DRIFT, Sample.RING);
   }
 
-  /** The only workers that may have any waiting job of this kind; empty for any. */
+  /**
+   * The union of the workers that the waiting jobs of this kind are restricted to. It is empty,
+   * meaning any worker, if a job is unrestricted or the union is too large for an offer.
+   */
   private Set<PeerId> workers(Kind kind, JobId first) {
     Set<PeerId> named = new LinkedHashSet<>(jobs.apply(first).spec().options().workers());
     for (KindQueue kindQueue : fairQueue.queuesOf(kind)) {
@@ -352,7 +356,7 @@ final class Dispatcher {
     return named.size() > JobOptions.WORKERS_MAX ? Set.of() : named;
   }
 
-  // Questions
+  // Queries
 
   /**
    * Why workers cannot do a job. A bidder that does not accept its payload size or its client

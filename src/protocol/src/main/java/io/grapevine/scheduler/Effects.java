@@ -26,7 +26,7 @@ final class Effects {
     this.writesMax = writesMax;
   }
 
-  /** Begins with the next event. */
+  /** Sets the time of the event that is about to be handled. */
   void begin(Instant instant) {
     now = instant;
   }

@@ -234,7 +234,8 @@ final class FailureDetector {
       return Optional.empty();
     }
     if (isLongRunning() && !isAtMostOnce() && isOnlyStartedAttempt(lost) && !attempts.isUsedUp()) {
-      // It may be this requester that is cut off. So the dials go on until another worker confirms.
+      // This requester may be the one that is cut off, so keep dialling until a replacement
+      // confirms.
       lost.giveUpAt = Instant.MAX;
       return Optional.empty();
     }
@@ -242,13 +243,19 @@ final class FailureDetector {
     return Optional.of(new Loss(lost, AttemptEnd.CONNECTION_LOST, why, true));
   }
 
-  /** Whether the job's only worker is overdue, and keeps the job just until another one has it. */
+  /**
+   * Whether the job's only worker has been unreachable for too long, and keeps the job only until a
+   * replacement confirms.
+   */
   boolean awaitsReplacement() {
     return attempts.has(
         each -> each.isLost() && each.giveUpAt.equals(Instant.MAX) && isOnlyStartedAttempt(each));
   }
 
-  /** An unconfirmed dial is not counted yet, so a second one beside it could exceed the budget. */
+  /**
+   * Whether this is the only live attempt and counts as started. An unconfirmed attempt is not
+   * charged to the budget yet, so a replacement beside it could exceed {@code maxAttempts}.
+   */
   private boolean isOnlyStartedAttempt(Attempt live) {
     return attempts.live().size() == 1 && live.startedAt != null;
   }

@@ -33,7 +33,7 @@ record GracefulStop(JobEvent.StopRequested first, StopSignal signal, Instant sin
     return new GracefulStop(first, stronger, now);
   }
 
-  /** Whether the work has to end, and is not only asked to. */
+  /** Whether the signal forces the work to end. The handler may ignore a weaker one. */
   boolean isBinding() {
     return signal.covers(StopSignal.TERMINATE);
   }
@@ -44,7 +44,7 @@ record GracefulStop(JobEvent.StopRequested first, StopSignal signal, Instant sin
     return isBinding() ? min(now.plus(silence), since.plus(StopSignal.DELIVERY_MAX)) : own;
   }
 
-  /** How attempts end that deliver nothing. */
+  /** The end that is recorded for attempts that deliver no result. */
   AttemptEnd attemptEnd() {
     return first.isExpired() ? AttemptEnd.EXPIRED : AttemptEnd.CANCELLED;
   }

@@ -103,7 +103,8 @@ final class JobAttempts extends ActiveJob {
   private @Nullable Boolean isOffered;
 
   /**
-   * The number of starts after which the job has had the client's {@link BackoffPolicy} already.
+   * The number of starts when the job was last deferred by its {@link BackoffPolicy}, so that no
+   * start causes two backoffs.
    */
   private int startsBeforeBackoff;
 
@@ -118,7 +119,7 @@ final class JobAttempts extends ActiveJob {
   /**
    * A job without attempts.
    *
-   * @param dueAt when its time began
+   * @param dueAt when its timeout started
    */
   JobAttempts(
       JobSpec spec,
@@ -238,7 +239,9 @@ final class JobAttempts extends ActiveJob {
 
   // Events
 
-  /** Handles news of an attempt. A result that is here is accepted even if it is late. */
+  /**
+   * Handles an event of an attempt. A result that has arrived is accepted even after the deadline.
+   */
   void handle(AttemptEvent event) {
     Attempt attempt = attempts.first(each -> each.id.equals(event.attempt())).orElse(null);
     if (attempt == null) {
@@ -282,7 +285,8 @@ final class JobAttempts extends ActiveJob {
       return;
     }
     if (signal != null && mayStillDeliver()) {
-      // Only a worker that is in touch can let the work decide.
+      // A handler may ignore INTERRUPT and QUIT. If its worker is disconnected, escalate to
+      // TERMINATE, so that the job ends within a bounded time.
       boolean isHeard = attempts.has(each -> each.phase == Phase.RUNNING);
       StopSignal next = isHeard ? signal : max(signal, StopSignal.TERMINATE);
       requestStop(new JobEvent.StopRequested(spec.id(), now(), next, false, reason));
@@ -323,7 +327,10 @@ final class JobAttempts extends ActiveJob {
     return stop;
   }
 
-  /** A worker that is heard may still be sending its result. */
+  /**
+   * Extends the deadline of a graceful stop, because a worker that is alive may still be sending
+   * its result.
+   */
   private void extendStop() {
     if (stop != null) {
       deadline = stop.deadline(deadline, now(), config.lease());
@@ -373,7 +380,8 @@ final class JobAttempts extends ActiveJob {
     if (!isTimeLeft()) {
       expire();
     } else if (!hasWorker() && isPast(lastChance)) {
-      // The client of a live job must not wait for a worker that has gone meanwhile.
+      // A live job repeats this check, so that its client does not wait for a worker that has since
+      // left.
       lastChance = spec.isLive() ? now().plus(LAST_CHANCE) : Instant.MAX;
       backoff
           .end(now())
@@ -514,7 +522,7 @@ final class JobAttempts extends ActiveJob {
     }
   }
 
-  // News from the worker
+  // Messages from the worker
 
   /** The worker does not accept the award. */
   private void declined(Attempt attempt, DeclineReason reason, String detail) {
@@ -527,7 +535,8 @@ final class JobAttempts extends ActiveJob {
           case DIALING -> reason == DeclineReason.ALREADY_ENDED;
           // A restarted worker declines an attempt that it does not remember.
           case RUNNING, OVER -> true;
-          // The worker remembers its bid, so it would remember the attempt.
+          // NO_CAPACITY shows that the worker still knows its bid, so it would also know the
+          // attempt if that had started.
           case LOST, REDIALING -> reason != DeclineReason.NO_CAPACITY;
         };
     String why = detail.isBlank() ? reason.toString() : reason + ": " + detail;
@@ -554,13 +563,16 @@ final class JobAttempts extends ActiveJob {
     narrowIfLong(attempt);
   }
 
-  /** Every share waits for its last item, so one item without a line is long only after a while. */
+  /**
+   * Narrows a long-running share to its only unfinished item. Every share has one item left just
+   * before it ends, so this also requires that the share has run for {@link ShareFormat#LONG_ITEM}.
+   */
   private void narrowIfLong(Attempt attempt) {
     if (isLongRunning
         && items.isOneLeft()
         && isPast(attempt.start(now()).plus(ShareFormat.LONG_ITEM))
         && !narrow(attempt)) {
-      items.forgetLines(); // They are not what a worker should send.
+      items.forgetLines(); // The worker sent inconsistent lines.
     }
   }
 
@@ -599,7 +611,7 @@ final class JobAttempts extends ActiveJob {
     boolean isLimit = failure.code().isLimit() && !hasOutput;
     boolean isStopping = failure.code() == FailureCode.WORKER_STOPPING;
     if (isStopping) {
-      // Its other slots are gone, too.
+      // A worker that is shutting down has released its other slots, too.
       pool.worker(attempt.worker).forgetSlots();
     }
     if (!isLimit && (isStopping || !event.started())) {
@@ -689,7 +701,7 @@ final class JobAttempts extends ActiveJob {
     }
   }
 
-  // Ends
+  // Ending attempts
 
   private void failOver(FailureDetector.Loss loss) {
     failOver(loss.attempt(), loss.end(), loss.detail(), loss.mayHaveStarted());
@@ -759,7 +771,10 @@ final class JobAttempts extends ActiveJob {
     }
   }
 
-  /** Only this entry tells a restarted requester that the worker has begun, or may have. */
+  /**
+   * Records the start of an attempt once. Only this entry tells a restarted requester that the
+   * worker has begun, or may have.
+   */
   private void recordStart(Attempt attempt, boolean isConfirmed) {
     if (attempt.startedAt == null) {
       attempt.startedAt = now();
@@ -840,7 +855,8 @@ final class JobAttempts extends ActiveJob {
           }
         }
         case JobEvent.AttemptStarted start -> attempts.get(start.attempt()).startedAt = start.at();
-        // Its worker still keeps the result, since no outcome follows.
+        // No outcome was stored, so the worker still keeps the result and can be asked for it
+        // again.
         case JobEvent.AttemptEnded ended when ended.end().hasResult() ->
             attempts.get(ended.attempt()).phase = Phase.LOST;
         case JobEvent.AttemptEnded ended -> endedLast = Optional.of(restore(ended));
@@ -859,7 +875,8 @@ final class JobAttempts extends ActiveJob {
       }
     }
     for (Attempt attempt : ofOthers.stream().filter(Attempt::isLive).toList()) {
-      // Its worker would not answer this requester, and may have begun.
+      // The attempt belongs to the previous requester. Its worker may have begun, but will not
+      // answer this one.
       recordStart(attempt, false);
       end(attempt, AttemptEnd.CONNECTION_LOST, "its requester is gone");
       endedLast = Optional.of(attempt);
@@ -872,7 +889,10 @@ final class JobAttempts extends ActiveJob {
     }
   }
 
-  /** Continues the pause after a failure. A clock that was set back makes it no longer. */
+  /**
+   * Replays the end of an attempt and restores its backoff. A clock that was set back does not
+   * lengthen the pause.
+   */
   private Attempt restore(JobEvent.AttemptEnded ended) {
     Attempt attempt = attempts.get(ended.attempt());
     attempt.ended(ended.end(), ended.detail());
@@ -899,13 +919,19 @@ final class JobAttempts extends ActiveJob {
     return true;
   }
 
-  /** Dials the workers after this requester was away. The job gets at least this time for it. */
+  /**
+   * Redials the workers after a restart or sleep, and extends the deadline to leave at least {@code
+   * least} for that.
+   */
   private void search(Duration least, String loss) {
     deadline = max(deadline, now().plus(least));
     attempts.live().forEach(each -> detector.search(each, loss).ifPresent(this::failOver));
   }
 
-  /** The end may have been decided before the restart without being written. */
+  /**
+   * Resumes a job without a live attempt. Its outcome may have been decided before the restart but
+   * not stored, so it is derived again here.
+   */
   private void continueWithoutWorkers(Optional<Attempt> endedLast) {
     Optional<Attempt> started = attempts.first(each -> each.startedAt != null);
     if (stop != null) {
@@ -913,7 +939,8 @@ final class JobAttempts extends ActiveJob {
     } else if (spec.options().delivery() == Delivery.AT_MOST_ONCE && started.isPresent()) {
       end(outcomes.possiblyStarted(started.get()), null);
     } else if (endedLast.filter(each -> each.end == AttemptEnd.CANCELLED).isPresent()) {
-      // If another attempt ended after it, that one decided the job, and not the client.
+      // Only a cancellation that comes last is the client's. An earlier one was caused by another
+      // attempt that decided the job.
       end(outcomes.cancelled(endedLast, ""), null);
     } else if (!isTimeLeft()) {
       expire();

@@ -24,12 +24,12 @@ final class JobRecovery {
   /** The pause before a read, and before a failed one is repeated. */
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
-  /** While so many jobs wait here, no new ones are accepted. */
+  /** New submissions are rejected while this many jobs await recovery. */
   private static final int JOBS_MAX = 10_000;
 
   private final Map<JobId, Reason> jobs = new LinkedHashMap<>();
 
-  /** The jobs for which the read that is under way counts. */
+  /** The jobs for which the read in progress is still valid. */
   private final Set<JobId> requested = new LinkedHashSet<>();
 
   private boolean isReading;
@@ -94,7 +94,10 @@ final class JobRecovery {
     return new LinkedHashSet<>(requested);
   }
 
-  /** The read is answered. Removes and returns the jobs for which it counts, the oldest first. */
+  /**
+   * Completes a successful read. Removes and returns the jobs for which it is still valid, oldest
+   * first.
+   */
   Map<JobId, Reason> finishRead(Instant now) {
     Map<JobId, Reason> read = new LinkedHashMap<>(jobs);
     read.keySet().retainAll(requested);

@@ -53,12 +53,12 @@ final class KnownWorker {
   private static final Duration PRESENT = Duration.ofSeconds(5);
 
   /**
-   * After so many failures in a row a worker gets no job for a while, if there is another one.
-   * Fewer may be the fault of the jobs.
+   * The number of consecutive failures after which a worker rests. Fewer failures may be the fault
+   * of the jobs.
    */
   private static final int FAILURES_MIN = 3;
 
-  /** The first such pause; each further failure doubles it. */
+  /** The length of the first rest, which doubles with each further failure. */
   private static final Duration REST = Duration.ofSeconds(1);
 
   private static final int REST_DOUBLINGS_MAX = 6;
@@ -69,7 +69,10 @@ final class KnownWorker {
    */
   private static final Duration AWARD_TIME = Duration.ofMillis(100);
 
-  /** A worker that was passed over for so many times its run time is tried again. */
+  /**
+   * A worker's speed rating is reset once it has been passed over for this multiple of its run
+   * time.
+   */
   private static final int PASSED_OVER_MAX = 50;
 
   private static final int LATEST_MIN = 2;
@@ -99,7 +102,7 @@ final class KnownWorker {
   /** The number of its slots that run jobs of other requesters or kinds, by its latest bid. */
   private int foreign;
 
-  /** For how many seconds other workers have done such jobs since this one did. */
+  /** The seconds for which this worker has been idle while others ran such jobs. */
   private double passedOver;
 
   private Load load = new Load(0, 0, 1, 0, 0);
@@ -116,7 +119,7 @@ final class KnownWorker {
   /** Its latest answer to an offer. */
   private @Nullable OfferAnswer answer;
 
-  /** Whether it answered that it is busy, and no job from here has ended there since. */
+  /** Whether the worker answered {@code BUSY}, and none of our attempts has ended there since. */
   private boolean saidBusy;
 
   private record FreeSlot(Slot slot, Instant until) {}
@@ -139,19 +142,21 @@ final class KnownWorker {
     obtainable = 0;
   }
 
-  /** The worker does no such jobs now, or is gone. */
+  /** Marks the worker as absent, because it has refused this kind of job or has disconnected. */
   void absent() {
     heardAt = Instant.MIN;
     forgetSlots();
     refusedClients.clear(); // It may come back with other settings.
   }
 
-  /** The worker does no jobs of this job's client. */
+  /** Records that the worker does not accept jobs from this job's client. */
   void refusedClientOf(JobSpec job) {
     refusedClients.add(job.client());
   }
 
-  /** Whether the job may go to this worker, as far as both sides have said. */
+  /**
+   * Whether the job's options allow this worker, and the worker has not refused the job's client.
+   */
   boolean isAllowed(JobSpec job) {
     return job.options().accepts(id) && !refusedClients.contains(job.client());
   }
@@ -169,14 +174,15 @@ final class KnownWorker {
     int inUse = Objects.requireNonNullElse(bid.inUse(), running.size());
     foreign = Math.clamp((long) load.running() - inUse, 0, Offer.JOBS_MAX);
     obtainable = inUse + bid.slots() + Math.max(0, load.slots() - load.running() - load.reserved());
-    // The bid tells of all held slots, also of those whose awards were on their way.
+    // The bid counts all held slots, so subtract those whose awards were still in flight.
     int free = bid.slots() - Math.max(0, running.size() - inUse);
     slots.clear();
     for (int i = 0; i < free; i++) {
       add(new Slot(bid.reservation(), origin), now.plus(bid.validFor()));
     }
     if (bid.validFor().compareTo(AWARD_TIME) <= 0) {
-      // No job waits for another bid that cannot be used.
+      // This worker's bids expire before an award can arrive, so no job should wait for its next
+      // one.
       forgetSlots();
     }
   }
@@ -195,7 +201,10 @@ final class KnownWorker {
     return payloadSizeMax;
   }
 
-  /** The size of a batch does not count, since a worker gets only shares of it. */
+  /**
+   * Whether the worker accepts the job's client and payload size. The size of a batch is ignored,
+   * since workers get only its shares.
+   */
   boolean accepts(JobSpec job) {
     return isAllowed(job) && (job.payload().size() <= payloadSizeMax || job.isBatch());
   }
@@ -228,12 +237,12 @@ final class KnownWorker {
     return bidAwaitedSince;
   }
 
-  /** The worker did not answer an offer in time. */
+  /** Stops expecting more slots from this worker until it bids again. */
   void forgetRoom() {
     obtainable = 0;
   }
 
-  /** Uses the slot that was renewed last, so that the others end if they are not needed. */
+  /** Takes the most recently renewed slot (LIFO), so that surplus slots expire. */
   Slot useSlot() {
     return slots.removeLast().slot();
   }
@@ -251,7 +260,7 @@ final class KnownWorker {
     forgetRoom();
   }
 
-  /** A heartbeat or a result of any of its attempts has come. */
+  /** Records that a heartbeat or result has arrived from any attempt at this worker. */
   void works(Instant now) {
     workedAt = now;
   }
@@ -260,12 +269,12 @@ final class KnownWorker {
     return workedAt.isAfter(instant);
   }
 
-  /** The number of jobs that it has from here. */
+  /** The number of our attempts that are live at this worker. */
   int running() {
     return running.size();
   }
 
-  // Ends
+  // Finished attempts
 
   /**
    * An attempt is over.
@@ -299,8 +308,8 @@ final class KnownWorker {
   /**
    * The worker failed, so that another one had to do the job.
    *
-   * @param isSilent whether the requester had to wait for nothing; one such failure is enough for a
-   *     rest
+   * @param isSilent whether the worker was lost, timed out or sent an invalid result; one such
+   *     failure is enough for a rest
    */
   void failed(boolean isSilent, Instant now) {
     failures = isSilent ? Math.max(failures + 1, FAILURES_MIN) : failures + 1;
@@ -310,14 +319,14 @@ final class KnownWorker {
     }
   }
 
-  /** Whether the worker failed a moment ago: any other one is better. */
+  /** Whether the worker is resting after failures, so that any other worker is preferred. */
   boolean isResting(Instant now) {
     return now.isBefore(restsUntil);
   }
 
   // Time
 
-  /** Whether it has had such a job from here. */
+  /** Whether this requester has awarded the worker a job of this kind before. */
   boolean hasRun() {
     return hasRun;
   }
@@ -327,7 +336,7 @@ final class KnownWorker {
   }
 
   /**
-   * Notes that another worker has done so many seconds of work. A worker that gets no jobs cannot
+   * Notes that another worker has done the given seconds of work. A worker that gets no jobs cannot
    * show that it has become faster, so after a while its rating is reset.
    */
   void passedOver(double seconds, KnownWorker other, double usual) {
@@ -343,7 +352,10 @@ final class KnownWorker {
     return said == null ? 0 : said.toNanos() / 1e9;
   }
 
-  /** The run time in its bid is trusted until it has been compared with another worker. */
+  /**
+   * This worker's typical run time. The time in its bid is used until it has been compared with
+   * another worker.
+   */
   private double usualSeconds(double usual) {
     return speed.isKnown() || said == null ? usual * speed.slowness() : saidSeconds();
   }
@@ -359,7 +371,10 @@ final class KnownWorker {
         usualSeconds(usual), Math.max(median(running.values(), now), median(latest, now)));
   }
 
-  /** Expected time until its oldest job from here ends; absent if there is none, or it is late. */
+  /**
+   * The expected time until our oldest attempt at this worker ends; null if there is none or it is
+   * overdue.
+   */
   @Nullable Duration freeIn(double usual, Instant now) {
     double each = expectedSeconds(usual, now);
     double left =

@@ -46,7 +46,9 @@ final class Matching {
   /** Results that are expected within this many seconds are all equally soon. */
   private static final double EQUAL_SECONDS = 0.1;
 
-  /** A worker that meets all soft requirements may take so many times as long as one with none. */
+  /**
+   * The factor by which a worker's expected time is penalised if it misses all soft requirements.
+   */
   private static final double PREFERENCE = 3;
 
   /**
@@ -59,7 +61,7 @@ final class Matching {
 
   private static final Duration PATIENCE_MIN = Duration.ofMillis(20);
 
-  /** Also the longest wait for a worker that is known to be better and to have room. */
+  /** The maximum wait for answers to an offer, or for the bid of a better worker that has room. */
   private static final Duration PATIENCE_MAX = Duration.ofMillis(250);
 
   /**
@@ -104,7 +106,7 @@ final class Matching {
     lookAgainAt = Instant.MAX;
   }
 
-  /** When a job that waits although a slot is free has to be looked at again. */
+  /** When to reconsider the jobs that were left waiting although a slot was free. */
   Instant lookAgainAt() {
     return lookAgainAt;
   }
@@ -241,7 +243,9 @@ final class Matching {
     };
   }
 
-  /** The work that a worker has done, with the work that it has now. */
+  /**
+   * The seconds of work that a worker has done, plus an estimate for our attempts that run there.
+   */
   private double work(Option option) {
     return workDone.applyAsDouble(option.worker.id()) + option.worker.running() * option.seconds;
   }

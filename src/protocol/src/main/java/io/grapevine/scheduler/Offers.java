@@ -36,7 +36,10 @@ final class Offers {
   /** The fewest suitable workers that a sample is meant to hold. */
   static final int ASKED_MIN = 32;
 
-  /** The most of them. With those of gossip, their connections stay within a host's limit. */
+  /**
+   * The most suitable workers that a sample is meant to hold. Their connections, plus those for
+   * gossip, stay within a host's connection limit.
+   */
   static final int ASKED_MAX = 256;
 
   /** If there are no more workers than this, each offer asks all: one may be much faster. */
@@ -45,13 +48,18 @@ final class Offers {
   /** An offer that was answered and has left jobs waiting is followed by one this much wider. */
   private static final int WIDENING = 4;
 
-  /** Most machines have several slots, so a sample has one worker for so many waiting jobs. */
+  /**
+   * The sample has one worker for this many waiting jobs, since most machines have several slots.
+   */
   private static final int JOBS_PER_WORKER = 2;
 
   /** The first pause before an offer is repeated. By then the answers have come. */
   private static final Scaled PAUSE_MIN = new Scaled(Duration.ofMillis(100), Duration.ofSeconds(1));
 
-  /** The longest pause; less than the time after which either side forgets a silent other. */
+  /**
+   * The maximum pause between offers. It is shorter than the timeouts after which requester and
+   * worker forget each other.
+   */
   private static final Scaled PAUSE_MAX = new Scaled(Duration.ofSeconds(2), Duration.ofSeconds(4));
 
   /** Shortest time between two offers of a kind, however many jobs come. */
@@ -59,8 +67,8 @@ final class Offers {
       new Scaled(Duration.ofMillis(5), Duration.ofMillis(500));
 
   /**
-   * While slots are used again and again, an offer after this time finds workers that are new, or
-   * free, and may be better.
+   * The interval between offers while slots are being reused. These offers discover new or newly
+   * free workers that may be better.
    */
   private static final Scaled REFRESH = new Scaled(Duration.ofSeconds(2), Duration.ofMinutes(1));
 
@@ -104,7 +112,7 @@ final class Offers {
     }
   }
 
-  /** When the next offer for so many waiting jobs is due. */
+  /** When the next offer is due, given the number of waiting jobs. */
   Instant due(int waiting) {
     return askedAt.plus(waiting >= 2 * jobs ? INTERVAL_MIN.among(audience) : pause);
   }
@@ -158,14 +166,17 @@ final class Offers {
     return Math.clamp((long) Math.max(1, found) * Sample.RING / asked.width(), 1, Sample.RING);
   }
 
-  /** The width of a sample that holds so many of these workers on average. */
+  /** The width of a sample that on average contains {@code some} out of {@code workers} workers. */
   private static int widthFor(int some, int workers) {
     return workers <= UNSAMPLED_MAX
         ? Sample.RING
         : Math.clamp(Math.ceilDiv((long) Sample.RING * some, workers), 1, Sample.RING);
   }
 
-  /** The workers that offers will have found soon if jobs keep waiting; 0 if they find no more. */
+  /**
+   * The number of workers that the widening sample is expected to reach; 0 once it has stopped
+   * growing.
+   */
   int inReach(Instant now) {
     return now.isBefore(growsUntil) ? Math.min(suitable > 0 ? suitable : audience, ASKED_MAX) : 0;
   }
@@ -184,7 +195,8 @@ final class Offers {
   void published(int reached, int subscribers) {
     recipients = reached;
     unheardAt = reached == 0 ? askedAt : unheardAt;
-    // The size of a sample is a matter of chance, so no job waits for all that it may hold.
+    // The number of workers in a sample is random, so jobs wait for only half of the minimum
+    // target.
     boolean isSampled = sample != null && sample.refusalWidth() < Sample.RING;
     expected = isSampled ? ASKED_MIN / 2 : Math.max(1, subscribers);
   }
@@ -227,7 +239,9 @@ final class Offers {
     return unheardAt;
   }
 
-  /** From when the missing answers to an offer can be expected; the far past if none is missing. */
+  /**
+   * The start of the wait for outstanding answers; the epoch if all expected answers have arrived.
+   */
   Instant openSince() {
     return answers.size() >= expected
         ? Instant.EPOCH

@@ -38,7 +38,9 @@ final class Outbox {
 
   private long committed;
 
-  /** Later actions wait for this write, that of the outcome. */
+  /**
+   * The number of the write that concludes or defers the job, or 0. All later actions wait for it.
+   */
   private long barrier;
 
   /** The write that payloads, confirmations and deadlines wait for. */
@@ -65,12 +67,12 @@ final class Outbox {
     return write;
   }
 
-  /** Runs an action in its turn, which may be now. */
+  /** Runs an action after all queued ones, or at once if it has nothing to wait for. */
   private void inOrder(Runnable action) {
     afterCommit(0, action);
   }
 
-  /** Runs an action in its turn, and not before this write is durable. */
+  /** Runs an action after all queued ones, and not before the given write is durable. */
   private void afterCommit(long write, Runnable action) {
     long needed = Math.max(write, barrier);
     if (actions.isEmpty() && needed <= committed) {
@@ -156,7 +158,10 @@ final class Outbox {
     }
   }
 
-  /** Ends the job; comes once. Of a batch, the outcomes of the shares are published instead. */
+  /**
+   * Writes the outcome and publishes it once it is durable. Called at most once. A batch's outcome
+   * is not published, because those of its shares are.
+   */
   void conclude(Outcome outcome, @Nullable Content result) {
     if (!isWithdrawn) {
       barrier = write(new JobEvent.Concluded(spec.id(), effects.now(), outcome), result);
@@ -167,7 +172,10 @@ final class Outbox {
     }
   }
 
-  /** Ends the job's stay in this scheduler until its backoff is over; comes once, as an outcome. */
+  /**
+   * Returns the job to the store until its backoff is over. Called at most once, instead of {@link
+   * #conclude}.
+   */
   void defer(Instant until) {
     if (!isWithdrawn) {
       barrier = write(new JobEvent.Deferred(spec.id(), effects.now(), until), null);

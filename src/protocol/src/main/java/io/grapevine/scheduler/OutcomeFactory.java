@@ -37,10 +37,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates the outcome of a job, with a text for the client. */
 final class OutcomeFactory {
-  /** Most workers in the text of an outcome; the latest ones. */
+  /** The failure text names at most this many workers, the most recent ones. */
   private static final int WORKERS_TOLD_MAX = 5;
 
-  /** Most characters of all details in that text together. */
+  /** The maximum combined length of the workers' details in the failure text. */
   private static final int DETAILS_LENGTH_MAX = 1_500;
 
   private final JobSpec spec;
@@ -53,7 +53,7 @@ final class OutcomeFactory {
     this.attempts = attempts;
   }
 
-  /** A job failed because of a defect of this software. */
+  /** The outcome of a job that failed because of a bug in Grapevine or a damaged stored payload. */
   static Outcome faulted(Job job, boolean isDamaged) {
     return new Outcome(
         job.id(),
@@ -144,8 +144,8 @@ final class OutcomeFactory {
   }
 
   /**
-   * The same request may succeed when it is submitted again. A job that must run at most once and
-   * may have run is not called retryable.
+   * Whether the client can safely resubmit the job: it has at-least-once delivery, or never
+   * started.
    */
   private boolean mayRunAgain() {
     return spec.options().delivery() == Delivery.AT_LEAST_ONCE || attempts.starts() == 0;
@@ -187,7 +187,7 @@ final class OutcomeFactory {
     return ends(latest.values());
   }
 
-  /** Workers with the same end are named together. */
+  /** Describes how the attempts ended, grouping the workers whose attempts ended the same way. */
   private static String ends(Collection<Attempt> ended) {
     Collection<List<Attempt>> groups =
         ended.stream()
@@ -223,7 +223,7 @@ final class OutcomeFactory {
   }
 
   /**
-   * The deadline of a job has passed that was awarded before.
+   * The outcome of a job that reached its deadline after at least one award.
    *
    * @param last the attempt that was live then, if one was
    */
@@ -253,7 +253,7 @@ final class OutcomeFactory {
             .formatted(seconds(spec.timeout()), limit));
   }
 
-  /** A duration for people. */
+  /** Formats a duration in seconds for a message. */
   static String seconds(Duration duration) {
     return duration.toMillis() / 1000.0 + " s";
   }

@@ -12,11 +12,12 @@ import org.jspecify.annotations.Nullable;
  * A report that comes too early waits for the next heartbeat, so the latest one is never lost.
  */
 final class ProgressThrottle {
-  /** Shortest time between two records; a worker of ours reports half as often. */
+  /** The minimum time between two records. A Grapevine worker reports at most half as often. */
   static final Duration PAUSE = Duration.ofMillis(250);
 
   /**
-   * The pause is four times as long after each step: 860 records in 1 h of two reports a second.
+   * The pause quadruples after every this many records. An hour of two reports per second thus
+   * leaves about 860 records.
    */
   static final int STEP = 240;
 

@@ -19,8 +19,8 @@ import java.time.Duration;
 public record ReconnectPolicy(
     Duration limit, Duration lossLimit, Duration pause, Duration pauseMax, Duration grace) {
   /**
-   * Most times that the connection of one attempt is restored. Without a limit, a worker could
-   * accept the award and break the connection for ever.
+   * The maximum number of reconnections per attempt, unless the job is long-running. Without a
+   * limit, a worker could accept the award and break the connection for ever.
    */
   static final int PER_ATTEMPT_MAX = 8;
 
@@ -33,7 +33,7 @@ public record ReconnectPolicy(
     return max(PATIENCE_MIN, min(worked.dividedBy(PATIENCE_PARTS), PATIENCE_MAX));
   }
 
-  /** The values of a peer that is not configured. */
+  /** The policy that applies unless the peer is configured otherwise. */
   public static ReconnectPolicy defaults() {
     return new ReconnectPolicy(
         Duration.ofSeconds(10),

@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
  * For such a job, this class only keeps the pauses that single workers have asked for.
  */
 final class RetryBackoff {
-  /** The end of the pause of a worker that cannot do the job. */
+  /** The pause end that excludes a worker permanently, because it cannot do the job. */
   static final Instant NEVER = Instant.MAX;
 
   /** The pause of a worker after a declined award; twice as long after each further one. */
@@ -41,7 +41,10 @@ final class RetryBackoff {
   /** When each worker that failed may try again. */
   private final Map<PeerId, Instant> ends = new LinkedHashMap<>();
 
-  /** Workers whose failure was not about something that only they could not reach. */
+  /**
+   * The workers that failed with a code other than {@code UNREACHABLE}. Two of them start a pause
+   * for all workers.
+   */
   private final Set<PeerId> broken = new LinkedHashSet<>();
 
   private final boolean hasOwnBackoff;
@@ -72,7 +75,7 @@ final class RetryBackoff {
     }
   }
 
-  /** A worker has met a limit. Another one may have none. */
+  /** Pauses only the worker that hit a rate limit, since other workers may not be limited. */
   private void limited(PeerId worker, Failure failure, Instant now, Duration timeLeft) {
     limitedSince = min(limitedSince, now);
     Duration asked = Objects.requireNonNullElse(failure.retryAfter(), RetryPause.FIRST);

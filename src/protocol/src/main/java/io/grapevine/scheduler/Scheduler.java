@@ -261,7 +261,10 @@ public final class Scheduler {
     } while (!later.isEmpty());
   }
 
-  /** A requester that stops leaves the waiting jobs to the journal, if it has one. */
+  /**
+   * Whether jobs are still awarded. A draining requester with a durable journal leaves its waiting
+   * jobs there instead.
+   */
   private boolean awardsJobs() {
     return !draining || !config.durable();
   }
@@ -298,8 +301,8 @@ public final class Scheduler {
   }
 
   private void write(JobEvent.Submitted entry) {
-    // A job that is awarded while its submission is being written saves the time of a commit. A
-    // client may ask for the results of a batch as soon as it is written.
+    // Activate the job before its submission is durable. That lets its award overlap with the
+    // commit, and lets a client ask for a batch's results as soon as it is stored.
     if (entry.spec().isBatch() || (config.durable() && recovery.isEmpty())) {
       await(add(entry, entry.at()));
     }
@@ -347,7 +350,7 @@ public final class Scheduler {
       queue.await(id, KindQueue.of(job.spec, job.pausing()), wanted);
     }
     deadlines.set(id, job.nextDeadline());
-    // A pass looks at every known worker, and the news of a job that keeps its slot changes none.
+    // A dispatch pass examines every known worker, so skip it if the job merely keeps its slot.
     if (wanted > 0 || !job.hasWorker()) {
       dispatcher.changed();
     }
@@ -355,7 +358,7 @@ public final class Scheduler {
 
   private void stored(JobId id, long write) {
     if (effects.isBehind()) {
-      dispatcher.changed(); // Batches have waited for the journal.
+      dispatcher.changed(); // Batches start no shares while the journal is behind.
     }
     effects.answered(id);
     Admission admission = admissions.get(id);
@@ -493,7 +496,10 @@ public final class Scheduler {
     }
   }
 
-  /** Damage that breaks the transfer of a payload is no fault of the worker, and no other helps. */
+  /**
+   * Throws if the stored payload is corrupt. The broken transfer is then not the worker's fault,
+   * and a fail-over would not help.
+   */
   private static void requireSoundPayload(ActiveJob job) {
     if (job.spec.payload().bytes().isDamaged() && !job.isOver()) {
       throw new UncheckedIOException(new DamagedDataException("the payload is damaged"));
@@ -526,7 +532,7 @@ public final class Scheduler {
       boolean isDamaged = DamagedDataException.isCauseOf(defect);
       recovery.add(
           id, isDamaged ? JobRecovery.Reason.DAMAGED : JobRecovery.Reason.FAULTED, effects.now());
-      // This reaches the shares that a batch has not read yet after a restart.
+      // This also cancels shares that the batch has not yet read back after a restart.
       cancel(id, BATCH_FAULTED);
     }
   }

@@ -16,7 +16,7 @@ import java.util.Set;
  * @param dialTimeout for dialling a worker and its answer to the award
  * @param lease how long a worker may be silent before its attempt is given up
  * @param longRunning the work types whose jobs may run for hours
- * @param reconnect how long a worker is searched that may have a job
+ * @param reconnect how long to redial a worker that may still have a job
  * @param queue limits of active and waiting jobs
  * @param clients limits of each client
  * @param durable whether jobs survive the end of the process

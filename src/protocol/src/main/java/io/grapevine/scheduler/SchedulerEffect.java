@@ -74,7 +74,7 @@ public sealed interface SchedulerEffect {
    * AttemptEvent.AwardConfirmed}, {@link AttemptEvent.AwardDeclined} or {@link
    * AttemptEvent.DialFailed}.
    *
-   * @param reservation that of the slot
+   * @param reservation the reservation id of the slot
    * @param waiting how many more jobs wait for which this worker could hold slots
    * @param timeout for the dial and the worker's answer together
    * @param timeLeft for the attempt
@@ -97,9 +97,9 @@ public sealed interface SchedulerEffect {
    */
   record SendPayload(AttemptId attempt, Content payload) implements AttemptEffect {
     /**
-     * Largest payload, in bytes, that is sent before its award is confirmed. A declined award
-     * wastes little of the network then, and a worker accepts so much before it has checked the
-     * award.
+     * Largest payload, in bytes, that is sent before its award is confirmed. At this size a
+     * declined award wastes little bandwidth, and a worker accepts the payload before it has
+     * checked the award.
      */
     public static final int EARLY_SIZE_MAX = 64 << 10;
   }
@@ -113,7 +113,9 @@ public sealed interface SchedulerEffect {
   /** Acknowledge the result to its worker. The stream stays open for the next award. */
   record AcknowledgeResult(AttemptId attempt) implements AttemptEffect {}
 
-  /** End the work streams of a job without a reason; the workers continue. */
+  /**
+   * Close the work streams of a job without cancelling its attempts, so that the workers continue.
+   */
   record Detach(JobId job) implements ToNetwork {}
 
   /** Sign and broadcast an outcome, which is durable. This peer receives it as well. */

@@ -140,9 +140,11 @@ public sealed interface SchedulerEvent {
    */
   record DeadlineReached() implements SchedulerEvent {}
 
-  /** The network has news of an attempt. Events for an attempt that is over are ignored. */
+  /**
+   * An event from the network about one attempt. Once the attempt is over, only a late result or
+   * first output still has an effect.
+   */
   sealed interface AttemptEvent extends SchedulerEvent {
-    /** The attempt to which the event belongs. */
     AttemptId attempt();
 
     /** The worker accepted the award and waits for the payload, or has it already. */

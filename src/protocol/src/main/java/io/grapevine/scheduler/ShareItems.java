@@ -72,7 +72,8 @@ final class ShareItems {
   }
 
   void received(AttemptEvent.LinesReceived event, Attempt attempt, PeerId self) {
-    // A new stream begins with the first line again.
+    // After a reconnection the worker resends from the first line, so only a longer text has new
+    // lines.
     if (event.lines().size() > lines.size()) {
       lineCount += ShareFormat.lineBreaks(event.lines().slice(lines.size(), event.lines().size()));
       lines = event.lines();
@@ -103,7 +104,7 @@ final class ShareItems {
         .orElse(outcome);
   }
 
-  /** Whether one item of several has no line. */
+  /** Whether the share has several items, and all but one have a result line. */
   boolean isOneLeft() {
     return count > 1 && lineCount == count - 1;
   }

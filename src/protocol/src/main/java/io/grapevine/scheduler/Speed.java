@@ -24,7 +24,10 @@ final class Speed {
   /** Runs well below this many seconds measure the network and the JIT, not the machine. */
   private static final double NOISE_SECONDS = 0.1;
 
-  /** A surprise counts up to so many times the usual one, as in Huber's estimator (1964). */
+  /**
+   * A prediction error is clipped at this multiple of the typical error, as in Huber's estimator
+   * (1964).
+   */
   private static final double OUTLIER = 2;
 
   /** Logarithm of {@link #slowness}. */
@@ -45,7 +48,10 @@ final class Speed {
     return isKnown;
   }
 
-  /** A job took so many seconds here, and its neighbour in the queue at the other worker. */
+  /**
+   * Updates both ratings from the run times of two consecutive jobs, one at this worker and one at
+   * the other.
+   */
   void compare(double seconds, Speed other, double otherSeconds) {
     double surprise = Math.log(seconds / otherSeconds) - (rating - other.rating);
     double limit = OUTLIER * Math.max(usualSurprise, other.usualSurprise);

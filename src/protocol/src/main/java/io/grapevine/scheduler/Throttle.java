@@ -20,18 +20,22 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Holds back the awards of one kind of job while workers report a limit. Workers may be behind one
- * key or address, so those that reported one lately keep one {@link Pace} together, and take turns.
- * The others are free: they may have no such limit, and a worker that lies cannot stop them.
+ * Holds back the awards of one kind of job while workers report a rate limit. Workers may share an
+ * API key or IP address, so those that recently reported a limit share one {@link Pace} and take
+ * turns. Other workers are not throttled: they may have no such limit, and a worker that lies
+ * cannot stop them.
  *
  * <p>A pause lasts only as long as a job that was refused still waits. So cancelling the job that
  * got {@code Retry-After: 7200} lets the others of its kind try again.
  */
 final class Throttle {
-  /** A worker keeps the common pace for this time after the pause that it asked for itself. */
+  /** How long a worker stays throttled after the end of the pause that it asked for. */
   private static final Duration LIMITED = Duration.ofMinutes(1);
 
-  /** The items of a share begin at once, so it has only those whose turns are within this time. */
+  /**
+   * A throttled share gets only as many items as the rate allows in this time, because its items
+   * are not paced.
+   */
   private static final Duration BURST = Duration.ofMillis(100);
 
   private final Map<PeerId, Report> reports = new BoundedMap<>(WorkerRegistry.WORKERS_MAX);
@@ -42,11 +46,13 @@ final class Throttle {
   private Pace<Attempt> pace = new Pace<>(Duration.ZERO);
 
   /**
+   * A worker's latest report of a rate limit.
+   *
    * @param turnAt until when the worker leaves the awards to the others
    */
   private record Report(Instant until, String detail, Instant turnAt) {}
 
-  /** An attempt with so many items begins. */
+  /** Records the start of an attempt with the given number of items. */
   void started(Attempt attempt, int items, Instant now) {
     if (!reports.isEmpty()) {
       reports.values().removeIf(report -> !now.isBefore(report.until()));
@@ -64,17 +70,21 @@ final class Throttle {
     }
   }
 
-  /** A limit has stopped an attempt after so many of its items. */
+  /** Records that a rate limit stopped an attempt after {@code done} of its items. */
   void refused(JobSpec job, Attempt attempt, int done, Failure failure, Instant now) {
     refused.add(Objects.requireNonNullElse(job.batch(), job.id()));
     Duration asked = failure.retryAfter();
     Instant until = now.plus(LIMITED).plus(Objects.requireNonNullElse(asked, Duration.ZERO));
     reports.put(attempt.worker, new Report(until, failure.detail(), now));
-    // A long pause holds for the others only as long as their own reports do.
+    // The pause is shared, but it holds back each other worker only until that worker's own report
+    // expires.
     pace.refused(attempt, done, asked, other -> isLimited(other.worker, now), now);
   }
 
-  /** A job or batch no longer waits here. */
+  /**
+   * Notes that a job or batch has left the scheduler, and lifts the pause if it was the last
+   * refused one.
+   */
   void left(JobId job, Instant now) {
     if (refused.remove(job) && refused.isEmpty() && now.isBefore(pausedUntil())) {
       reports.clear();
@@ -98,14 +108,14 @@ final class Throttle {
     return report == null ? Instant.MIN : min(max(pace.nextAt(), report.turnAt()), report.until());
   }
 
-  /** Most items of the next share for this worker. */
+  /** The maximum number of items in the next share for this worker. */
   int itemsMax(PeerId worker, Instant now) {
     return isLimited(worker, now) && pace.interval().isPositive()
         ? (int) Math.max(1, BURST.dividedBy(pace.interval()))
         : Integer.MAX_VALUE;
   }
 
-  /** What this worker said of its limit; empty if none slows it down. */
+  /** The rate limit that this worker reported; empty if the worker is not throttled. */
   Optional<Refusal> reason(PeerId worker, Instant now) {
     return Optional.ofNullable(reports.get(worker))
         .filter(_ -> isLimited(worker, now) && pace.interval().isPositive())

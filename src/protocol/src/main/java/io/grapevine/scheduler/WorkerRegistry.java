@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The known workers for one kind of job. */
 final class WorkerRegistry {
-  /** Most workers; the one that was found first is forgotten. */
+  /** The maximum number of known workers. Beyond it, the one that was added first is evicted. */
   static final int WORKERS_MAX = 1_024;
 
   private static final int SERVED_MAX = 1_000;
@@ -56,7 +56,7 @@ final class WorkerRegistry {
     return workers.computeIfAbsent(id, KnownWorker::new);
   }
 
-  /** A peer does no such jobs now, or is gone. */
+  /** Marks a worker as absent, because it has refused this kind of job or has disconnected. */
   void absent(PeerId id) {
     offers.forgetRefusal(id);
     KnownWorker worker = workers.get(id);
@@ -82,7 +82,7 @@ final class WorkerRegistry {
     }
   }
 
-  /** The number of slots that are free or have a job from here. */
+  /** The number of slots that workers hold for this requester or that run its jobs. */
   int slots(Instant now) {
     return workers.values().stream().mapToInt(one -> one.free(now) + one.running()).sum();
   }
@@ -98,7 +98,10 @@ final class WorkerRegistry {
             .orElse(0);
   }
 
-  /** A job waits for a bid. Returns since when jobs have done so without an award. */
+  /**
+   * Notes that a job waits for a bid, and returns when the first such wait since the last award
+   * began.
+   */
   Instant awaitBid(Instant now) {
     if (bidAwaitedSince == null) {
       bidAwaitedSince = now;
@@ -106,7 +109,7 @@ final class WorkerRegistry {
     return bidAwaitedSince;
   }
 
-  /** A worker has an attempt since this instant. */
+  /** Records that an attempt started at the given time, and starts its stopwatch. */
   void started(Attempt attempt, Instant at) {
     KnownWorker worker = worker(attempt.worker);
     Stopwatch stopwatch = new Stopwatch(worker.speed(), at);
@@ -140,8 +143,9 @@ final class WorkerRegistry {
   }
 
   /**
-   * The client of a live job may read slowly, a worker may do only some items of a share, and a job
-   * that yields lives for as long as it is needed.
+   * Whether the job's run time reflects the worker's speed. It does not for a live job, whose
+   * client may read slowly, for a share of several items, which may be done only in part, or for a
+   * job that yields, which runs for as long as it is needed.
    */
   private static boolean isTelling(JobSpec job) {
     return !job.isLive()

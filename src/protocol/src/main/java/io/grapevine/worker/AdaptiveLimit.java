@@ -33,7 +33,10 @@ final class AdaptiveLimit {
   /** Above the number of processors, twice the slots must raise the throughput by this fraction. */
   private static final double GAIN_MIN = 0.6;
 
-  /** The same below the number of processors, where a mistake leaves some of them idle. */
+  /**
+   * The gain that is required up to the number of processors. It is lower, because too few slots
+   * leave processors idle.
+   */
   private static final double GAIN_MIN_BELOW = 0.15;
 
   /** Run times with at most this coefficient of variation are even enough for a short probe. */
@@ -44,7 +47,9 @@ final class AdaptiveLimit {
    */
   private static final double GROWTH_MIN = 1.2;
 
-  /** Rounds for which jobs must still wait before a probe with more slots, and with fewer. */
+  /**
+   * How many rounds of work must still be queued to justify a probe with more slots, or with fewer.
+   */
   private static final int ROUNDS_LEFT_MORE = 4;
 
   private static final int ROUNDS_LEFT_FEWER = 16;
@@ -55,12 +60,12 @@ final class AdaptiveLimit {
   /** Runs that end this soon after a queue began are ignored: the burst of arrivals slows them. */
   private static final Duration SETTLING = Duration.ofMillis(2_500);
 
-  /** Rounds after a probe that failed before there is another one; doubles each time. */
+  /** The number of rounds to wait after a failed probe. It doubles with each further failure. */
   private static final int PAUSE_MIN = 24;
 
   private static final int PAUSE_MAX = 200;
 
-  /** Requesters with waiting jobs repeat their offers sooner than this. */
+  /** After this long without an offer or award, waiting jobs count as a new queue. */
   private static final Duration SILENCE = Duration.ofMillis(2_500);
 
   private final int processors;
@@ -70,7 +75,7 @@ final class AdaptiveLimit {
   /** The baseline that the current probe is compared with; absent while no probe runs. */
   private @Nullable Sample before;
 
-  /** Run time at which the limit was last found right, in seconds. */
+  /** The mean run time in seconds when a probe last confirmed the limit. */
   private double provenSeconds;
 
   private boolean isMoreNext = true;
@@ -82,12 +87,12 @@ final class AdaptiveLimit {
   private Instant heardAt = Instant.EPOCH;
   private Instant queuedSince = Instant.EPOCH;
 
-  /** The length from which the queue has been shrinking. */
+  /** The queue length at its latest peak, from which the drain rate is measured. */
   private int peak;
 
   private Instant peakAt = Instant.EPOCH;
 
-  /** Runs under one limit. */
+  /** Statistics of the runs that were measured under one limit. */
   private static final class Sample {
     private static final int RUNS_MIN = 4;
 
@@ -129,7 +134,10 @@ final class AdaptiveLimit {
       return Math.sqrt(Math.clamp(squares / runs / (seconds() * seconds()) - 1, 0, 1));
     }
 
-    /** Runs of different lengths need more than a round, since the short ones end first. */
+    /**
+     * Whether there are enough runs to judge. Uneven run times need more than one round, since the
+     * short runs end first.
+     */
     boolean isComplete() {
       double variation = variation();
       return span >= SECONDS_MIN
@@ -157,7 +165,7 @@ final class AdaptiveLimit {
   void waiting(int jobs, Instant now) {
     boolean isNewQueue = now.isAfter(heardAt.plus(SILENCE));
     if (isNewQueue) {
-      // Its jobs may not be like those that were measured.
+      // The jobs of a new queue may differ from those that were measured, so start a new sample.
       hasGrown = false;
       restart(before == null ? limit : before.limit, now);
     }
@@ -197,7 +205,8 @@ final class AdaptiveLimit {
       return;
     }
     runsUntilProbe--;
-    // A run that began a moment before the limit rose shows the new one, too.
+    // Ignore runs that predate the sample, unless they began just before the limit rose and so ran
+    // mostly under the new one.
     boolean hasRisen = before != null && limit > before.limit;
     if (between(startedAt, sample.since) > (hasRisen ? seconds / 8 : 0)) {
       return;
@@ -254,8 +263,9 @@ final class AdaptiveLimit {
     double needed = more.limit > processors ? GAIN_MIN : GAIN_MIN_BELOW;
     boolean isGain = growth / slowdown >= 1 + needed * (growth - 1);
     if (sample.isComplete()) {
-      // Concurrency makes no run shorter, and none longer than in proportion. If that was seen, the
-      // jobs have changed, and the result counts only if it leads back to the number of processors.
+      // More concurrency cannot shorten runs, or lengthen them more than proportionally. If it
+      // seems to, the workload has changed, and the probe counts only if it moves the limit towards
+      // the number of processors.
       boolean isComparable = growth >= GROWTH_MIN && slowdown > 0.6 && slowdown < 1.6 * growth;
       boolean isHomeward = isMore == (former.limit < processors) && former.limit != processors;
       conclude(former, isMore == isGain && (isComparable || isHomeward), now);

@@ -8,11 +8,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A peer that may send work to this one.
  *
- * @param client its only client that may; absent for all
+ * @param client the only client of that peer that may send work; null for all its clients
  */
 public record AllowedRequester(PeerId peer, @Nullable String client) {
   /**
-   * Reads {@code PEER-ID} or {@code client@PEER-ID}. The name of a machine would prove nothing.
+   * Reads {@code PEER-ID} or {@code client@PEER-ID}. Machine names are not accepted, since they are
+   * not authenticated.
    *
    * @throws IOException if the text is neither
    */

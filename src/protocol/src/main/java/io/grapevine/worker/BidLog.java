@@ -21,21 +21,24 @@ import java.util.Set;
  * and its reservation id is never used again.
  */
 final class BidLog {
-  /** Most bids; the one that was unused for longest is removed. */
+  /** The maximum number of bids in the log, which evicts in LRU order. */
   static final int BIDS_MAX = 10_000;
 
   /**
-   * Most attempts that are over, of all bids; the bids that were unused for longest are removed.
+   * The maximum number of ended attempts across all bids. Beyond it, bids are evicted in LRU order.
    */
   static final int ENDED_MAX = 20_000;
 
-  /** No attempt may begin on a bid that was unused for longer. */
+  /** How long after its last use a bid can still start an attempt. */
   static final Duration AGE_MAX = Duration.ofMinutes(10);
 
   private final SequencedMap<Key, Entry> bids = new LinkedHashMap<>();
   private int endedInAll;
 
-  /** A requester knows only the reservation ids of its own jobs. */
+  /**
+   * Identifies a bid. The requester is part of the key, so that it cannot use another requester's
+   * reservation.
+   */
   private record Key(PeerId requester, ReservationId reservation) {}
 
   private record Entry(Reservation bid, Instant until, Set<AttemptId> ended) {}

@@ -74,7 +74,10 @@ final class Bidder {
   /** The most demands that are remembered, and the most kinds of jobs whose run times are kept. */
   static final int DEMANDS_MAX = 1_000;
 
-  /** A requester repeats its offer before this time is over, if it still wants slots. */
+  /**
+   * How long a demand lasts without an offer or award. A requester that still wants slots repeats
+   * its offer sooner.
+   */
   private static final Duration DEMAND_LIFE = Duration.ofSeconds(10);
 
   /** A slot for a waiting job is held for at least this time, since an award may be on its way. */
@@ -105,7 +108,7 @@ final class Bidder {
 
   private final BoundedMap<Kind, RunTimes> runTimes = new BoundedMap<>(DEMANDS_MAX);
 
-  /** A demand for each slot that attempts are asked to yield, in the order of their turns. */
+  /** For each slot that preemption is freeing, the demand that will get it, in order. */
   private final List<Demand> claims = new ArrayList<>();
 
   private double cpu;
@@ -120,7 +123,10 @@ final class Bidder {
 
   // Load
 
-  /** The load of the worker, with the slots of the work that runs; see {@link Worker#load}. */
+  /**
+   * The load of the whole worker. Its slot count is the highest limit among the kinds of job that
+   * are running; see {@link Worker#load}.
+   */
   Load load(double cpuShare, double memoryShare) {
     int slots =
         demands.values().stream()
@@ -219,7 +225,8 @@ final class Bidder {
         demand.isRefused = true;
         release(demand);
       }
-      // A search for a rare machine asks thousands, and a few of their reasons are enough.
+      // An offer for a rare machine reaches thousands of workers, so only a sample of them sends
+      // refusals.
       if (demand != null || offer.sample().wantsRefusalOf(context.self)) {
         refuse(offer, refusal.get());
       } else {
@@ -389,7 +396,8 @@ final class Bidder {
    * than is free keeps its turn, or smaller jobs would starve it.
    */
   private @Nullable Demand nextInTurn() {
-    // Without needs or slots of a handler, all demands of a type have the same rivals.
+    // Demands of one type without resource needs or a handler's slot limit have the same rivals, so
+    // checking one is enough.
     Set<WorkType> seen = new LinkedHashSet<>();
     for (Demand demand : demands.values()) {
       if (demand.wantsSlot()
@@ -461,7 +469,7 @@ final class Bidder {
    * them.
    */
   private void bid(Demand demand) {
-    // A new id each time, since a restarted requester may give an attempt number again.
+    // Each bid gets a new id, because a restarted requester may reuse an attempt number.
     Reservation reservation = new Reservation(ReservationId.draw(random), demand.purpose);
     context.bids.used(reservation, context.now());
     Bid bid =
@@ -484,7 +492,7 @@ final class Bidder {
         && (demand.waiting == 0 || context.isPast(demand.heldSince.plus(AWARD_TIME)));
   }
 
-  /** Releases the unused slots that are in the way of a demand in need. */
+  /** Releases reserved but unused slots if a competing demand needs them. */
   private void releaseUnused(Predicate<Demand> isInNeed) {
     for (Demand holder : demands.values()) {
       if (isUnused(holder)
@@ -598,7 +606,7 @@ final class Bidder {
 
   // Run times
 
-  /** A run of so many items has succeeded, and its slot is not free yet. */
+  /** Records the run time of a successful attempt. Must be called before its slot is freed. */
   void succeeded(Reservation bid, Instant startedAt, int items) {
     Demand demand = demandOf(bid);
     double seconds = Duration.between(startedAt, context.now()).toNanos() / 1e9 / items;

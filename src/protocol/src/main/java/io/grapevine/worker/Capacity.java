@@ -51,7 +51,10 @@ final class Capacity {
     return Math.max(0, room);
   }
 
-  /** Changes the number of slots whose runs are no load. A fixed limit counts them nevertheless. */
+  /**
+   * Adjusts the number of slots whose shares have stalled; see {@link StalledShares}. These slots
+   * do not count against an adaptive limit, but still count against a fixed one.
+   */
   void stalled(WorkType type, int change) {
     if (adaptive.containsKey(type)) {
       stalled.merge(type, change, Integer::sum);
@@ -87,7 +90,7 @@ final class Capacity {
     used.merge(type, -1, Integer::sum);
   }
 
-  /** Informs the limit of a type, unless it is fixed. */
+  /** Applies an update to the adaptive limit of a type. Does nothing if its limit is fixed. */
   void adapt(WorkType type, Consumer<AdaptiveLimit> news) {
     AdaptiveLimit found = adaptive.get(type);
     if (found != null) {

@@ -26,7 +26,7 @@ final class Demand {
   /** Since when jobs have waited without a break, by the latest offer. */
   Instant waitingSince = Instant.EPOCH;
 
-  /** How often these jobs have yielded their last slot to other jobs that yield. */
+  /** How often this pool has lost its last slot to another pool; see {@link Preemption}. */
   int displaced;
 
   /** Slots with an attempt. */
@@ -53,7 +53,7 @@ final class Demand {
     return offer.type();
   }
 
-  /** Whether its attempts give up their slots on request, and otherwise keep them. */
+  /** Whether its attempts keep their slots until they are asked to yield. */
   boolean yields() {
     return purpose.kind().yields();
   }

@@ -35,7 +35,7 @@ final class LiveAttempt {
   /** The job's deadline; once long-running work has begun, the latest time for its result. */
   Instant endsAt;
 
-  /** Absent if the requester names none. */
+  /** The client that submitted the job; null if the requester did not name one. */
   final @Nullable Client submitter;
 
   /** The award whose payload has not come yet; absent once the handler runs. */
@@ -58,7 +58,7 @@ final class LiveAttempt {
   /** The request to yield; absent while there is none. */
   Preemption.@Nullable Request request;
 
-  /** How long the requester waits for a sign of life, and when it had the latest one. */
+  /** How long the requester waits for a heartbeat before it suspects this worker. */
   private Duration lease = LEASE_MAX;
 
   private Instant heardAt = Instant.EPOCH;
@@ -78,7 +78,7 @@ final class LiveAttempt {
     return awaited == null;
   }
 
-  /** Whether it runs, and gives up its slot on request. */
+  /** Whether the handler is running and gives up its slot on request. */
   boolean yields() {
     return isRunning() && bid.purpose().kind().yields();
   }
@@ -90,7 +90,7 @@ final class LiveAttempt {
     heard(now);
   }
 
-  /** The requester was sent a sign of life, or a check. */
+  /** Restarts the timer for the next heartbeat or check. */
   void heard(Instant now) {
     heardAt = now;
   }

@@ -9,17 +9,20 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The resources that one job uses on this worker, by its requirements of the comparison {@link
- * Comparison#USES}.
+ * The resources that one job occupies on this worker, according to its {@link Comparison#USES}
+ * requirements.
  *
- * @param shares of the worker's attributes; 1 is all of one
+ * @param shares the fraction of each resource, by attribute name; 1 is the whole resource
  */
 record Needs(Map<String, Double> shares) {
   private static final String PROCESSORS = "cpus";
   private static final String MEMORY = "memory-mb";
   private static final double ROUNDING = 1e-9;
 
-  /** A job that counts processors and no memory uses the same share of both. */
+  /**
+   * Computes the needs of a job. If it requests processors but no memory, it is charged the same
+   * fraction of the memory.
+   */
   static Needs of(List<Requirement> requirements, Attributes attributes) {
     Map<String, Double> shares = new TreeMap<>();
     for (Requirement each : requirements) {

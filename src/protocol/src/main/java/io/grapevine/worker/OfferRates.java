@@ -7,10 +7,16 @@ import java.time.Instant;
 
 /** Limits the offers per second that are answered for each requester. */
 final class OfferRates {
-  /** Most offers per second; an honest requester sends a few for each kind of job. */
+  /**
+   * The maximum rate of offers from one requester. An honest one sends a few per second for each
+   * kind of job.
+   */
   static final int PER_SECOND = 1_000;
 
-  /** Most requesters; the one that was silent for longest may send a burst again. */
+  /**
+   * The maximum number of tracked requesters. Eviction is in LRU order, and resets that requester's
+   * limit.
+   */
   static final int REQUESTERS_MAX = 1_000;
 
   private final BoundedMap<PeerId, RateLimit> rates = new BoundedMap<>(REQUESTERS_MAX);

@@ -43,13 +43,22 @@ import java.util.function.Function;
  * that they free stays empty until the command fits, and afterwards the pools share them again.
  */
 final class Preemption {
-  /** Each worker hears an offer. A job that another one takes at once must not cost a slot here. */
+  /**
+   * How long jobs must have waited before they cause preemption, since another worker may take them
+   * at once.
+   */
   static final Duration WAIT_MIN = Duration.ofMillis(250);
 
-  /** A requester whose jobs still wait repeats its offer sooner than this. */
+  /**
+   * A demand that has been silent for this long causes no preemption. A requester with waiting jobs
+   * repeats its offer sooner.
+   */
   static final Duration SILENCE_MAX = Duration.ofSeconds(5);
 
-  /** An attempt that has not yielded by then may be busy for hours, so another is asked too. */
+  /**
+   * If an attempt has not yielded within this time, it may be busy for hours, so another one is
+   * asked too.
+   */
   static final Duration PATIENCE = Duration.ofSeconds(3);
 
   /** The first time slice. */
@@ -137,7 +146,7 @@ final class Preemption {
       victims.add(next.get());
       count(next.get(), -1);
     }
-    // A job that fits as things are waits for its turn, and not for a pool.
+    // A job that fits without preemption gets no claim, unless its demand already has one.
     boolean isClaim = !victims.isEmpty() || claims.contains(claimant);
     for (LiveAttempt victim : victims) {
       // A later victim may have freed so much that this one can stay.
@@ -166,7 +175,7 @@ final class Preemption {
                 .thenComparing(each -> each.startedAt));
   }
 
-  /** The three cases that the class describes. */
+  /** Whether the claimant may take this attempt's slot, by the three rules in the class comment. */
   private boolean mayDisplace(Demand claimant, LiveAttempt attempt) {
     Demand pool = poolOf(attempt);
     if (pool == claimant) {
@@ -192,7 +201,10 @@ final class Preemption {
     return attempt.request != null && context.isPast(attempt.request.since().plus(PATIENCE));
   }
 
-  /** An overdue attempt stays asked beside its substitute, since it may still be the first. */
+  /**
+   * Sends or withdraws the request to yield. An overdue attempt keeps its request after a
+   * substitute is asked, since it may still yield first.
+   */
   private void update(LiveAttempt attempt) {
     Request before = attempt.request;
     Demand claimant = chosen.get(attempt);
@@ -206,7 +218,7 @@ final class Preemption {
     }
   }
 
-  // The machine on paper
+  // The planned allocation
 
   private Demand poolOf(LiveAttempt attempt) {
     return Objects.requireNonNull(candidates.get(attempt));
@@ -220,7 +232,10 @@ final class Preemption {
     return slots.getOrDefault(demand, 0);
   }
 
-  /** The share of each resource that one job uses. The slots of its work type count as one. */
+  /**
+   * The share of each resource that one job uses. The slots of its work type count as a resource
+   * too.
+   */
   private Map<String, Double> uses(Demand demand) {
     return uses.computeIfAbsent(
         demand,

@@ -9,20 +9,25 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds shares that take far longer than their items usually do. Such an item most likely waits for
- * an answer, so it no longer counts as load. Otherwise a few of them would stop their whole batch.
+ * Detects shares that run far longer than their items usually do. Such an item is most likely
+ * blocked on I/O, so its slot stops counting against the adaptive limit. Otherwise a few hanging
+ * items would block their whole batch.
  *
- * <p>The jobs may also have become longer, and compute. So a share stalls only if a later run has
- * ended quickly. If all slots are taken, room is made for one item from time to time, as a probe.
+ * <p>The items might instead have become longer and be CPU-bound. So a share counts as stalled only
+ * if a run that started later has finished quickly. Since no run can start while all slots are
+ * taken, one share is also marked from time to time, as a probe.
  */
 final class StalledShares {
   private static final int USUAL_TIMES = 50;
   private static final Duration TIME_MIN = Duration.ofSeconds(1);
 
-  /** Most stalled shares, since they may compute after all. */
+  /** The maximum number of stalled shares, since they may be CPU-bound after all. */
   private static final int STALLED_MAX = 32;
 
-  /** Time before each probe. On a slow machine that computes, a probe delays all other items. */
+  /**
+   * The pause before each probe. It is long because a probe slows all other items if the work is
+   * CPU-bound.
+   */
   private static final Duration PROBE_PAUSE = Duration.ofSeconds(15);
 
   private final Capacity capacity;
@@ -35,7 +40,7 @@ final class StalledShares {
     this.capacity = capacity;
   }
 
-  /** Any run has succeeded. */
+  /** Records a successful run of any kind, if it was quick. */
   void succeeded(Instant startedAt, int items, Instant now) {
     if (now.isBefore(startedAt.plus(TIME_MIN.multipliedBy(items).dividedBy(2)))) {
       quickRunAt = max(quickRunAt, startedAt);
@@ -43,7 +48,8 @@ final class StalledShares {
   }
 
   /**
-   * Makes room beside the shares of one item that have stalled. Larger ones end by themselves.
+   * Marks overdue single-item shares as stalled, which frees capacity. Shares with several items
+   * end by themselves.
    *
    * @param usual run time of an item; absent if it is not known
    */

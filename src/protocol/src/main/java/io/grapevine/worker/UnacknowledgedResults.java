@@ -42,7 +42,7 @@ final class UnacknowledgedResults {
   /** Results that may have to be copied to disk, the oldest first. */
   private final SequencedSet<Kept> unwritten = new LinkedHashSet<>();
 
-  /** Results that the disk did not take, and when each is written again. */
+  /** The results whose write to disk failed, with the time of the next try. */
   private final Map<Kept, Instant> retries = new LinkedHashMap<>();
 
   private long diskBytes;
@@ -50,13 +50,13 @@ final class UnacknowledgedResults {
   private static final class Kept {
     private final StoredResult about;
 
-    /** Absent if only the disk has it. */
+    /** The result, or null once it is only on disk. */
     private @Nullable Content content;
 
     /** Whether a connected requester is about to acknowledge it. */
     private boolean isAwaited;
 
-    /** Whether it was given to the disk, also if that did not take it. */
+    /** Whether a write to disk was requested, even if that write failed. */
     private boolean isCopied;
 
     private Duration retryPause = RETRY_PAUSE_MIN;
@@ -118,7 +118,10 @@ final class UnacknowledgedResults {
             about.assignment(), result, about.usage(), Duration.ZERO, about.failure()));
   }
 
-  /** Answers the award of an attempt that is over; false if it is not known to be. */
+  /**
+   * Answers a repeated award of an attempt that has ended, with its result if that is still kept.
+   * Returns false if the attempt is not known to have ended.
+   */
   boolean answerAgain(Assignment assignment) {
     Kept kept = results.get(assignment);
     if (kept != null) {
@@ -153,7 +156,10 @@ final class UnacknowledgedResults {
     }
   }
 
-  /** The job is over, so no requester will ask for results that are not awaited. */
+  /**
+   * Drops the results of a finished job, except those that a connected requester is about to
+   * acknowledge.
+   */
   void jobClosed(Predicate<Assignment> isOfJob) {
     results.values().stream()
         .filter(kept -> !kept.isAwaited)
@@ -227,7 +233,7 @@ final class UnacknowledgedResults {
     }
   }
 
-  /** The disk did not take the result. */
+  /** Schedules a retry after a failed write to disk. */
   void notStored(Assignment assignment) {
     Kept kept = results.get(assignment);
     if (kept != null && kept.isCopied && kept.content != null) {

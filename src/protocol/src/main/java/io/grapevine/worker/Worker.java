@@ -48,7 +48,10 @@ public final class Worker {
   private final Bidder bidder;
   private final StalledShares stalls;
 
-  /** Attempts from award to end. The results and the {@link BidLog} know them afterwards. */
+  /**
+   * The attempts between award and end. Ended ones are tracked by {@link UnacknowledgedResults} and
+   * the {@link BidLog}.
+   */
   private final Map<Assignment, LiveAttempt> live = new LinkedHashMap<>();
 
   private Optional<Instant> nextDeadline = Optional.empty();
@@ -112,7 +115,10 @@ public final class Worker {
     return bidder.load(cpu, memory);
   }
 
-  /** Whether an attempt or a result has lost its requester. Only then do outcomes matter here. */
+  /**
+   * Whether an attempt or a result has lost its requester. Only then does the worker need to watch
+   * the broadcast outcomes.
+   */
   public boolean hasLostRequester() {
     return !live.values().stream().allMatch(each -> each.isConnected) || !results.areAllAwaited();
   }
@@ -155,7 +161,8 @@ public final class Worker {
       }
       case WorkerEvent.JobClosed(PeerId requester, JobId job) -> jobClosed(requester, job);
       case WorkerEvent.AwardReceived award -> awardReceived(award);
-      // A large payload takes longer than a lease on a slow connection.
+      // Send heartbeats during the transfer, because a large payload on a slow link can outlast the
+      // lease.
       case WorkerEvent.PayloadArriving(Assignment id) ->
           find(id).filter(one -> !one.isRunning()).ifPresent(this::sendHeartbeat);
       case WorkerEvent.PayloadReceived(Assignment id, Content payload) ->
@@ -232,7 +239,7 @@ public final class Worker {
     } else if (bidder.award(bid.get(), event.waiting())) {
       accept(event, bid.get());
     } else {
-      // For good, because the requester turns to other workers.
+      // The attempt must never start later, because the requester now turns to other workers.
       context.decline(assignment, DeclineReason.NO_CAPACITY, "every slot is taken");
       context.bids.end(assignment);
     }
@@ -255,7 +262,7 @@ public final class Worker {
     context.emit(new WorkerEffect.ConfirmAward(attempt.assignment, !attempt.isRunning()));
   }
 
-  /** Starts the handler, unless it runs. */
+  /** Verifies the payload and starts the handler. A second copy of the payload is ignored. */
   private void payloadReceived(LiveAttempt attempt, Content payload) {
     WorkerEvent.AwardReceived award = attempt.awaited;
     if (award == null) {
@@ -289,7 +296,10 @@ public final class Worker {
         attempt.assignment, attempt.type(), payload, limit, attempt.submitter);
   }
 
-  /** Continues an attempt from before a restart, until its requester presents the award again. */
+  /**
+   * Resumes an attempt from before a restart. It runs disconnected until its requester presents the
+   * award again.
+   */
   private void resume(StoredAttempt stored, Readiness readiness) {
     Assignment assignment = stored.assignment();
     Reservation bid =
@@ -326,7 +336,7 @@ public final class Worker {
 
   private void runCompleted(LiveAttempt attempt, WorkerEvent.RunCompleted done) {
     Content result = done.result();
-    // A refusal is quick, as is a failure often. Neither says anything of the run time.
+    // Throttled and failed runs tend to end early, so they are left out of the run time estimates.
     boolean hasSucceeded =
         result.mediaType().equals(ShareFormat.RESULT_MEDIA_TYPE)
             ? ItemResult.throttling(result).isEmpty()
@@ -437,7 +447,9 @@ public final class Worker {
     }
   }
 
-  /** Returns how long the slot is held for the next job of the requester. */
+  /**
+   * Frees the attempt's slot, and returns how long it stays reserved for the requester's next job.
+   */
   private Duration free(LiveAttempt attempt) {
     return bidder.keep(remove(attempt), attempt.bid);
   }

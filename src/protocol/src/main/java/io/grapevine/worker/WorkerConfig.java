@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * Settings of a worker.
  *
  * @param processors how many jobs that compute can run at once
- * @param concurrency number of attempts at once for each work type, 0 to find it; the worker does
- *     no other types
+ * @param concurrency number of attempts at once for each work type, 0 for an adaptive limit; the
+ *     worker does no other types
  * @param longRunning the types whose attempts survive a restart
  * @param reservation how long a slot is held for a requester that does not use it
  * @param payloadSizeMax largest payload, in bytes
@@ -36,7 +36,6 @@ public record WorkerConfig(
     Attributes attributes,
     long resultsDiskMax) {
 
-  /** Copies the collections. */
   public WorkerConfig {
     concurrency = new TreeMap<>(concurrency);
     longRunning = Set.copyOf(longRunning);

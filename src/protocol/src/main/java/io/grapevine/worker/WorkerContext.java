@@ -28,7 +28,7 @@ final class WorkerContext {
     this.capacity = new Capacity(config.processors(), config.concurrency());
   }
 
-  /** Begins with the next event. */
+  /** Sets the time of the next event, and clears the effects of the previous one. */
   void begin(Instant at) {
     now = at;
     effects = new ArrayList<>();

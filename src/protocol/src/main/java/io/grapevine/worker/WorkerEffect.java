@@ -26,7 +26,9 @@ public sealed interface WorkerEffect {
   /** Answer an offer with a refusal. */
   record SendRefusal(PeerId requester, Refusal refusal) implements ToRequester {}
 
-  /** Accept an award; the payload may come, and is not needed if it has come before. */
+  /**
+   * Accept an award. {@code needsPayload} is false if the worker has already received the payload.
+   */
   record ConfirmAward(Assignment assignment, boolean needsPayload) implements ToRequester {}
 
   /** Decline an award, and end the work stream. */
@@ -53,7 +55,7 @@ public sealed interface WorkerEffect {
   /** Interrupt the handler; its result is ignored. */
   record StopRun(Assignment assignment) implements WorkerEffect {}
 
-  /** Pass a signal to the handler. Its end is reported as any other. */
+  /** Pass a signal to the handler, whose result or failure is then reported as usual. */
   record SignalRun(Assignment assignment, StopSignal signal) implements WorkerEffect {}
 
   /**
@@ -64,8 +66,8 @@ public sealed interface WorkerEffect {
   record AskToYield(Assignment assignment, boolean isAsked) implements WorkerEffect {}
 
   /**
-   * Ask a requester that has lost its stream whether it still wants an attempt. Only a no is
-   * answered, by {@link WorkerEvent.CancelReceived}.
+   * Ask a requester that has lost its stream whether it still wants an attempt. If it does not, the
+   * driver reports {@link WorkerEvent.CancelReceived}; otherwise no event follows.
    */
   record CheckAttempt(Assignment assignment) implements ToRequester {}
 
@@ -100,7 +102,7 @@ public sealed interface WorkerEffect {
 
   /**
    * Write a result, so that it is found after a restart. The answer is {@link
-   * WorkerEvent.ResultStored} if it succeeds.
+   * WorkerEvent.ResultStored} or {@link WorkerEvent.ResultNotStored}.
    */
   record StoreResult(StoredResult about, Content result) implements StorageEffect {}
 

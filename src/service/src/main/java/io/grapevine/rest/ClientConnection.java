@@ -11,8 +11,8 @@ import org.apache.catalina.valves.ValveBase;
 import org.apache.coyote.ActionCode;
 
 /**
- * The connection of a client that waits for a long response. A write notices late that the client
- * has gone, and in a pause there is no write. For the thread of the request.
+ * Detects that a client has disconnected during a long response. A write would notice this late,
+ * and nothing is written while the response is idle. Use it only on the request's thread.
  */
 public final class ClientConnection {
   private static final String ATTRIBUTE = ClientConnection.class.getName();
@@ -28,11 +28,12 @@ public final class ClientConnection {
   }
 
   /**
-   * Whether the client has closed the connection, or only its own side of it. Does not wait. It
-   * cannot tell if the client has sent another request already.
+   * Whether the client has closed or half-closed the connection. Never blocks. A close goes
+   * unnoticed if the client has already pipelined another request.
    */
   public boolean isClosed() {
-    // At the end of its input Tomcat claims a byte that it does not have, so that a read fails.
+    // At end of stream, Tomcat reports one available byte although its buffer is empty, to provoke
+    // a failing read.
     return available(true) > 0 && available(false) == 0;
   }
 
@@ -46,7 +47,7 @@ public final class ClientConnection {
     request.action(ActionCode.CLOSE_NOW, null);
   }
 
-  /** Has Tomcat add the connection to each request. */
+  /** A Tomcat valve that attaches the connection to each request as an attribute. */
   public static final class Recorder extends ValveBase {
 
     public Recorder() {

@@ -21,7 +21,10 @@ public final class ClientMemory {
   public static final ClientMemory OF_PROCESS =
       new ClientMemory(Runtime.getRuntime().maxMemory() / 16, Duration.ofSeconds(20));
 
-  /** So many bytes of a body are not counted: probes and small jobs pass slow clients. */
+  /**
+   * The first bytes of each body are exempt, so that slow clients never block health probes and
+   * small jobs.
+   */
   private static final int UNCOUNTED = 8 << 10;
 
   private final long bodyMax;
@@ -77,9 +80,10 @@ public final class ClientMemory {
     }
 
     /**
-     * Grows to a size in bytes. It does not wait, since bodies would wait for each other.
+     * Grows the reservation to a size in bytes. This never waits, because partly read bodies could
+     * deadlock.
      *
-     * @throws NoMemoryException if the client has its share, or others have the memory
+     * @throws NoMemoryException if the client has used up its share, or the budget is exhausted
      */
     public Body growTo(long bytes) {
       if (!tryGrowTo(bytes)) {

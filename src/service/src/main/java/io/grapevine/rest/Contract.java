@@ -25,7 +25,9 @@ public final class Contract {
   private static final String TEXT = read();
   private static final JsonNode TREE = JsonMapper.shared().valueToTree(new Yaml().load(TEXT));
 
-  /** The first member of a path that exists only while a feature is on. */
+  /**
+   * The OpenAPI extension that ties a path to a feature. It must be the first key of the path item.
+   */
   private static final String FEATURE = "x-feature";
 
   private static final Pattern FEATURE_PATH =
@@ -42,7 +44,7 @@ public final class Contract {
   }
 
   /**
-   * The file with its comments.
+   * Returns the contract as YAML, including its comments.
    *
    * @param serverPath at which the client sees this peer
    * @param features that are on; the paths of all others are left out
@@ -53,7 +55,7 @@ public final class Contract {
         .replaceAll(path -> features.contains(path.group(1)) ? "$0" : "");
   }
 
-  /** The same as JSON. */
+  /** Like {@link #yaml}, but returns JSON. */
   static JsonNode json(String serverPath, Set<String> features) {
     JsonNode copy = TREE.deepCopy();
     copy.withObject("/servers/0").put("url", serverPath);
@@ -93,9 +95,10 @@ public final class Contract {
   }
 
   /**
-   * A copy without references, and without null as an alternative, for which the validator would
-   * report a second error. Conditions and rules for the names of members are left out as well: the
-   * code that reads the request checks them, and can say more exactly what is wrong.
+   * Copies a schema for the validator, with each {@code $ref} inlined and without the null
+   * alternatives, for which it would report a second error. Conditions and rules for the names of
+   * members are left out as well: the code that reads the request checks them, and can say more
+   * exactly what is wrong.
    */
   private static JsonNode forValidator(JsonNode schema) {
     if (!schema.isObject()) {
@@ -120,7 +123,10 @@ public final class Contract {
     return copy;
   }
 
-  /** A single sentence stands for all keywords of its schema. */
+  /**
+   * Expands an {@code x-errorMessage} that is a single string into one message for each keyword of
+   * the schema.
+   */
   private static JsonNode byKeyword(JsonNode sentences, JsonNode schema) {
     if (sentences.isObject()) {
       return sentences;
@@ -130,7 +136,7 @@ public final class Contract {
     return all;
   }
 
-  /** The target of a reference; any other node itself. */
+  /** Follows a {@code $ref}, or returns the node itself if it has none. */
   static JsonNode resolve(JsonNode node) {
     return node.has("$ref") ? TREE.requiredAt(node.path("$ref").asString().substring(1)) : node;
   }

@@ -25,7 +25,8 @@ final class ContractController {
   }
 
   /**
-   * Swagger UI reads this form. Its examples that fetch this peer's own pages get the real port.
+   * Serves the contract as JSON, which Swagger UI reads. Examples that point at localhost:8080 get
+   * this peer's actual port.
    */
   @GetMapping(path = "/v3/api-docs", produces = MediaType.APPLICATION_JSON_VALUE)
   JsonNode json(HttpServletRequest request) {

@@ -27,7 +27,7 @@ import tools.jackson.databind.json.JsonMapper;
  * sent, so that a number reaches the worker with all its digits.
  */
 public final class JsonBody {
-  /** Reads single values. A member that is there twice is an error. */
+  /** Parses single values, and rejects duplicate keys. */
   public static final JsonMapper VALUES =
       JsonMapper.builder(
               JsonFactory.builder()
@@ -36,11 +36,14 @@ public final class JsonBody {
                   .build())
           .build();
 
-  /** Reads what is around the values: an object and, in a batch, a list. */
+  /**
+   * Parses the envelope around the values, which adds up to two levels: an object and, in a batch,
+   * an array.
+   */
   private static final JsonFactory CONTAINERS =
       JsonFactory.builder().streamReadConstraints(depth(JsonText.DEPTH_MAX + 2)).build();
 
-  /** Far more than a job has. */
+  /** The maximum number of top-level members, far more than a valid job has. */
   private static final int MEMBERS_MAX = 1_000;
 
   /** Parts of Jackson's messages that only help Java programmers: the source, and settings. */
@@ -120,7 +123,7 @@ public final class JsonBody {
     return text.substring(start, (int) parser.currentLocation().getCharOffset());
   }
 
-  /** Why a text is not one JSON value that a worker may get; null if it is. */
+  /** Returns why the text is not exactly one valid JSON value, or null if it is valid. */
   public static @Nullable String objection(String value) {
     try (JsonParser parser = VALUES.createParser(value)) {
       JsonToken first = parser.nextToken();

@@ -21,8 +21,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the parameters and headers that a type and its constraints cannot describe. A problem names
- * the one that is wrong.
+ * Parses the parameters and headers that type conversion and Bean Validation cannot handle. Errors
+ * name the offending parameter or header.
  */
 public final class Parameters {
   /** The number of items on a page if the client names no limit. */
@@ -36,7 +36,7 @@ public final class Parameters {
 
   private Parameters() {}
 
-  /** A text that is not an id names no job, so the response is the same as for an unknown one. */
+  /** Parses a job id. A malformed id gets a 404, like an unknown one. */
   public static JobId jobId(String text) {
     return JobId.parse(text).orElseThrow(() -> jobNotFound(text));
   }
@@ -119,7 +119,10 @@ public final class Parameters {
         : List.of(values);
   }
 
-  /** Takes the values as the client sent them, since Spring splits a single value at its commas. */
+  /**
+   * Parses {@code name=value} labels. Pass the raw parameter values, since Spring's binding splits
+   * a single value at commas.
+   */
   public static Map<String, String> labels(String @Nullable [] values) {
     Map<String, String> labels = new LinkedHashMap<>();
     for (String text : list(values)) {
@@ -160,10 +163,10 @@ public final class Parameters {
   }
 
   /**
-   * The client: the name of its key or the subject of its token. Where no key is needed, the value
-   * of a header names the client, and without it the client's address.
+   * Identifies the client by the name of its key or the subject of its token. If the API needs no
+   * key, the given header identifies it, or else its IP address.
    *
-   * @param header empty if no header counts
+   * @param header the name of that header; empty to use none
    */
   public static String client(HttpServletRequest request, String header) {
     String proven = request.getRemoteUser();

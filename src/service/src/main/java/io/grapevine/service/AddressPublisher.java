@@ -31,7 +31,8 @@ final class AddressPublisher {
   @EventListener
   void publish(WebServerInitializedEvent listening) {
     var context = listening.getApplicationContext();
-    // A peer without keys may lack the directory. Only the management server has a namespace.
+    // Skip a peer with an open API that has no key directory, and the management server, which
+    // alone has a namespace.
     if (!Files.isDirectory(access.keyFile().resolveSibling("."))
         || context.getServerNamespace() != null) {
       return;

@@ -18,7 +18,7 @@ public class GrapevineService {
 
   /** Runs the service until the process is told to stop. */
   public static void main(String[] settings) {
-    // A name may stand for peers that come and go; the JDK would keep an answer for half a minute.
+    // Shorten the JDK's DNS cache from 30 s, since a name may resolve to peers that come and go.
     Security.setProperty("networkaddress.cache.ttl", "5");
     SpringApplication.run(GrapevineService.class, settings);
   }

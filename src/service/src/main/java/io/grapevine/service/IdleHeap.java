@@ -9,17 +9,22 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Gives back the heap that a burst of work has left. The serial collector shrinks the heap only in
- * a full collection, and an idle peer allocates so little that none would come for weeks. So this
- * starts one after a minute in which the process has hardly used the processor.
+ * Returns unused heap to the operating system after a burst of work. The serial collector shrinks
+ * the heap only in a full collection, and an idle peer allocates so little that none would come for
+ * weeks. So this starts one after a minute in which the process has hardly used the processor.
  */
 final class IdleHeap implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofMinutes(1);
 
-  /** Processor time of an interval, below which the process is idle: 2 % of one core. */
+  /**
+   * The process counts as idle if it uses less CPU time than this per interval: 2 % of one core.
+   */
   private static final Duration IDLE_CPU_MAX = INTERVAL.dividedBy(50);
 
-  /** The collector gives back 0, 10, 40 and then 100 % of the surplus. */
+  /**
+   * Successive full collections release 0, 10, 40 and then 100 % of the surplus heap, so four are
+   * needed.
+   */
   private static final int COLLECTIONS_MAX = 4;
 
   private final ScheduledExecutorService timer =
@@ -48,7 +53,7 @@ final class IdleHeap implements AutoCloseable {
   }
 
   /**
-   * Decides at the end of an interval.
+   * Decides at the end of an interval whether to run a full collection.
    *
    * @param cpu processor time of the process so far
    */

@@ -15,7 +15,7 @@ import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.env.Environment;
 
-/** Logs at the end of the start the address of the peer, and a first call to try. */
+/** Logs the peer's address and an example call once startup is complete. */
 final class ReadyMessage {
   private static final Logger LOG = LoggerFactory.getLogger(ReadyMessage.class);
 

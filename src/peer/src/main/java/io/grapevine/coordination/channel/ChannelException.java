@@ -2,13 +2,16 @@ package io.grapevine.coordination.channel;
 
 import java.io.IOException;
 
-/** The worker refuses or ends a {@link JobChannel}. The client's user reads the message. */
+/**
+ * Signals that the worker has refused or ended a {@link JobChannel}. The message is shown to the
+ * user.
+ */
 public final class ChannelException extends IOException {
   private static final long serialVersionUID = 1L;
 
   private final boolean isTemporary;
 
-  /** A refusal that a second try would meet again. */
+  /** Creates a permanent refusal, which is not worth retrying. */
   public ChannelException(String message) {
     this(message, false);
   }

@@ -9,7 +9,8 @@ import java.util.regex.Pattern;
 /**
  * A named duplex byte stream between a client and one running attempt. It behaves like a TCP
  * connection: bytes keep their order, a write waits while the other end does not read, and each
- * direction ends by itself. No call has a timeout. One thread may read while others write.
+ * direction can be closed independently. No call has a timeout. One thread may read while others
+ * write.
  *
  * <p>A read returns -1 only if the other end has ended its direction on purpose. After a lost
  * connection, reads and writes throw an {@link IOException}.
@@ -38,7 +39,7 @@ public interface JobChannel extends Closeable {
   /** The bytes to the other end. Each write is sent at once. Closing is {@link #closeWrite}. */
   OutputStream output() throws IOException;
 
-  /** Ends this direction. The other end reads -1, and may still send. */
+  /** Half-closes the channel. The other end reads -1, and can still send. */
   void closeWrite() throws IOException;
 
   /**

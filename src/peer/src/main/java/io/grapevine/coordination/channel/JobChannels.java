@@ -20,7 +20,7 @@ public interface JobChannels {
     /**
      * Serves a channel, and returns when its handler has returned.
      *
-     * @param requester as the handshake of the connection has proven it
+     * @param requester the remote peer, as authenticated by the connection's handshake
      * @throws ChannelException to refuse or end the channel with a message
      */
     void serve(PeerId requester, AttemptId attempt, JobChannel channel) throws IOException;

@@ -25,8 +25,8 @@ public interface PeerHttp {
   String CLIENT = "Grapevine-Client";
 
   /**
-   * Header with proofs that the client has a key of the called peer, separated by commas. The
-   * response has it too if one of them holds.
+   * The header with comma-separated proofs that the client holds a key of the called peer. The
+   * response also carries this header if one of the proofs is valid.
    */
   String PROOF = "Grapevine-Proof";
 
@@ -67,7 +67,7 @@ public interface PeerHttp {
    * all ignores this, since strangers are members there.
    *
    * @param server gives the address on this machine where the API listens for such calls
-   * @param contextPath below which it is; empty for none
+   * @param contextPath the context path of the API; empty if it has none
    */
   void serve(Supplier<SocketAddress> server, String contextPath);
 

@@ -19,12 +19,12 @@ public final class TunnelSecret {
 
   private TunnelSecret() {}
 
-  /** The header with the secret and the end of its line. */
+  /** The complete header line with the secret, including CRLF. */
   public static String line() {
     return HEADER + ": " + SECRET + "\r\n";
   }
 
-  /** Whether a text is the secret, in the same time for each wrong one. */
+  /** Compares a text with the secret in constant time. */
   public static boolean matches(@Nullable String text) {
     return text != null && MessageDigest.isEqual(SECRET.getBytes(UTF_8), text.getBytes(UTF_8));
   }

@@ -46,7 +46,8 @@ public final class EventCodec {
   private static final JsonMapper JSON = mapper();
 
   /**
-   * The components of each record. Reading their annotations takes longer than reading an event.
+   * Caches the components of each record class, because reading their annotations takes longer than
+   * parsing an event.
    */
   private static final ClassValue<List<Part>> PARTS =
       new ClassValue<>() {
@@ -58,7 +59,6 @@ public final class EventCodec {
 
   private EventCodec() {}
 
-  /** Encodes an entry. */
   public static String encode(JobEvent event) {
     return JSON.writeValueAsString(event);
   }

@@ -16,13 +16,14 @@ public final class FinishedShares {
   private int reordered;
   private boolean complete;
 
-  /** The end of a share, or the part with which it was narrowed. */
+  /** A finished share, or the partial result that a share delivered when it was narrowed. */
   record Entry(JobId share, boolean isPart) {}
 
   /**
-   * A share has finished.
+   * Records that a share has finished.
    *
-   * @param again whether it was known before, and perhaps read in another order
+   * @param again whether the share is being replayed, so that earlier readers may have seen it at
+   *     another position
    */
   public synchronized void add(JobId share, boolean again) {
     ended++;
@@ -51,7 +52,7 @@ public final class FinishedShares {
     return complete;
   }
 
-  /** How many shares, from the first, may have had another order for earlier readers. */
+  /** The number of leading entries that earlier readers may have seen in a different order. */
   synchronized int reordered() {
     return reordered;
   }
@@ -66,12 +67,14 @@ public final class FinishedShares {
     return shares.size();
   }
 
-  /** The share at this place, from 0; empty if none is there yet. */
+  /** The entry at this zero-based index; empty if there is none yet. */
   synchronized Optional<Entry> at(int place) {
     return place < shares.size() ? Optional.of(shares.get(place)) : Optional.empty();
   }
 
-  /** Waits until a share is at this place, or none will come. */
+  /**
+   * Waits until there is an entry at this index, the list is complete, or the time limit expires.
+   */
   synchronized void await(int place, Duration limit) throws InterruptedException {
     long end = System.nanoTime() + limit.toNanos();
     while (shares.size() <= place && !complete && end - System.nanoTime() > 0) {

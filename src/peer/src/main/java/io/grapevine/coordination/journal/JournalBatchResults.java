@@ -46,7 +46,10 @@ public final class JournalBatchResults implements BatchResults {
   /** Keys of the items that have no line yet, if the batch grows. */
   private final Map<Integer, String> keys = new HashMap<>();
 
-  /** Fingerprints of the keys that have a result, if the batch grows. Keys would take 16 MB. */
+  /**
+   * The 64-bit hashes of the keys that have a result, if the batch grows. The keys themselves would
+   * take 16 MB.
+   */
   private final Set<Long> delivered = new HashSet<>();
 
   /** The lines of the items whose latest result is damaged. */
@@ -59,16 +62,19 @@ public final class JournalBatchResults implements BatchResults {
   private int place;
   private boolean over;
 
-  /** Lines are left out up to that of this item; 0 if none are. */
+  /** The reader skips all lines up to and including this item's line; 0 skips nothing. */
   private int after;
 
-  /** The item of the last line that was read or left out; 0 if other readers had another order. */
+  /**
+   * The item of the last line that was read or skipped; 0 if earlier readers may have seen a
+   * different order.
+   */
   private int last;
 
   /**
-   * Reads the shares from the first on, also those whose lines are left out.
+   * Creates a reader that replays all shares from the first, including those whose lines it skips.
    *
-   * @param items that were submitted
+   * @param items the number of submitted items
    * @param shares the finished shares, and those that will finish
    * @param after as for {@link io.grapevine.coordination.BatchService#results}
    */
@@ -119,7 +125,10 @@ public final class JournalBatchResults implements BatchResults {
     return last;
   }
 
-  /** The end of a share includes its part, unless that had a place of its own. */
+  /**
+   * Returns the lines of an entry. A finished share includes its partial result, unless that was
+   * already read as a separate entry.
+   */
   private byte[] linesOf(FinishedShares.Entry entry) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (ShareResult result : new ShareResultReader(journal).read(entry.share())) {
@@ -137,7 +146,7 @@ public final class JournalBatchResults implements BatchResults {
         .toList();
   }
 
-  /** The line after which to continue was not found: begins again with all lines. */
+  /** Restarts from the first line, because the line after which to resume was not found. */
   private void readAll() {
     after = 0;
     last = 0;
@@ -156,12 +165,15 @@ public final class JournalBatchResults implements BatchResults {
     }
   }
 
-  /** The keys of a batch that grows take too much memory to wait for a client. */
+  /**
+   * Whether to cache this reader for the client's next request. The reader of a growing batch is
+   * never cached, because its keys take too much memory.
+   */
   boolean isWorthKeeping() {
     return !over && after == 0 && last > 0 && !plan.growth().isAllowed();
   }
 
-  /** Whether the next lines of this reader are those of these shares after the line of an item. */
+  /** Whether this reader reads these shares and is positioned just after this item's line. */
   boolean continues(FinishedShares of, int item) {
     return shares.equals(of) && last == item;
   }
@@ -205,6 +217,8 @@ public final class JournalBatchResults implements BatchResults {
   }
 
   /**
+   * Renders result lines for the client, omitting skipped lines and duplicates.
+   *
    * @param worker that had the items; null if none had them
    * @param sameOrder whether earlier readers had the same lines before these
    */
@@ -225,7 +239,8 @@ public final class JournalBatchResults implements BatchResults {
         continue; // No item has this number.
       }
       ItemResult shown = worker == null ? line : withWorker(line, worker);
-      // The client does not know further items by their numbers. A result can name its item itself.
+      // The number of a discovered item means nothing to the client, so add its key. A successful
+      // result can identify its item by itself.
       out.writeBytes(
           key == null || line.kind() == ItemResult.Kind.SUCCEEDED
               ? shown.text().array()

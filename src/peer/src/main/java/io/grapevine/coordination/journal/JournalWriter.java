@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the histories of jobs without waiting. The journal's answers reach the scheduler on the
- * loop thread, those of one commit together.
+ * Writes job histories asynchronously. The journal's acknowledgements reach the scheduler on the
+ * loop thread, in batches.
  */
 public final class JournalWriter {
   private final JobJournal journal;
@@ -87,7 +87,8 @@ public final class JournalWriter {
   }
 
   /**
-   * Whatever happens, the scheduler gets an answer: a job whose entry has none would wait for ever.
+   * Turns an exception into a failed future. The scheduler must get an answer to every write, or
+   * the job would wait for ever.
    */
   private static <T> CompletableFuture<T> attempt(Supplier<CompletableFuture<T>> writing) {
     try {
@@ -97,7 +98,10 @@ public final class JournalWriter {
     }
   }
 
-  /** Answers of completed writes are handled at once on this thread, which is the loop thread. */
+  /**
+   * Chooses how to deliver the answer: directly if the write is already complete, since the caller
+   * is on the loop thread, and otherwise by posting it to the loop.
+   */
   private Consumer<SchedulerEvent> receiver(CompletableFuture<?> written) {
     return written.isDone() ? scheduler : this::post;
   }

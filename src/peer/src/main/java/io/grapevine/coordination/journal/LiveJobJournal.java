@@ -42,7 +42,7 @@ public final class LiveJobJournal implements JobJournal {
   private long finishedBytes;
 
   /**
-   * @param lasting has all other jobs; closed with this one
+   * @param lasting the journal for all other jobs, which is closed together with this one
    */
   public LiveJobJournal(JobJournal lasting) {
     this.lasting = lasting;
@@ -89,7 +89,10 @@ public final class LiveJobJournal implements JobJournal {
     return CompletableFuture.completedFuture(null);
   }
 
-  /** This job stays whatever its size, since its client has yet to read it. */
+  /**
+   * Retains a finished job and evicts older ones. The new job is kept whatever its size, because
+   * its client has yet to read it.
+   */
   private synchronized void keepFinished(JobInMemory job) {
     finishedBytes += job.bytes();
     while (!finished.isEmpty()

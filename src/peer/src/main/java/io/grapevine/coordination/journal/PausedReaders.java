@@ -16,7 +16,7 @@ public final class PausedReaders {
 
   private final Deque<JournalBatchResults> readers = new ArrayDeque<>();
 
-  /** Keeps a reader that nobody uses any more, and drops the oldest one if there are too many. */
+  /** Caches an idle reader, and evicts the oldest one if there are too many. */
   public synchronized void add(BatchResults reader) {
     if (reader instanceof JournalBatchResults paused && paused.isWorthKeeping()) {
       readers.addFirst(paused);
@@ -26,7 +26,7 @@ public final class PausedReaders {
     }
   }
 
-  /** Removes a reader of these shares whose last line was that of this item. */
+  /** Removes and returns a reader of these shares that stopped just after this item's line. */
   public synchronized Optional<BatchResults> take(FinishedShares shares, int after) {
     for (JournalBatchResults reader : readers) {
       if (reader.continues(shares, after)) {

@@ -34,7 +34,10 @@ public final class ShareResultReader {
   /** Shares that are read at a time. */
   private static final int PAGE = 50;
 
-  /** The bytes of a result, its lines, and a line as characters and as text. */
+  /**
+   * The heap needed to parse a result, as a multiple of its size. It covers the raw bytes, the
+   * split lines, and one line as both a char array and a string.
+   */
   private static final int COPIES = 6;
 
   /** The failure of each item of a share whose stored result is damaged. It may run again. */
@@ -44,14 +47,13 @@ public final class ShareResultReader {
 
   private final JobJournal journal;
 
-  /** Reads from this journal. */
   public ShareResultReader(JobJournal journal) {
     this.journal = journal;
   }
 
   /**
-   * What a share has returned to its batch so far: the part with which it was narrowed, if it was,
-   * and its end, if it is over. Empty if it is not in the journal any more.
+   * Returns what a share has delivered so far: its partial result if it was narrowed, and its final
+   * result if it has finished. The list is empty if the share is no longer in the journal.
    */
   public List<ShareResult> read(JobId share) {
     return stored(share).map(this::read).orElse(List.of());
@@ -59,7 +61,7 @@ public final class ShareResultReader {
 
   /**
    * @param job the share
-   * @param items all that it was cut with
+   * @param items the share's original items, before any narrowing
    */
   private record Stored(Job job, List<BatchItem> items, Optional<JobEvent.Narrowed> narrowed) {
     List<BatchItem> ownItems() {
@@ -123,8 +125,8 @@ public final class ShareResultReader {
   }
 
   /**
-   * The answer to {@link SchedulerEffect.ReadShares}. Of the contents of the results, only the
-   * further items are kept.
+   * Answers a {@link SchedulerEffect.ReadShares}. The contents of the results are discarded, except
+   * for the new items that they add to the batch.
    */
   public SchedulerEvent answer(SchedulerEffect.ReadShares request) {
     FoundItems found = new FoundItems(request.plan());
@@ -168,7 +170,7 @@ public final class ShareResultReader {
         .toList();
   }
 
-  /** A worker's result that is malformed counts as if it had no line. */
+  /** Parses the lines of a worker's result. A malformed result is treated as empty. */
   private static List<ItemResult> results(Content content, List<BatchItem> items) {
     try (var _ =
         HeapBudget.PARSING.await(content.bytes().isLarge() ? COPIES * content.size() : 0)) {

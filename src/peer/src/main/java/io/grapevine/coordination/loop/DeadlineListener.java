@@ -8,6 +8,6 @@ public interface DeadlineListener {
   /** The time of the next call; empty if none is needed. */
   Optional<Instant> nextDeadline();
 
-  /** The time has come. Called at most once per pass of the loop. */
+  /** Handles an expired deadline. It is called at most once per iteration of the loop. */
   void deadlineReached(Instant now);
 }

@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The thread that runs the scheduler and the worker of a peer. It runs the entries of the mailbox,
- * and calls each {@link DeadlineListener} at its time. An exception of an entry does not end the
- * thread, nor does a lack of memory. If another fault ends it, {@link #hasDied} says so.
+ * and calls each {@link DeadlineListener} at its time. The thread survives an entry that throws an
+ * exception or runs out of memory. If another fault ends it, {@link #hasDied} says so.
  */
 public final class EventLoop {
   private static final Logger LOG = LoggerFactory.getLogger(EventLoop.class);
@@ -42,12 +42,15 @@ public final class EventLoop {
     this.thread = Thread.ofPlatform().daemon().name(name).unstarted(this::run);
   }
 
-  /** Adds a listener. Only before the start. */
+  /** Adds a listener. It must be called before {@link #start}. */
   public void add(DeadlineListener listener) {
     timed.add(listener);
   }
 
-  /** Sets an action that runs after each entry, and at least once a second. Before the start. */
+  /**
+   * Sets an action that runs after each entry, and at least once a second. It must be set before
+   * {@link #start}.
+   */
   public void afterEach(Runnable action) {
     afterEach = action;
   }
@@ -56,12 +59,14 @@ public final class EventLoop {
     thread.start();
   }
 
-  /** Posts an entry; false if its priority has no room or the loop is stopped. */
+  /**
+   * Posts an entry. Returns false if the queue for its priority is full or the loop has stopped.
+   */
   public boolean post(EventPriority lane, Runnable entry) {
     return mailbox.offer(lane, entry);
   }
 
-  /** Entries that wait. */
+  /** The number of queued entries. */
   public int waiting() {
     return mailbox.size();
   }

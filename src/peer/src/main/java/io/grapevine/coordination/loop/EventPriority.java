@@ -3,9 +3,9 @@ package io.grapevine.coordination.loop;
 /** The priorities of events for the loop thread, the highest first. */
 public enum EventPriority {
   /**
-   * Events of this peer itself, which are always accepted. Their sources limit their number: a few
-   * for each request and unfinished job, one for each run of a handler, one of the journal, and
-   * those of a start and a stop.
+   * Events from this peer itself, which are always accepted. The queue needs no bound because the
+   * sources are bounded: a few events per request and unfinished job, one per handler run, one from
+   * the journal, and those of startup and shutdown.
    */
   COMMANDS,
   /** Events of running attempts. */

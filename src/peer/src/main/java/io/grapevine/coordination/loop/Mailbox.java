@@ -10,8 +10,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue with priorities, for one reader and any number of writers. A writer never waits: an entry
- * without room is refused.
+ * A queue with priorities, for one reader and any number of writers. A writer never blocks: its
+ * entry is rejected if the queue is full.
  *
  * <p>The priorities take turns by weighted round robin, so that none starves: of sixteen turns,
  * commands have eleven, attempts four, and gossip one. A turn that is not used goes to the highest

@@ -7,15 +7,14 @@ public interface LoadProbe {
   Sample sample();
 
   /**
-   * Shares in use.
+   * The utilization of the machine, as fractions from 0 to 1.
    *
-   * @param cpu of the processors, 0 to 1
-   * @param cpuOfOthers of the processors, by other processes, except those with a low priority, 0
-   *     to 1
-   * @param memory of the memory available to this peer, 0 to 1
+   * @param cpu the total CPU utilization
+   * @param cpuOfOthers the CPU utilization of other processes, excluding low-priority ones
+   * @param memory the used fraction of the memory that is available to this peer
    */
   record Sample(double cpu, double cpuOfOthers, double memory) {
-    /** Replaces values outside the range by the nearest one. */
+    /** Clamps the values to the range from 0 to 1. */
     public Sample {
       cpu = share(cpu);
       cpuOfOthers = share(cpuOfOthers);

@@ -11,17 +11,20 @@ import java.util.Optional;
 public final class LocalHostName {
   private LocalHostName() {}
 
-  /** The file with the name that the peer of this identity got when it joined. */
+  /**
+   * Returns the file next to the key file that holds the name given to this peer when it joined.
+   */
   public static Path givenBeside(Path keyFile) {
     return keyFile.resolveSibling("name");
   }
 
-  /** Asks the system, which may ask a name server. Empty if the name is unknown. */
+  /** Returns the host name, or empty if it is unknown. This may block on a DNS lookup. */
   public static Optional<String> find() {
     try {
       return Optional.of(InetAddress.getLocalHost().getHostName());
     } catch (UnknownHostException withoutAddress) {
-      // The JDK gives only a name that has an address. Many machines lack theirs in /etc/hosts.
+      // The JDK returns the name only if it resolves, and many machines lack an entry in
+      // /etc/hosts.
       try {
         return Optional.of(Files.readString(Path.of("/proc/sys/kernel/hostname")).strip());
       } catch (IOException notLinux) {

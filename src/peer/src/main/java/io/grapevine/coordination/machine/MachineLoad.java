@@ -38,12 +38,16 @@ public final class MachineLoad implements LoadProbe {
     double cpu = system.getCpuLoad();
     Ticks before = ticks;
     ticks = Ticks.read();
-    // The processes of jobs are known by their low priority. Handlers count in both.
+    // Job processes are recognized by their nice value. Handler threads may appear in both figures,
+    // so take the maximum and not the sum.
     double own = Math.max(system.getProcessCpuLoad(), ticks.lowShareSince(before));
     return new Sample(cpu, cpu - own, 1 - system.getFreeMemorySize() / total);
   }
 
-  /** The time of all processors, and the part with a low priority. Both are 0 except on Linux. */
+  /**
+   * The total and the niced CPU time from {@code /proc/stat}. Both are 0 on systems other than
+   * Linux.
+   */
   record Ticks(long all, long low) {
     static Ticks read() {
       try (var file = new BufferedReader(new FileReader("/proc/stat", StandardCharsets.UTF_8))) {
@@ -53,7 +57,10 @@ public final class MachineLoad implements LoadProbe {
       }
     }
 
-    /** Columns after the eighth repeat parts of the first two. */
+    /**
+     * Parses the {@code cpu} line. The guest columns after the eighth are skipped, because the user
+     * and nice columns already include them.
+     */
     static Ticks of(String line) {
       if (!line.matches("cpu( +\\d{1,17}){8,}")) {
         return new Ticks(0, 0);

@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
  * {@link #catchUp} makes up for that.
  */
 public final class MonotonicClock implements InstantSource {
-  /** The clock is corrected by one nanosecond in this number. */
+  /** The slew rate: the clock is corrected by at most one nanosecond in this many. */
   private static final long SLEW = 1_000;
 
   private static final long SECONDS_MAX = 86_400;
@@ -49,8 +49,8 @@ public final class MonotonicClock implements InstantSource {
   }
 
   /**
-   * Steps to the wall clock, unless that is behind. Only while nothing waits for a time, since
-   * everything would be due at once.
+   * Jumps forward to the wall clock, if that is ahead. Call it only while no deadline is pending,
+   * because the jump could make all deadlines expire at once.
    */
   public synchronized void catchUp() {
     Instant now = instant();
@@ -58,7 +58,10 @@ public final class MonotonicClock implements InstantSource {
     last = onTheWall.isAfter(now) ? onTheWall : now;
   }
 
-  /** Nanoseconds, at most about a day: a step of the wall clock may be longer than a long has. */
+  /**
+   * Returns how far the wall clock is ahead, in nanoseconds. The result is clamped to about a day,
+   * so that a huge step cannot overflow a long.
+   */
   private long ahead(Instant than) {
     Duration gap = Duration.between(than, wall.instant());
     long seconds = Math.clamp(gap.getSeconds(), -SECONDS_MAX, SECONDS_MAX);

@@ -61,7 +61,7 @@ public final class PrivateFiles {
    * Gives a peer's directory and its entries the modes that the peer needs. A command in the
    * sandbox {@code restricted} cannot open these files, but it can change their modes.
    *
-   * @return the paths whose modes were wrong. What belongs to another user is left alone
+   * @return the paths whose modes were wrong. Files of other users are not changed
    */
   public static List<Path> repairModes(Path directory) throws IOException {
     List<Path> repaired = new ArrayList<>();
@@ -94,7 +94,7 @@ public final class PrivateFiles {
         repaired.add(path);
       }
     } catch (IOException _) {
-      // It is gone, or on a read-only volume. If that matters, the start says so.
+      // The file is gone, or on a read-only volume. If that matters, startup reports it later.
     }
   }
 
@@ -105,14 +105,14 @@ public final class PrivateFiles {
     Disk.sync(Objects.requireNonNull(file.toAbsolutePath().getParent()));
   }
 
-  /** Does {@link #createDirectories} for the directory of a file. */
+  /** Creates the parent directory of a file with {@link #createDirectories}. */
   public static void createDirectoryOf(Path file) throws IOException {
     Path absolute = file.toAbsolutePath();
     createDirectories(Objects.requireNonNullElse(absolute.getParent(), absolute));
   }
 
   /**
-   * Checks a file that may be anywhere.
+   * Checks that other users cannot have tampered with a file.
    *
    * @throws UnsafeFileException if it belongs to another user, or other users may write to it
    */
@@ -134,7 +134,7 @@ public final class PrivateFiles {
   }
 
   /**
-   * Checks a file with a key. Its owner may share it with a group.
+   * Checks that a key file is not world-readable. Group access is allowed.
    *
    * @throws UnsafeFileException if all users may read it
    */
@@ -160,7 +160,7 @@ public final class PrivateFiles {
     boolean isShared =
         found.permissions().contains(OTHERS_WRITE)
             || (found.permissions().contains(GROUP_WRITE) && !found.group().equals(own.group()));
-    // Kubernetes gives a pod a directory of root with the mode 777.
+    // Kubernetes mounts a volume as a root-owned directory with mode 777.
     boolean isVolume = found.isDirectory() && !found.owner().equals(own.owner());
     if (isShared && !isVolume) {
       throw new UnsafeFileException(
@@ -179,7 +179,10 @@ public final class PrivateFiles {
     }
   }
 
-  /** Java has no portable way to ask for the user and the group of the process. */
+  /**
+   * Returns the attributes of a new temporary file, because Java has no portable way to get the
+   * user and group of the process.
+   */
   private static PosixFileAttributes ofNewFile() throws IOException {
     Path file = Files.createTempFile("grapevine-", "");
     try {

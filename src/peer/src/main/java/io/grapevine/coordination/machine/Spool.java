@@ -60,12 +60,12 @@ import org.slf4j.LoggerFactory;
  * until the reading stops. Reading a deleted file fails with an {@link IOException}.
  */
 public final class Spool {
-  /** This much of the disk stays free, for the jobs that were accepted before. */
+  /** The disk space, in bytes, that is reserved for jobs that have already been accepted. */
   private static final long RESERVE = 128 << 20;
 
   private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(2);
 
-  /** A file of a job is deleted by this many sweeps in a row that find it unused. */
+  /** A job's file is deleted once this many consecutive sweeps have found it unused. */
   static final int IDLE_SWEEPS = 3;
 
   private static final String DELETED = "the content was deleted, since its request or job is over";
@@ -78,12 +78,12 @@ public final class Spool {
   private final Set<Entry> entries = ConcurrentHashMap.newKeySet();
   private final List<Predicate<JobId>> peers = new CopyOnWriteArrayList<>();
 
-  /** For each client, the bytes of its requests that are under way. */
+  /** The bytes that each client's in-flight requests have spooled. */
   private final Map<String, Long> arriving = new ConcurrentHashMap<>();
 
   private final AtomicBoolean isSweepScheduled = new AtomicBoolean();
 
-  /** The disk does not take the bytes. The message is for clients. */
+  /** Signals that the bytes cannot be written to the disk. The message is meant for clients. */
   public static final class FullException extends IOException {
     FullException(long size, @Nullable IOException cause) {
       super(
@@ -94,7 +94,7 @@ public final class Spool {
   }
 
   /**
-   * @param folder exists, and should be on a disk
+   * @param folder an existing directory, preferably on a disk and not in memory
    */
   public Spool(Path folder) {
     this(folder, folder.toFile()::getUsableSpace);
@@ -116,11 +116,11 @@ public final class Spool {
   }
 
   /**
-   * Opens a scope for one request of a client. A client may have no more of the disk than stays
-   * free, so that it cannot take the room of all others.
+   * Opens a scope for one request of a client. A client may use no more disk space than remains
+   * free, so that it cannot crowd out the other clients.
    *
-   * @param stored the bytes that the client has in the store and that cannot be deleted yet; asked
-   *     once, and only if the request is large
+   * @param stored supplies the bytes that the client has in the store and that cannot be deleted
+   *     yet. It is called once, and only if the request is large
    */
   public Scope openFor(String client, LongSupplier stored) {
     return new Scope(null, new Share(client, stored));
@@ -142,9 +142,10 @@ public final class Spool {
   }
 
   /**
-   * Called before each piece of large bytes. Virtual threads that digest or parse would keep their
-   * processors for seconds, and a hundred that only yield would delay each heartbeat by a hundred
-   * pieces. So one of them is ready to run at a time.
+   * Yields before each piece of a large content is read. Virtual threads are not preempted, so one
+   * that hashes or parses would occupy its carrier thread for seconds. A plain yield is not enough,
+   * because a hundred yielding threads would delay each heartbeat by a hundred pieces. The fair
+   * lock lets only one of them into the run queue at a time.
    */
   @SuppressWarnings("ThreadPriorityCheck") // virtual threads are not preempted
   public static void takeTurn() throws InterruptedIOException {
@@ -161,7 +162,7 @@ public final class Spool {
     }
   }
 
-  /** Sweeps run only while there are files, so a peer with small jobs has none. */
+  /** Schedules the next sweep if there are files, so a peer with only small jobs never sweeps. */
   private void scheduleSweep() {
     if (!entries.isEmpty() && !peers.isEmpty() && isSweepScheduled.compareAndSet(false, true)) {
       CompletableFuture.delayedExecutor(
@@ -205,9 +206,9 @@ public final class Spool {
     }
 
     /**
-     * Refuses bytes before they arrive.
+     * Checks that there is disk space for a content before it is received.
      *
-     * @throws FullException if they do not fit now, together with their copy in the store
+     * @throws FullException if the content and its copy in the store would not both fit
      */
     public void requireRoom(long size) throws FullException {
       if (size > Bytes.PIECE_MAX && room() / 2 < size) {
@@ -215,13 +216,13 @@ public final class Spool {
       }
     }
 
-    /** The free bytes, without those that have to stay free. */
+    /** The free disk space in bytes, minus the reserve and what the client already holds. */
     private long room() {
       return freeBytes.getAsLong() - RESERVE - (share == null ? 0 : share.heldElsewhere());
     }
 
     /**
-     * Reads a stream to its end, or up to a limit. The space grows with the bytes that arrive.
+     * Reads a stream to its end, or up to a limit. Disk space is allocated as the bytes arrive.
      *
      * @throws FullException if they do not fit
      */
@@ -242,15 +243,15 @@ public final class Spool {
       }
     }
 
-    /** Begins bytes of any size. */
+    /** Opens a writer for a content of any size. */
     public Writer writer() {
       return new Writer(this);
     }
 
     /**
-     * Gives the lifetime of this scope to bytes that are in other files.
+     * Ties bytes that are stored outside the spool to the lifetime of this scope.
      *
-     * @param bytes not on the heap
+     * @param bytes bytes that are backed by files
      * @param release frees those files; runs once
      */
     public Bytes adopt(Bytes bytes, Runnable release) {
@@ -265,7 +266,9 @@ public final class Spool {
       return entry;
     }
 
-    /** Lets a job own the files from now on, so that closing leaves them alone. */
+    /**
+     * Transfers ownership of the files to a job, so that closing the scope does not delete them.
+     */
     public void passTo(JobId owner) {
       job = owner;
     }
@@ -282,7 +285,9 @@ public final class Spool {
     }
   }
 
-  /** What one request counts on the share of its client. For the thread of that request. */
+  /**
+   * Accounts for one request in its client's share of the disk. Only the request's thread uses it.
+   */
   private final class Share {
     private final String client;
     private final LongSupplier stored;
@@ -321,7 +326,9 @@ public final class Spool {
       this.release = release;
     }
 
-    /** Bytes that keep the file while they are being read, and fail once it is deleted. */
+    /**
+     * Wraps a source so that each read postpones the file's deletion, and fails once it is deleted.
+     */
     Bytes guard(Bytes.Source source, long size) {
       return Bytes.of(
           position -> {
@@ -343,8 +350,8 @@ public final class Spool {
   }
 
   /**
-   * The one mapping of a file that may grow. Readers use it and not the channel, because an
-   * interrupt of one reader would close a channel for all.
+   * The memory mapping of a growing file. Readers use it instead of the {@link FileChannel},
+   * because interrupting one reader would close the channel for all of them.
    */
   private static final class Mapping {
     private @Nullable Arena arena;
@@ -385,7 +392,10 @@ public final class Spool {
     private final Scope scope;
     private @Nullable FileChannel file;
 
-    /** Absent until bytes of the file were returned. Before that, the writer alone owns it. */
+    /**
+     * The file's entry in the scope. It is null until the writer hands out bytes from the file, and
+     * until then the writer alone owns the file.
+     */
     private @Nullable Entry entry;
 
     private long size;
@@ -454,7 +464,9 @@ public final class Spool {
       }
     }
 
-    /** Ends the writing. Frees the space at once, unless bytes were returned. */
+    /**
+     * Closes the file. This frees its disk space at once, unless its bytes have been handed out.
+     */
     public void discard() {
       try {
         if (file != null) {

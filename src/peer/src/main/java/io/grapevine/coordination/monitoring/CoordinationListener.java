@@ -30,17 +30,17 @@ public interface CoordinationListener {
   default void requestAnswered(Submission answer) {}
 
   /**
-   * This requester continues a job of the journal: after a start, in place of a dead requester, or
-   * after a failure of the journal.
+   * Reports that this requester resumes a job from the journal: after a restart, a take-over from a
+   * dead requester, or a journal outage.
    *
-   * @param history at least the submission
+   * @param history the job's history, which contains at least its submission
    */
   default void jobResumed(List<JobEvent> history) {}
 
   /** A job was accepted, and waits in the store. {@link #jobResumed} follows when it is due. */
   default void jobScheduled(JobEvent.Submitted entry) {}
 
-  /** Gives the due jobs and items that wait for a worker, once a second. */
+  /** Reports once a second how many due jobs and batch items wait for a worker. */
   default void waitingCounted(Map<WorkType, Long> byType) {}
 
   /** A new entry in the history of a job of this requester. */
@@ -72,11 +72,14 @@ public interface CoordinationListener {
 
   /** What an overloaded peer may drop. */
   enum Dropped {
-    /** An offer, a bid or another message that any peer can send, at a full mailbox. */
+    /** An offer, a bid or another unsolicited message, dropped because the mailbox is full. */
     GOSSIP,
-    /** News of a running attempt, at a full mailbox. */
+    /** An event of a running attempt, dropped because the mailbox is full. */
     ATTEMPT,
-    /** A progress report or a refusal for a job's history, while too many writes wait. */
+    /**
+     * A history entry for a progress report or a refusal, dropped because too many writes are
+     * pending.
+     */
     HISTORY
   }
 }

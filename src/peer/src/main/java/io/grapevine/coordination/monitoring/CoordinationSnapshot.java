@@ -10,11 +10,11 @@ import io.grapevine.ledger.LedgerStats;
  * @param scheduledJobs jobs in the store that are not due yet
  * @param reserved slots of this worker that are held for bids
  * @param running attempts that run here
- * @param slots of this worker; 0 if it does no work
- * @param waitingEvents that have not reached the loop thread yet
- * @param knownPeers in the directory
- * @param ledger of outcomes
- * @param watches of jobs that are open
+ * @param slots the slots of this worker; 0 if it does no work
+ * @param waitingEvents events that are queued for the loop thread
+ * @param knownPeers peers in the directory
+ * @param ledger statistics of the outcome ledger
+ * @param watches open watches of jobs
  * @param listenerFailures calls of the listener that ended in an exception, since the start
  */
 public record CoordinationSnapshot(

@@ -24,22 +24,18 @@ public record Finding(Severity severity, String subject, String message, @Nullab
     OK
   }
 
-  /** A finding without a problem. */
   public static Finding ok(String subject, String message) {
     return new Finding(Severity.OK, subject, message, null);
   }
 
-  /** A limitation that may be intended. */
   public static Finding note(String subject, String message, String advice) {
     return new Finding(Severity.NOTE, subject, message, advice);
   }
 
-  /** A problem that may come. */
   public static Finding warning(String subject, String message, String advice) {
     return new Finding(Severity.WARNING, subject, message, advice);
   }
 
-  /** A present problem. */
   public static Finding error(String subject, String message, String advice) {
     return new Finding(Severity.ERROR, subject, message, advice);
   }

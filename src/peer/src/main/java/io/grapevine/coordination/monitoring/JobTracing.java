@@ -7,7 +7,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.worker.Assignment;
 import java.util.Optional;
 
-/** Port: passes a trace from peer to peer with a job. No method waits or throws. */
+/** Port: propagates a job's trace context from peer to peer. No method blocks or throws. */
 public interface JobTracing extends AutoCloseable {
   /** Traces nothing. */
   JobTracing NONE = new JobTracing() {};
@@ -23,7 +23,9 @@ public interface JobTracing extends AutoCloseable {
   /** A payload arrived with a trace. Called by any thread, before the run. */
   default void awarded(Assignment assignment, TraceParent parent) {}
 
-  /** The handler of an attempt starts on this thread, which closes the returned trace. */
+  /**
+   * Opens the trace of a run. The handler's thread calls this, and must close the returned trace.
+   */
   default RunTrace run(Assignment assignment, WorkType type) {
     return RunTrace.NONE;
   }
@@ -34,10 +36,13 @@ public interface JobTracing extends AutoCloseable {
 
   /** The trace of one run. */
   interface RunTrace extends AutoCloseable {
-    /** Of a run that is not traced. */
+    /** The no-op trace for a run that is not traced. */
     RunTrace NONE = new RunTrace() {};
 
-    /** The trace to pass on, so that calls of the handler belong to the run. */
+    /**
+     * The trace context to propagate, so that the handler's outgoing calls become children of the
+     * run.
+     */
     default Optional<TraceParent> parent() {
       return Optional.empty();
     }

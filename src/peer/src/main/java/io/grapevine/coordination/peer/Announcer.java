@@ -42,7 +42,10 @@ final class Announcer implements DeadlineListener {
     this.next = start;
   }
 
-  /** Announces soon, since a new peer does not know this one yet; not in a large network. */
+  /**
+   * Brings the next announcement forward, because a new peer does not know this one yet. It does
+   * nothing in a large network.
+   */
   void peerJoined(Instant now) {
     if (isInLargeNetwork) {
       return;
@@ -72,12 +75,12 @@ final class Announcer implements DeadlineListener {
     } else if (!latest.workTypes().equals(workTypes) || !latest.variants().equals(variants)) {
       announce(latest);
     }
-    // On the full second, as RecentActivity, so that an idle loop wakes once for both.
+    // Align to the full second, like RecentActivity, so that an idle loop wakes only once for both.
     Instant look = now.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
     next = min(look, due);
   }
 
-  /** From a half to one and a half intervals, so that peers that began together drift apart. */
+  /** Returns 0.5 to 1.5 times the interval, so that peers that started together drift apart. */
   private static Duration jittered(Announcement latest, Instant now) {
     long millis = latest.interval().toMillis();
     long hash = Sample.hash(now.toEpochMilli(), latest.peer());

@@ -36,7 +36,9 @@ final class BatchRegistry implements BatchService {
   private final RecentActivity activity;
   private final Map<JobId, Active> active = new ConcurrentHashMap<>();
 
-  /** The shares of batches that were closed last, for clients that continue to read. */
+  /**
+   * The shares of recently closed batches, kept for clients that are still reading their results.
+   */
   private final Map<JobId, FinishedShares> closed =
       Collections.synchronizedMap(new BoundedMap<>(CLOSED_MAX));
 

@@ -42,7 +42,7 @@ final class GracefulShutdown {
     this.worker = worker;
   }
 
-  /** Ends the work, once; further callers wait until that is done. */
+  /** Drains the peer. Only the first call does the work, and later calls wait for it to finish. */
   void drain() throws InterruptedException {
     if (!started.compareAndSet(false, true)) {
       finished.await(limit().plus(SENDING_LIMIT.multipliedBy(2)).toNanos(), TimeUnit.NANOSECONDS);

@@ -39,11 +39,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the trees of files that jobs name. A requester shares those of a payload with the job's
- * workers and heirs until the job is over. A worker shares those of a result with its requester
- * until it is acknowledged, and the requester fetches them before that. So the files of a job that
- * has a result are at its requester, and a transfer that breaks is continued as the delivery of any
- * result is. Safe for use by many threads.
+ * Manages the file trees that payloads and results refer to. Safe for use by many threads.
+ *
+ * <p>Until a job is over, the trees of its payload are served to its workers, and to an heir, which
+ * is a requester that takes the job over. A worker serves the trees of a result until the requester
+ * acknowledges it, and the requester fetches them before it does so. A job that has a result
+ * therefore has its files at the requester, and a broken transfer is retried like any other
+ * delivery of a result.
  */
 public final class JobFiles {
   private static final Logger LOG = LoggerFactory.getLogger(JobFiles.class);
@@ -82,7 +84,10 @@ public final class JobFiles {
 
   // The requester
 
-  /** Refuses files in a job that may wait in the store, since no requester would keep them. */
+  /**
+   * Refuses a job that refers to files and may have to wait in the store, because no requester
+   * would retain the files in the meantime.
+   */
   Optional<Submission> refusalOfScheduled(JobRequest request, String option) {
     return trees(request.type(), request.payload()).isEmpty()
         ? Optional.empty()
@@ -92,7 +97,9 @@ public final class JobFiles {
                 "cannot be used with a payload that names files; submit the job when it is due"));
   }
 
-  /** Syncs the trees that a request names, and refuses it if this peer lacks one. */
+  /**
+   * Fsyncs the block store, and refuses the request if it refers to a tree that this peer lacks.
+   */
   Optional<Submission> refusal(JobRequest request) {
     Map<BlobId, String> trees = trees(request.type(), request.payload());
     if (trees.isEmpty()) {
@@ -119,7 +126,10 @@ public final class JobFiles {
     return errors.isEmpty() ? Optional.empty() : Optional.of(new Submission.InvalidPayload(errors));
   }
 
-  /** Shares the trees of a job until {@link #release(JobId)}. Those of a share are its batch's. */
+  /**
+   * Serves the trees of a job until {@link #release(JobId)}. A share needs nothing of its own,
+   * because its batch already serves its trees.
+   */
   void share(JobSpec job) {
     if (job.batch() == null || job.isBatch()) {
       for (BlobId tree : trees(job.type(), job.payload()).keySet()) {
@@ -138,8 +148,8 @@ public final class JobFiles {
   }
 
   /**
-   * Fetches the trees of a dead requester's job, whose workers may have them. Without them it
-   * fails.
+   * Fetches the trees of a job that was taken over from a dead requester, from the workers that it
+   * was awarded to. A failure is only logged; the job fails later if it needs the files.
    */
   void takeOver(List<JobEvent> history) {
     Job job = Job.of(history);
@@ -149,7 +159,7 @@ public final class JobFiles {
         tickets.put(award.worker(), ticket(award.attempt(), award.reservation()));
       }
     }
-    // The store keeps the trees long enough for share().
+    // A temporary owner is enough, because the store retains the trees until share() pins them.
     Object owner = new Object();
     try {
       for (BlobId tree : trees(job.spec().type(), job.spec().payload()).keySet()) {
@@ -162,7 +172,10 @@ public final class JobFiles {
     }
   }
 
-  /** The job is over, or was not accepted. Its files stay until the store needs their space. */
+  /**
+   * Stops serving the files of a finished or rejected job. They stay cached until the store needs
+   * the space.
+   */
   void release(JobId job) {
     if (payloads.remove(job)) {
       exchange.release(job);
@@ -195,7 +208,7 @@ public final class JobFiles {
 
   // The worker
 
-  /** Serves the trees of a payload to an heir of its requester. It does not block. */
+  /** Allows a requester that takes the job over to fetch the payload's trees. It does not block. */
   void serveToHeirs(Assignment attempt, WorkType type, Content payload) {
     if (mayHaveTrees(type)) {
       Digest ticket = ticket(attempt.attempt(), attempt.reservation());
@@ -207,7 +220,10 @@ public final class JobFiles {
     }
   }
 
-  /** A reservation is random, and only its worker and the job's journal have it. */
+  /**
+   * Derives the ticket with which a requester proves that it has taken a job over. It works as a
+   * secret because the reservation id is random, and only the worker and the job's journal have it.
+   */
   private static Digest ticket(AttemptId attempt, ReservationId reservation) {
     return Digest.of(("grapevine-heir " + attempt + " " + reservation).getBytes(UTF_8));
   }
@@ -245,7 +261,8 @@ public final class JobFiles {
         catalog.all().stream()
             .flatMap(each -> catalog.files(each.type()).stream())
             .collect(Collectors.toSet());
-    // A result of another type can name any tree. Those were never kept.
+    // The result may be of another work type, and could then name an arbitrary tree. Serve only
+    // trees that the store was told to keep.
     Set<BlobId> trees =
         TreeNames.in(result, members).keySet().stream()
             .filter(tree -> exchange.store().isKept(tree))
@@ -261,19 +278,25 @@ public final class JobFiles {
     exchange.allow(attempt, attempt.requester());
   }
 
-  /** The requester has the result, or will not ask for it. Never waits. */
+  /**
+   * Stops serving a result's trees, once the requester has them or no longer wants them. Never
+   * blocks.
+   */
   void release(Assignment attempt) {
     Set<BlobId> trees = results.remove(attempt);
     if (trees != null) {
       exchange.release(attempt);
-      // As its own requester, this peer keeps them.
+      // If this peer is also the requester, it must go on retaining the trees.
       if (!attempt.requester().equals(self)) {
         Thread.startVirtualThread(() -> leaveFor(attempt.requester(), trees));
       }
     }
   }
 
-  /** Until the store needs their space, the requester can repair its copy from this one. */
+  /**
+   * Makes the trees evictable. Until they are evicted, the requester can still fetch them to repair
+   * its own copy.
+   */
   private void leaveFor(PeerId requester, Set<BlobId> trees) {
     try {
       exchange.store().keep(trees, Instant.EPOCH, List.of(requester.toString()), null);

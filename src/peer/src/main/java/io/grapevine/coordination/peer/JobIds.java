@@ -7,7 +7,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * Creates job ids that sort in the order of their creation, also within one millisecond: the first
- * 12 random bits of the UUID are a counter then (RFC 9562 section 6.2, method 1).
+ * 12 random bits of the UUID serve as a counter (RFC 9562 section 6.2, method 1).
  */
 final class JobIds {
   private static final int COUNTER_LIMIT = 1 << 12;

@@ -26,7 +26,7 @@ final class LiveJobs {
   private volatile boolean isDraining;
 
   /**
-   * No jobs yet.
+   * Creates the registry and subscribes to job events.
    *
    * @param service knows how jobs end, and cancels them
    */
@@ -87,7 +87,7 @@ final class LiveJobs {
   /**
    * Passes output on to the client. Waits while the client reads slowly.
    *
-   * @param scheduled takes events of the job; false if it is overloaded
+   * @param scheduled passes an event to the scheduler, and returns false if that is overloaded
    * @return false if the client is gone, or has output of another attempt already
    */
   boolean received(AttemptId attempt, Step.Output piece, Predicate<AttemptEvent> scheduled)
@@ -98,21 +98,21 @@ final class LiveJobs {
       return false;
     }
     while (!output.add(piece, RENEWAL)) {
-      // It is not the worker that is slow.
+      // The client is slow, not the worker, so renew the worker's lease.
       boolean _ = scheduled.test(new AttemptEvent.HeartbeatReceived(attempt, null));
     }
     return true;
   }
 
   /**
-   * This peer is about to stop, and cancels jobs that have no worker. Their clients hear of the
-   * stop instead, since they can ask another peer.
+   * Prepares for shutdown, which cancels the jobs that have no worker. Their clients are told that
+   * the peer has stopped, and not that the job was cancelled, so that they can try another peer.
    */
   void drain() {
     isDraining = true;
   }
 
-  /** This peer stops: clients get what there is, and no more. */
+  /** Ends all output streams at shutdown. Clients still receive what is buffered. */
   void endAll() {
     outputs.values().forEach(LiveOutput::end);
   }

@@ -15,14 +15,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The output of one live job between the network, which adds pieces, and the client, which takes
- * them. It has a small buffer, so that a worker is no faster than the client.
+ * A bounded buffer for the output of one live job. The network adds pieces and the client takes
+ * them, so a slow client applies backpressure to the worker.
  */
 final class LiveOutput implements LiveJob {
   /** Bytes that may wait for the client. */
   static final int WAITING_MAX = 256 << 10;
 
-  /** What a piece counts besides its bytes, so that empty ones have a limit, too. */
+  /**
+   * The fixed cost that is charged for each piece, so that the number of empty pieces is bounded
+   * too.
+   */
   static final int PIECE_OVERHEAD = 512;
 
   private final Consumer<Job> onClose;
@@ -36,7 +39,7 @@ final class LiveOutput implements LiveJob {
   private boolean over;
 
   /**
-   * Without output.
+   * Creates an empty buffer.
    *
    * @param job as it was submitted
    * @param onClose gets the job as it is when the client has finished or gone
@@ -47,9 +50,9 @@ final class LiveOutput implements LiveJob {
   }
 
   /**
-   * Whether the client gets output of this attempt. It gets that of the first one that asks.
+   * Whether this attempt may send output to the client. Only the first attempt that asks may do so.
    *
-   * @param begin is called once, before the first output; false if there can be none
+   * @param begin runs before the first output, and returns false to refuse it
    */
   synchronized boolean accepts(AttemptId attempt, BooleanSupplier begin) {
     if (!over && source == null && begin.getAsBoolean()) {
@@ -80,7 +83,8 @@ final class LiveOutput implements LiveJob {
   }
 
   /**
-   * The job has changed. The client gets its state from here, since a journal may forget the job.
+   * Applies an event to the local copy of the job. The client reads this copy, because the journal
+   * may evict a finished live job.
    *
    * @param delivered comes with the event that concludes the job
    */

@@ -36,8 +36,8 @@ record NetworkReceiver(
     Listeners listeners)
     implements NetworkEvents {
   /**
-   * In a network of more peers, a new one gets no immediate announcement. Otherwise many new or
-   * invented peers would cause very many announcements.
+   * The largest network in which a new peer triggers an immediate announcement. Without this limit,
+   * many new or fake peers could cause a storm of announcements.
    */
   private static final int GREETED_MAX = 32;
 

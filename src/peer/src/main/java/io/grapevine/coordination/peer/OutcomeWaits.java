@@ -103,11 +103,11 @@ final class OutcomeWaits {
 
   /**
    * Waits until the outcome or the signal is durable, since a restart would otherwise run the job
-   * that its client has cancelled. The request is repeated meanwhile: a job that this peer has just
-   * taken over is its own in the store before the scheduler knows it.
+   * that its client has cancelled. The request is repeated meanwhile: after a take-over, the store
+   * assigns a job to this peer before the scheduler knows about it.
    */
   private void cancelHere(CancelRequested request) {
-    // A trouble that the store had when the client asked explains a delay even if it has passed.
+    // Note the store's health now, so that a fault that clears during the wait is still reported.
     StoreTrouble trouble = journal.health().trouble();
     Predicate<Job> isStored =
         isStored(request.job(), request.signal()).or(OutcomeWaits::isScheduled);
@@ -179,7 +179,7 @@ final class OutcomeWaits {
           return job;
         }
         boolean isWoken = shutdown.awaitUnlessOver(next, Comparables.min(left, RECHECK_INTERVAL));
-        // Without news, only the end of this peer wakes a wait.
+        // A wake-up without a new event means that the peer is shutting down.
         mayWait = !isWoken || !next.equals(news.get());
       }
     }

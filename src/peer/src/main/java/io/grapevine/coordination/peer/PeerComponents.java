@@ -29,7 +29,7 @@ import java.util.random.RandomGenerator;
  * @param bounds limits and defaults of its jobs
  * @param listeners get all events of the peer
  * @param probe measures the load of the machine
- * @param clock of this peer only, since it steps forward when the peer is idle
+ * @param clock a clock that no other peer shares, because it jumps forward when this peer is idle
  * @param random makes job ids and reservations; safe for use by many threads, and seeded anew at
  *     each start, since other peers remember the ids
  * @param version of the software; other peers see it
@@ -56,7 +56,7 @@ public record PeerComponents(
     JobFiles files,
     CallbackAdmission callbacks) {
 
-  /** Adds a place for live jobs, which no journal keeps. */
+  /** Wraps the journal so that live jobs are kept in memory. */
   public PeerComponents {
     journal = new LiveJobJournal(journal);
     listeners = List.copyOf(listeners);

@@ -67,13 +67,15 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   /** Longest wait for the loop thread to end. */
   private static final Duration STOP_LIMIT = Duration.ofSeconds(5);
 
-  /** Other peers that are remembered. */
+  /** The maximum number of peers in the directory. */
   private static final int DIRECTORY_SIZE = 1_000;
 
   /** After this time, a silent peer of a small network is forgotten. */
   private static final Duration DIRECTORY_TIME_TO_LIVE = Duration.ofSeconds(35);
 
-  /** Half-life of the work that a ranking policy sees. */
+  /**
+   * The half-life with which a worker's recent work decays, for policies that rank workers by it.
+   */
   private static final Duration WORK_HALF_LIFE = Duration.ofMinutes(10);
 
   private final PeerComponents components;
@@ -181,7 +183,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   private void afterEach() {
     if (scheduler.load().unfinished() == 0 && worker.isIdle()) {
-      // After a night of sleep, new jobs would otherwise seem to be from the evening before.
+      // The clock stands still during a suspend. Without this, new jobs would get stale timestamps.
       clock.catchUp();
     }
     shutdown.checkIdle();
@@ -197,8 +199,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   /**
-   * The first of three steps into which an outbox splits {@link #submit(JobRequest)}: the refusal
-   * of a request, or the earlier job of its idempotency key. Empty if it asks for a valid new job.
+   * Validates a request. This is the first of the three steps into which an outbox splits {@link
+   * #submit(JobRequest)}. It returns a refusal, or the existing job for the idempotency key, or
+   * empty if a new job should be created.
    *
    * @param isOnItsWay whether a predecessor is in the outbox, and so need not be in the store
    */
@@ -216,20 +219,21 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return scheduler.recall(key);
   }
 
-  /** The second step: the job for a valid request, with a new id. Nothing is stored. */
+  /** Creates the job for a valid request, with a new id. This second step stores nothing. */
   public JobSpec jobFor(JobRequest request) {
     return admission.spec(request, ids.next());
   }
 
   /**
-   * The third step, which any requester on the same store may take: stores the job and starts it.
-   * The store refuses a second job with the same id, as if it were unavailable.
+   * Stores a job and starts it. Any requester on the same store may perform this third step. A
+   * duplicate job id is refused with the same answer as an unavailable store.
    */
   public Submission submitNew(JobSpec job, JobJournal.@Nullable Key key) {
     JobId id = job.id();
     JobSpec spec = job;
     if (spec.payload().bytes().source() != null && !spec.isLive()) {
-      // Before the time of the job begins, and before a worker waits for the payload.
+      // Store a large payload first, so that the write neither counts against the job's timeout nor
+      // keeps a worker waiting.
       try {
         spec = spec.withPayload(components.journal().keep(spec.payload()));
       } catch (JournalException unwritable) {
@@ -276,12 +280,12 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         .or(() -> callbackRefusal(request));
   }
 
-  /** The first entry of a new job for a valid request. */
+  /** Creates the first history entry of a new job from a valid request. */
   JobEvent.Submitted entryOf(JobRequest request) {
     return entryOf(id -> admission.spec(request, id));
   }
 
-  /** The same for a job that is made from its new id. */
+  /** Creates the first history entry of a job that the function builds from a new id. */
   JobEvent.Submitted entryOf(Function<JobId, JobSpec> job) {
     JobId id = ids.next();
     return new JobEvent.Submitted(id, clock.instant(), job.apply(id), components.network().self());
@@ -365,7 +369,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             .isPresent();
   }
 
-  /** The service for batches. */
   public BatchService batches() {
     return batches;
   }
@@ -375,7 +378,10 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return activity.minutes();
   }
 
-  /** Counts what is due and waits for a worker, and tells the listeners. For the loop thread. */
+  /**
+   * Counts the due jobs and items that wait for a worker, and notifies the listeners. Loop thread
+   * only.
+   */
   private int queueDepth() {
     Map<WorkType, Long> waiting = new HashMap<>(scheduler.waitingByType());
     components
@@ -397,7 +403,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return directory.all(clock.instant());
   }
 
-  /** The names of the peers. */
   public PeerNames names() {
     return components.names();
   }
@@ -412,7 +417,10 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return components.ledger();
   }
 
-  /** The work types that this worker should do and cannot do now, and why. */
+  /**
+   * The configured work types that this worker cannot run because of a fault, with the reason for
+   * each.
+   */
   public SortedMap<WorkType, String> obstacles() {
     SortedMap<WorkType, String> obstacles = new TreeMap<>();
     for (WorkType type : ownTypes) {
@@ -440,7 +448,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return running;
   }
 
-  /** Lets the worker take jobs, which it does not while the application around it is starting. */
+  /** Lets the worker accept jobs. It accepts none while the host application is starting. */
   public void startWorking() {
     components.runner().setStarting(false);
     announce(announcement());
@@ -451,7 +459,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return worker.isWorking();
   }
 
-  /** As {@link EventLoop#hasDied}. */
+  /** See {@link EventLoop#hasDied}. */
   public boolean hasLoopDied() {
     return loop.hasDied();
   }
@@ -506,7 +514,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     names().peers().forEach(names()::store);
     components.network().close();
     try {
-      // Handlers may take seconds to end. Without the network, the workers of jobs would seem lost.
+      // Stop the loop before the handlers, which may take seconds to end. With the network closed,
+      // the scheduler would meanwhile consider its workers lost.
       loop.stop(STOP_LIMIT);
     } catch (InterruptedException again) {
       interrupted = true;

@@ -25,7 +25,7 @@ import java.util.Set;
  * the last 20 s, and one of them states an interval of 600 s, that one stands for 30 peers.
  */
 final class PeerDirectory {
-  /** Time to connect again in which a peer stays listed. */
+  /** The grace period during which a disconnected peer stays listed, so that it can reconnect. */
   static final Duration RECONNECT_TIME = Duration.ofSeconds(3);
 
   private final PeerNames names;
@@ -33,10 +33,10 @@ final class PeerDirectory {
   private final int sizeMax;
   private final Duration timeToLive;
 
-  /** In the order of their latest announcements. */
+  /** The known peers, with the least recently announced one first. */
   private final LinkedHashMap<PeerId, KnownPeer> peers = new LinkedHashMap<>();
 
-  /** When the connections of these known peers ended, and no later sign of them came. */
+  /** The time of disconnection of each known peer that has not come back since. */
   private final Map<PeerId, Instant> disconnected = new HashMap<>();
 
   /** The directory has all announcements since this time. */
@@ -52,8 +52,8 @@ final class PeerDirectory {
    * @param names keep the name of a peer after it is removed here
    * @param sizeMax most peers that are kept; the one that has been silent longest is removed first,
    *     this peer never
-   * @param timeToLive after which a silent peer is forgotten; longer in proportion if it states
-   *     more than the shortest interval
+   * @param timeToLive how long a silent peer is remembered. It is scaled up for a peer that
+   *     announces less often than the minimum interval
    */
   PeerDirectory(PeerNames names, PeerId self, int sizeMax, Duration timeToLive) {
     this.names = names;
@@ -69,7 +69,8 @@ final class PeerDirectory {
     forgetSilent(now);
     boolean isNew = !isListed(peer, now);
     if (isNew) {
-      // An earlier announcement may have been sent before the connection ended.
+      // Only now does an announcement show that the peer is back. One that arrives during the grace
+      // period may have been sent before the disconnect.
       disconnected.remove(peer);
     }
     if (peers.keySet().stream().allMatch(self::equals)) {
@@ -94,8 +95,8 @@ final class PeerDirectory {
   }
 
   /**
-   * The last connection with a peer has ended. If it is only this connection that is gone, its next
-   * announcement comes through others.
+   * Records that the last connection to a peer has closed. If the peer is still alive, its next
+   * announcement arrives through other peers and lists it again.
    */
   synchronized void disconnected(PeerId peer, Instant now) {
     if (peers.containsKey(peer)) {

@@ -31,10 +31,12 @@ final class RecentActivity implements CoordinationListener, DeadlineListener {
   private final IntSupplier queueDepth;
   private final NavigableMap<Instant, Activity> minutes = new TreeMap<>();
 
-  /** Unfinished batches and shares. Their items count in their place. */
+  /**
+   * Unfinished batches and shares, which are not counted as jobs because their items are counted.
+   */
   private final Set<JobId> batchJobs = Collections.newSetFromMap(new BoundedMap<>(BATCH_JOBS_MAX));
 
-  /** When the jobs that were scheduled became due. The others did so at their submission. */
+  /** When each scheduled job became due. All other jobs are due from their submission. */
   private final Map<JobId, Instant> dueAt = new BoundedMap<>(BATCH_JOBS_MAX);
 
   private Instant nextSample;

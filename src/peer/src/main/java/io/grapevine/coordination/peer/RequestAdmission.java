@@ -40,19 +40,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class RequestAdmission {
 
-  /** The default time for one attempt, so that one that hangs does not last for days. */
+  /** The default timeout of an attempt, so that a hanging attempt does not last for days. */
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(10);
 
-  /** The default time of a live job, whose client is waiting. */
+  /** The default timeout of a live job, whose client is waiting. */
   private static final Duration LIVE_TIMEOUT = Duration.ofMinutes(1);
 
   /** How far ahead a job can be scheduled. */
   private static final Duration DELAY_MAX = Duration.ofDays(3_650);
 
-  /** The default time of a batch. */
+  /** The default timeout of a batch. */
   private static final Duration BATCH_TIMEOUT = Duration.ofDays(7);
 
-  /** Most items with an error in one answer. */
+  /** The validation of a batch stops after this many errors. */
   private static final int FAULTS_MAX = 20;
 
   private final CoordinationConfig config;
@@ -184,11 +184,12 @@ final class RequestAdmission {
     Content payload = request.payload();
     boolean isBatch = request.isBatch();
     List<Requirement> hard = new ArrayList<>(asked.requirements().hard());
-    // All items of a valid batch require the same.
+    // All items of a valid batch have the same requirements.
     Content first = isBatch ? json(ShareFormat.items(payload).getFirst()) : payload;
-    // A retry has them already.
+    // Skip duplicates, because a retried job already carries the implied requirements.
     implied(request, first).stream().filter(one -> !hard.contains(one)).forEach(hard::add);
-    // Each pause or restart of a worker takes an attempt, and the checkpoint goes with the last.
+    // A job with checkpoints gets the most attempts, because each pause or restart of a worker uses
+    // one up, and the checkpoint is lost after the last one.
     int attempts =
         catalog.savesCheckpoints(request.type(), first)
             ? config.maxAttempts()
@@ -227,7 +228,7 @@ final class RequestAdmission {
     return min(backoff == null ? usual : usual.plus(backoff.total(attempts)), config.maxTimeout());
   }
 
-  /** Null for now, and so for a time in the past. */
+  /** Returns the requested start time, or null if there is none or it has already passed. */
   private @Nullable Instant runAt(JobOptions asked) {
     Instant now = wallClock.instant();
     Instant at = asked.delay() == null ? asked.runAt() : now.plus(asked.delay());
@@ -269,8 +270,9 @@ final class RequestAdmission {
   }
 
   /**
-   * The hard requirements that follow from a payload, as far as there is room for them. The client
-   * can require another value of an attribute itself, but not use less of one.
+   * Returns the hard requirements that a payload implies, up to the limit on the number of
+   * requirements. The client's own requirement on the same attribute overrides an implied one,
+   * except for resource usage, which the client cannot lower.
    */
   private List<Requirement> implied(JobRequest request, Content payload) {
     Requirements own = request.options().requirements();

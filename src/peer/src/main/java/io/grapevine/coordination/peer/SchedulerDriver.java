@@ -76,10 +76,10 @@ import org.slf4j.LoggerFactory;
 final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private static final Logger LOG = LoggerFactory.getLogger(SchedulerDriver.class);
 
-  /** Longest wait of a question for the loop thread. */
+  /** How long a caller waits for the loop thread to answer a query. */
   private static final long ANSWER_MILLIS = 1_000;
 
-  /** Longest wait of a client for the write of its job. The write itself goes on. */
+  /** How long a client waits for its job to be written. The write continues after the timeout. */
   private static final Duration ADMISSION_LIMIT = Duration.ofSeconds(30);
 
   private final Scheduler scheduler;
@@ -115,7 +115,9 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   /** The effects of the current event. */
   private List<SchedulerEffect> effects = List.of();
 
-  /** The numbers of the writes among them that went to the journal with their submissions. */
+  /**
+   * The sequence numbers of award writes that were already stored together with their submission.
+   */
   private final Set<Long> firstAwards = new HashSet<>();
 
   private volatile SchedulerLoad load;
@@ -178,8 +180,9 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   }
 
   /**
-   * The last requester may have released the job only to cancel it, so the cancellation has to
-   * arrive together with the job. Waits for the journal.
+   * Builds the recovery event for a job, including any stored cancellation. The two must arrive
+   * together, because the previous requester may have released the job only to cancel it. Blocks on
+   * the journal.
    */
   private SchedulerEvent.Recovered recovered(List<JobEvent> history) {
     return new SchedulerEvent.Recovered(
@@ -200,8 +203,8 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   }
 
   /**
-   * Submits a job, and waits until it is in the journal or is rejected, or until the client has
-   * waited long enough. Its files are shared until it is over, or certainly not in the journal.
+   * Submits a job, and blocks until it is stored, is rejected, or the wait times out. Its files are
+   * served until the job is over, or is known not to be in the journal.
    */
   Submission submit(JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
     CompletableFuture<Submission> answer = new CompletableFuture<>();
@@ -356,7 +359,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
 
     SchedulerEvent.Recovered job = recovered(history);
     if (files.mayHaveTrees(JobEvent.submission(history).spec().type())) {
-      // One after the other, so that a batch comes before its shares.
+      // Take jobs over sequentially, so that a batch is resumed before its shares.
       takeOvers =
           takeOvers
               .thenRunAsync(() -> files.takeOver(history), Thread::startVirtualThread)
@@ -378,7 +381,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     post(new SchedulerEvent.OwnershipRegained());
   }
 
-  /** Carries out one effect. An exception ends the job of the effect only. */
+  /** Carries out one effect. An exception fails at most the job that the effect belongs to. */
   private void carryOut(SchedulerEffect effect) {
     try {
       perform(effect);
@@ -468,7 +471,10 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
             });
   }
 
-  /** Without the items of a share, its batch cannot tell which of them have run. */
+  /**
+   * Reads the shares of a batch. A damaged share fails the whole batch, because it is then unknown
+   * which items have run.
+   */
   private SchedulerEvent shares(SchedulerEffect.ReadShares request) {
     try {
       return shares.answer(request);
@@ -499,7 +505,10 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     return new SchedulerEvent.HistoriesRead(jobs, found);
   }
 
-  /** Empty if it is damaged, so that it holds up no other job. */
+  /**
+   * Returns a job's history, or an empty list if it is damaged, so that it does not hold up other
+   * jobs.
+   */
   private List<JobEvent> historyIfSound(JobId job) {
     try {
       return journal.history(job);

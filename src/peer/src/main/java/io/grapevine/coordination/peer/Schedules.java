@@ -41,12 +41,17 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   private static final int PER_CLIENT_MAX = 1_000;
   private static final int COUNT_MAX = 10_000;
 
-  /** The wall clock may jump, and other requesters may add schedules. */
+  /**
+   * The longest sleep. It is short because the wall clock may jump, and other requesters may add
+   * schedules.
+   */
   private static final Duration SLEEP_MAX = Duration.ofSeconds(1);
 
   private static final Duration SLEEP_MIN = Duration.ofMillis(10);
 
-  /** A larger step back is taken for the correction of a wrong clock, as in Vixie cron. */
+  /**
+   * If the clock goes back by more than this, it is assumed to have been wrong, as in Vixie cron.
+   */
   private static final Duration CORRECTION = Duration.ofHours(3);
 
   private final ScheduleStore store;
@@ -154,7 +159,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     }
   }
 
-  /** Makes the jobs that are due, and returns the time until the next look. */
+  /** Creates the jobs that are due, and returns how long to sleep. */
   Duration tick() {
     Instant now = wallClock.instant();
     if (store.nextRunAt().isEmpty()) {
@@ -173,7 +178,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     }
     Instant next = store.nextRunAt().orElse(now);
     if (due.isEmpty() && !next.isAfter(now)) {
-      // A damaged schedule stays due, and each look at it logs an error.
+      // A damaged schedule stays due and logs an error at each poll, so poll slowly.
       return SLEEP_MAX;
     }
     Duration untilNext = Duration.between(wallClock.instant(), next);

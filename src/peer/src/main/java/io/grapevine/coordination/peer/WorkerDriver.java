@@ -67,7 +67,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   /** Longest wait for the disk at the start. */
   private static final Duration RECALL_LIMIT = Duration.ofSeconds(10);
 
-  /** Earlier jobs of a type from which its run time is learned. */
+  /** The number of past jobs from which the run time of a work type is estimated. */
   private static final int RUN_TIMES = 20;
 
   /** Short jobs that follow each other within this time count as continuous work. */
@@ -109,8 +109,8 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   }
 
   /**
-   * Reads the results and attempts that an earlier process left on disk. Waits for them, because
-   * the worker would deny them until then.
+   * Reads the results and attempts that an earlier process left on disk. It blocks, because until
+   * they are loaded the worker would tell their requesters that it does not know them.
    */
   void recoverResults() {
     try {
@@ -228,7 +228,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     return latestLoad;
   }
 
-  /** As {@link Worker#hasJob}. Called on the loop thread. */
+  /** See {@link Worker#hasJob}. Called on the loop thread. */
   boolean hasJob(JobId job) {
     return worker.hasJob(job);
   }
@@ -328,7 +328,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   private void carryOut(WorkerEffect.StorageEffect task) {
     switch (task) {
-      // The output of a live job may be private, and is on no disk.
+      // The output of a live job may be private, so it is never written to disk.
       case WorkerEffect.StoreResult(StoredResult about, Content _)
           when network.isLive(about.assignment()) -> {}
       case WorkerEffect.StoreResult(StoredResult about, Content result) -> {

@@ -26,10 +26,10 @@ import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** What the sender of one request may get. For one thread. */
+/** The blocks that the sender of one request may read. Not thread-safe. */
 sealed interface AllowedBlocks {
 
-  /** The children of the empty path. */
+  /** The root nodes, at which the paths in a request start. */
   List<Node> top();
 
   /**
@@ -39,7 +39,7 @@ sealed interface AllowedBlocks {
    */
   InputStream open(BlobId block) throws IOException;
 
-  /** Takes a few seconds at most to bring a block here that {@link #open} has missed. */
+  /** Tries for a few seconds to obtain a block that {@link #open} did not find. */
   default void recover(BlobId block) throws IOException {}
 
   private static InputStream open(BlockStore store, Inventory inventory, BlobId block)
@@ -52,7 +52,7 @@ sealed interface AllowedBlocks {
 
   /** A whole tree, for a peer that is allowed to read it. */
   final class AsSource implements AllowedBlocks {
-    /** The blocks that the asker has had before. */
+    /** The blocks that the asking peer is known to have had. */
     final Inventory ofAsker;
 
     private final BlockStore store;
@@ -62,7 +62,7 @@ sealed interface AllowedBlocks {
     private @Nullable IoAction repair;
 
     /**
-     * @param referrals null for a tree that is only kept
+     * @param referrals null if the tree is retained in the store but not actively shared
      */
     AsSource(
         BlockStore store, BlobId id, PeerId asker, @Nullable Referrals referrals, IoAction repair) {
@@ -104,9 +104,9 @@ sealed interface AllowedBlocks {
   }
 
   /**
-   * A tree that this peer has fetched or is fetching, for a peer with its ticket. Only the blocks
-   * are served that the tree's source has had. Otherwise the source could name any block of the
-   * store in a tree, and read it with the ticket that it has given out itself.
+   * A tree that this peer has fetched or is fetching, for a peer with its ticket. It serves only
+   * blocks that the tree's source is known to have had. Otherwise the source could name any block
+   * of the store in a tree, and read it with the ticket that it has given out itself.
    */
   final class AsPartner implements AllowedBlocks {
     private static final Duration WAIT_MAX = Duration.ofSeconds(5);
@@ -135,7 +135,10 @@ sealed interface AllowedBlocks {
       return AllowedBlocks.open(store, ofSource, block);
     }
 
-    /** The source refers to this peer as soon as it has begun to send it the block. */
+    /**
+     * Waits for a block that is still in transit. The source refers others to this peer as soon as
+     * it starts sending the block here.
+     */
     @Override
     public void recover(BlobId block) throws IOException {
       try {
@@ -152,7 +155,7 @@ sealed interface AllowedBlocks {
 
   /**
    * A payload or result, for the other peer of its attempt. Only its indexes are on the heap, and
-   * its chunks are read where they are. Safe for use by many threads.
+   * its chunks are read from the original content. Safe for use by many threads.
    */
   final class OfContent implements AllowedBlocks {
     final BlobId id;
@@ -161,7 +164,7 @@ sealed interface AllowedBlocks {
     private final Map<Digest, byte[]> indexes = new HashMap<>();
     private final Map<BlobId, Long> offsets = new HashMap<>();
 
-    /** Reads all bytes, to cut and hash them. */
+    /** Reads the whole content in order to chunk and hash it. */
     OfContent(Bytes bytes, PeerId reader, FileExchange.Listener listener) throws IOException {
       this.bytes = bytes;
       this.reader = reader;

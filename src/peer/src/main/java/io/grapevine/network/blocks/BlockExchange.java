@@ -41,19 +41,24 @@ import org.slf4j.LoggerFactory;
 public final class BlockExchange implements FileExchange {
   private static final Logger LOG = LoggerFactory.getLogger(BlockExchange.class);
 
-  /** Time without a block after which a failure of a tree's source is final. */
+  /** How long a failing source is retried after the last block has arrived. */
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  /** Tickets that this peer accepts. A partner or heir whose ticket has gone asks elsewhere. */
+  /**
+   * The maximum number of tickets that this peer remembers. A peer whose ticket was evicted fetches
+   * from elsewhere.
+   */
   private static final int TICKETS_MAX = 4096;
 
   /**
-   * Streams on which one peer sends blocks to this one at a time. Each puts a window of bytes in
-   * front of the heartbeats on the connection.
+   * The maximum number of concurrent downloads from one peer. Each can queue a full flow-control
+   * window ahead of the heartbeats on the same connection.
    */
   private static final int TURNS_PER_PEER = 3;
 
-  /** Less than the time after which a peer or a client stops waiting for an answer. */
+  /**
+   * How long a request waits for a repair. It is shorter than the timeouts of peers and clients.
+   */
   private static final Duration REPAIR_WAIT = Duration.ofSeconds(5);
 
   private static final int REPAIRS_MAX = 8;
@@ -61,17 +66,18 @@ public final class BlockExchange implements FileExchange {
   private final Swarm host;
   private final BlockStore store;
 
-  // The store keeps each block for an hour. A row of large jobs would fill a small disk with that.
+  // Payloads and results have caches of their own. The main store keeps each block for an hour, so
+  // a series of large jobs would fill a small disk.
   private final BlockStore payloads;
   private final BlockStore results;
   private final Map<Object, AllowedBlocks.OfContent> contents = new ConcurrentHashMap<>();
 
-  /** Cutting a content takes 6 MiB of the heap, so only two are cut at a time. */
+  /** Chunking a content takes 6 MiB of heap, so only two contents are chunked at a time. */
   private final Semaphore cutters = new Semaphore(2, true);
 
   private final Map<BlobId, Thread> repairs = new ConcurrentHashMap<>();
 
-  /** Each latch opens when its fetch ends. */
+  /** The running fetches, each with a latch that opens when it ends. */
   private final Map<Fetch, CountDownLatch> fetches = new ConcurrentHashMap<>();
 
   // All guarded by this.
@@ -91,11 +97,14 @@ public final class BlockExchange implements FileExchange {
   private record Ticket(BlobId tree, ByteString secret) {}
 
   /**
-   * @param doubted the peers whose inventory decides which blocks are here; none for all blocks
+   * Identifies a fetch, so that equal fetches run one after the other.
+   *
+   * @param doubted the untrusted sources. A local block counts as present only if it is in their
+   *     inventory. If the set is empty, all local blocks count
    */
   private record Fetch(BlobId tree, Set<PeerId> doubted) {}
 
-  /** Serves the protocol from now on. */
+  /** Registers the block protocol with the host. */
   public BlockExchange(Swarm host, BlockStore store, NetworkObserver observer) {
     this.host = host;
     this.store = store;
@@ -193,12 +202,14 @@ public final class BlockExchange implements FileExchange {
     Inventory inventory =
         fetch.doubted().isEmpty() ? store.inventory() : store.inventory(fetch.doubted());
     PeerId first = sources.keySet().stream().findFirst().orElse(host.peerId());
-    // One of two sources must not get, with a ticket of its own, what the other one has sent.
+    // Accept tickets only if there is a single source. With two, one could use its own ticket to
+    // read what the other has sent.
     Consumer<ByteString> onTicket =
         fetch.doubted().size() == 1 ? it -> accept(new Ticket(fetch.tree(), it), first) : null;
     BlockStore charged = store.chargedTo(first.toString());
     WantList wants = new WantList(store, inventory, checks);
-    // That renews the lease before the want list relies on it, and notices a deleted store.
+    // isWhole() also renews the lease before the want list relies on it, and detects a deleted
+    // store.
     if (inventory.isWhole(root) && !checks) {
       wants.begin(List.of(root));
     } else {
@@ -216,7 +227,7 @@ public final class BlockExchange implements FileExchange {
         () -> {
           store.sync();
           if (!inventory.isWhole(root)) {
-            store.sync(List.of(fetch.tree())); // names a failure of the disk
+            store.sync(List.of(fetch.tree())); // Throws if the disk is at fault.
             throw new IOException("Blocks were lost during the transfer. Try again.");
           }
         });
@@ -249,7 +260,7 @@ public final class BlockExchange implements FileExchange {
       LOG.warn("The damaged files of {} cannot be fetched again: {}", tree, failed.getMessage());
     } finally {
       release(owner);
-      // It waits for computeIfAbsent, which a plain remove may not.
+      // Unlike remove(), compute() always waits for the computeIfAbsent() that started this thread.
       repairs.compute(tree, (_, _) -> null);
     }
   }
@@ -272,7 +283,9 @@ public final class BlockExchange implements FileExchange {
     }
   }
 
-  /** Takes a permit, and reports meanwhile, so that the attempt keeps its lease. */
+  /**
+   * Acquires a permit, and reports progress while it waits, so that the attempt keeps its lease.
+   */
   private static void await(Semaphore permits, long size, Listener listener)
       throws IOException, InterruptedException {
     while (!permits.tryAcquire(250, TimeUnit.MILLISECONDS)) {
@@ -289,14 +302,14 @@ public final class BlockExchange implements FileExchange {
     Inventory inventory = cache.inventory(List.of(source));
     Runnable pin = () -> storedBlocks(cache, inventory, id);
     cache.pinBlocks(pin);
-    // One turn lasts for the whole content, since a stream that waits would time out.
+    // Hold one permit for the whole content, because an open stream would time out while it waits.
     Semaphore turn = turns(List.of(source));
     try {
       await(turn, size, listener);
       try {
         long present = 0;
         for (BlobId block : storedBlocks(cache, inventory, id)) {
-          // A block that the disk has damaged would spoil each job with this content.
+          // Verify cached blocks, because a corrupt one would break every job with this content.
           present += cache.isIntact(block) ? block.size() : 0;
           listener.progressed(Math.min(present, size), size);
           Spool.takeTurn();
@@ -318,7 +331,10 @@ public final class BlockExchange implements FileExchange {
     return new Fetched(cache.bytes(id, () -> {}), () -> cache.unpinBlocks(pin));
   }
 
-  /** The blocks of a blob that are here, as far as its indexes are. This counts as their use. */
+  /**
+   * Lists the cached blocks of a blob that are reachable through cached indexes, and marks them as
+   * recently used.
+   */
   private static List<BlobId> storedBlocks(BlockStore cache, Inventory inventory, BlobId id) {
     Set<Node> found = new LinkedHashSet<>();
     Deque<Node> open = new ArrayDeque<>(List.of(Node.blob(id)));
@@ -347,7 +363,10 @@ public final class BlockExchange implements FileExchange {
     }
   }
 
-  /** The id of a tree is no permission: a command on a worker can learn those of other jobs. */
+  /**
+   * Authorizes a request. Knowing a tree's id is not enough, because a command on a worker can
+   * learn the ids of other jobs' trees.
+   */
   private Optional<AllowedBlocks> find(BlobId id, PeerId asker, ByteString ticket) {
     for (AllowedBlocks.OfContent content : contents.values()) {
       if (content.id.equals(id) && content.reader.equals(asker)) {
@@ -367,7 +386,7 @@ public final class BlockExchange implements FileExchange {
             });
   }
 
-  /** Null unless the tree is shared with this peer. */
+  /** Returns the referrals of a tree, or null if it is not shared with the asking peer. */
   private synchronized @Nullable Referrals referralsFor(BlobId id, PeerId asker) {
     SharedTree tree = shared.get(id);
     return tree != null && tree.owners().stream().anyMatch(owner -> owner.readers.contains(asker))

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Asks one peer for the blocks of a {@link Download}, on a thread of its own. It keeps several
  * requests in flight, so the other peer reads and sends while this one hashes and writes. A source
- * is dialled again after a break; a partner is not.
+ * is dialled again if its stream breaks; a partner is not.
  */
 final class BlockFetcher {
   private static final Logger LOG = LoggerFactory.getLogger(BlockFetcher.class);
@@ -49,13 +49,18 @@ final class BlockFetcher {
   /** The stream to a partner is closed after this time without a block to ask for. */
   private static final Duration IDLE_MAX = Duration.ofSeconds(10);
 
-  /** After this time a link lets the other downloads from its peer go first. */
+  /** The time slice after which a fetcher yields to other downloads from the same peer. */
   private static final Duration TURN = Duration.ofSeconds(1);
 
-  /** Together they fit the first window of a stream, so sending one never waits for the peer. */
+  /**
+   * The pipelining depth. This many requests fit in a stream's initial window, so sending never
+   * blocks.
+   */
   private static final int REQUESTS_IN_FLIGHT = 4;
 
-  /** An answer has the bytes of about a quarter of a second, within these bounds. */
+  /**
+   * Requests are sized so that each answer takes about this long, within the following byte limits.
+   */
   private static final long ANSWER_NANOS = 250_000_000;
 
   private static final long ANSWER_BYTES_MIN = 512 << 10;
@@ -74,7 +79,10 @@ final class BlockFetcher {
   private final ByteString ticket;
   private final Thread thread;
 
-  /** That of the partner; for a source, that of this peer once it is needed. */
+  /**
+   * A signed peer record. When fetching from a partner it is the partner's, and when fetching from
+   * a source it is this peer's own, loaded lazily.
+   */
   private ByteString record;
 
   private long bytesMax = ANSWER_BYTES_MIN;
@@ -158,7 +166,9 @@ final class BlockFetcher {
     converse();
   }
 
-  /** Returns if a partner has been idle, or if a better connection replaces this one. */
+  /**
+   * Fetches blocks over one stream, until it has been idle too long or its connection is replaced.
+   */
   private void converse() throws IOException, InterruptedException {
     Stream stream = host.open(peer, List.of(Topics.BLOCKS_PROTOCOL), DIAL_LIMIT);
     try (PieceInput in = new PieceInput(stream.input())) {
@@ -174,7 +184,10 @@ final class BlockFetcher {
     }
   }
 
-  /** Null if a partner has been idle for too long, or a source for long enough to time out. */
+  /**
+   * Waits for blocks to request. Returns null after {@link #IDLE_MAX}, so that the idle stream is
+   * closed.
+   */
   private @Nullable Batch awaitBatch() throws InterruptedException {
     long since = System.nanoTime();
     synchronized (wants) {

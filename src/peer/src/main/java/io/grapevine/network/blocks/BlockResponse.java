@@ -26,13 +26,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The answer to one request for blocks. It has one buffer on the heap, the directories on the way
- * to the current block, and the blocks that it pushes.
+ * The response to one request for blocks. It holds only one buffer, the directories on the path to
+ * the current block, and the blocks that it pushes.
  */
 final class BlockResponse {
   private static final byte[] BYTES_FOLLOW = {0};
 
-  /** A node on the way to the current block: its number in its parent, and its children. */
+  /** A node on the path to the current block, with its index in its parent and its children. */
   private record Level(int number, List<Node> children, Branch branch) {}
 
   private final BlockRequest request;
@@ -80,8 +80,9 @@ final class BlockResponse {
   }
 
   /**
-   * The first blocks below the root that the asker has never had, parents first. After one edit
-   * these are the file and the directories above it, so the whole fetch takes one round trip.
+   * Chooses the blocks to push unasked: the first ones that the asker has never had, in
+   * breadth-first order. After a single edit these are the file and its parent directories, so the
+   * whole fetch takes one round trip.
    */
   private Map<BlobId, byte[]> unknownToAsker(AllowedBlocks.AsSource source) {
     Map<BlobId, byte[]> chosen = new LinkedHashMap<>();
@@ -104,7 +105,7 @@ final class BlockResponse {
         }
       }
     } catch (IOException _) {
-      // The asker learns of a missing or malformed block when it comes to it.
+      // Stop pushing. The asker finds out about a missing or malformed block when it requests it.
     }
     return chosen;
   }
@@ -124,7 +125,10 @@ final class BlockResponse {
     }
   }
 
-  /** Reads only the part of a path in which it differs from the last one. */
+  /**
+   * Resolves a path to the children of its last node, reusing the prefix shared with the previous
+   * path.
+   */
   private List<Node> childrenAt(List<Integer> path) throws IOException {
     int depth = 0;
     for (int number : path) {
@@ -157,7 +161,7 @@ final class BlockResponse {
       return;
     }
     noteSent(node.block());
-    out.write(BYTES_FOLLOW); // an empty reply behind its length
+    out.write(BYTES_FOLLOW); // An empty, length-prefixed BlockReply.
     for (int count = block.read(buffer); count > 0; count = block.read(buffer)) {
       out.write(buffer, 0, count);
     }

@@ -35,7 +35,9 @@ final class BlockServer {
   /** Most blocks that one request wants. */
   static final int WANTED_MAX = 1024;
 
-  /** Most blocks that one answer pushes, and their bytes together. */
+  /**
+   * The maximum number of blocks that one answer pushes. The next constant limits their total size.
+   */
   static final int PUSHED_MAX = 256;
 
   static final int PUSHED_BYTES_MAX = 256 << 10;
@@ -44,7 +46,7 @@ final class BlockServer {
   private static final int STREAMS_PER_PEER = 32;
   private static final int THREADS_MAX = 256;
 
-  /** Decides who gets what. It is asked for each request. */
+  /** Authorizes each request for blocks. */
   @FunctionalInterface
   interface Permissions {
     Optional<AllowedBlocks> find(BlobId id, PeerId asker, ByteString ticket);
@@ -88,7 +90,7 @@ final class BlockServer {
     return rates.computeIfAbsent(peer, _ -> new LinkRate());
   }
 
-  /** Returns whether the stream has ended in order. */
+  /** Serves requests, and returns whether the stream can be closed gracefully rather than reset. */
   private boolean serve(Stream stream) throws IOException {
     try (PieceOutput out = new PieceOutput(stream.output(), rate(stream.remotePeer()))) {
       try {
@@ -104,7 +106,8 @@ final class BlockServer {
         // A download ends its streams as soon as it has all blocks.
         return false;
       } catch (IOException unreadable) {
-        // The stream ends within a block. The opener keeps those before it, and asks again.
+        // The stream ends in the middle of a block. The fetcher keeps the earlier blocks and asks
+        // again.
         LOG.debug("A block cannot be sent to {}", stream.remotePeer(), unreadable);
       }
       out.flush();
@@ -112,7 +115,7 @@ final class BlockServer {
     }
   }
 
-  /** Returns whether further requests are welcome. */
+  /** Answers one request, and returns whether to go on serving the stream. */
   private boolean answer(Stream stream, PieceOutput out) throws IOException {
     BlockRequest request = WireFields.read(stream.input(), BlockRequest.parser(), FRAME_MAX);
     BlobId id =

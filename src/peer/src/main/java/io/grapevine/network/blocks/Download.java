@@ -65,7 +65,7 @@ final class Download {
   final Context context;
   final BlobId id;
 
-  /** Its monitor also guards the other mutable fields. */
+  /** The missing blocks. The list's monitor also guards the mutable fields of this class. */
   final WantList wants;
 
   private final AtomicLong receivedBytes = new AtomicLong();
@@ -85,10 +85,10 @@ final class Download {
   }
 
   /**
-   * Waits until the list is empty. Call it once.
+   * Downloads until no block is missing. Call it only once.
    *
-   * @param sources each with the ticket that it asks for, or with an empty one
-   * @return the bytes of the blocks that have come
+   * @param sources the sources, each with the ticket to present to it, which may be empty
+   * @return the number of bytes received
    */
   long run(Map<PeerId, ByteString> sources, FileExchange.Listener listener)
       throws IOException, InterruptedException {
@@ -136,7 +136,7 @@ final class Download {
     link.start();
   }
 
-  /** A block is in the store. */
+  /** Records that a block has been stored. */
   void arrived(BlobId block) throws IOException {
     receivedBytes.addAndGet(block.size());
     lastBlock = System.nanoTime();
@@ -152,7 +152,7 @@ final class Download {
     return !ticket.isEmpty() && wants.missingBlockBytes() >= TRADE_BYTES_MIN;
   }
 
-  /** What partners ask for; empty until a source has given it. */
+  /** The ticket to present to partners; empty until a source has issued it. */
   ByteString ticket() {
     return ticket;
   }
@@ -165,7 +165,10 @@ final class Download {
     }
   }
 
-  /** Leaves a block to the partner that a source has named, if that is possible. */
+  /**
+   * Queues a block at the partner that a source has named. If that partner cannot be used, the
+   * source is asked again.
+   */
   void refer(Want want, TradingPartner partner) throws MalformedException {
     PeerId peer = PeerId.decode(partner.getPeer().toByteArray());
     synchronized (wants) {

@@ -1,16 +1,20 @@
 package io.grapevine.network.blocks;
 
 /**
- * How long the last megabytes to one peer had to wait for the link. Safe for use by many threads.
+ * Estimates the speed of the link to one peer from how long recent writes have blocked.
+ * Thread-safe.
  */
 final class LinkRate {
-  /** 25 MB/s. Deflate's fastest level takes text at about three times that rate. */
+  /**
+   * A link below 25 MB/s counts as slow. Deflate's fastest level compresses text about three times
+   * as fast.
+   */
   private static final long SLOW_NANOS_PER_BYTE = 40;
 
-  /** Fewer bytes say more about the scheduling of threads than about the link. */
+  /** The minimum sample size. A smaller sample measures thread scheduling more than the link. */
   private static final long BYTES_MIN = 256 << 10;
 
-  /** Above so many bytes, the past counts half. */
+  /** Above this many bytes both counters are halved, so that old samples decay. */
   private static final long BYTES_MAX = 4 << 20;
 
   private long bytes;

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads what a {@link PieceOutput} has written. No piece inflates to more than 64 KiB. The end of
- * the stream is an {@link java.io.EOFException}, since a reader knows how much it expects. For one
- * thread.
+ * the stream is an {@link java.io.EOFException}, since a reader knows how much it expects. Not
+ * thread-safe.
  */
 final class PieceInput extends InputStream {
   private final DataInputStream in;
 
-  /** One byte more than a piece, which shows a piece that is too long. */
+  /** The buffer has one spare byte, to detect a piece that inflates beyond the limit. */
   private final byte[] piece = new byte[PIECE_MAX + 1];
 
   private byte[] compressed = new byte[0];
@@ -32,7 +32,7 @@ final class PieceInput extends InputStream {
     this.in = new DataInputStream(in);
   }
 
-  /** The time that all reads so far have spent in the stream beneath. */
+  /** The total time spent reading from the underlying stream. */
   long waitedNanos() {
     return waitedNanos;
   }
@@ -86,7 +86,7 @@ final class PieceInput extends InputStream {
     }
   }
 
-  /** Frees the decompressor. It does not close the stream beneath. */
+  /** Frees the decompressor. It does not close the underlying stream. */
   @Override
   public void close() {
     if (inflater != null) {

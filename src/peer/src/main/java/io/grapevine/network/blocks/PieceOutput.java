@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Cuts a stream into pieces of at most 64 KiB, and compresses them while the link is slow. Pieces
- * span blocks, so small files are compressed together. For one thread.
+ * span blocks, so small files are compressed together. Not thread-safe.
  *
- * <p>A piece is its length in four bytes, negative if it is compressed, and its bytes. When a piece
- * does not shrink, twice as many as the last time are sent without a try, so that a video costs
- * next to no processor time.
+ * <p>A piece is its length in four bytes, negative if it is compressed, and its bytes. When pieces
+ * do not shrink, compression backs off exponentially, so that incompressible data such as video
+ * costs almost no CPU time.
  */
 final class PieceOutput extends OutputStream {
   static final int PIECE_MAX = 64 << 10;
@@ -35,7 +35,10 @@ final class PieceOutput extends OutputStream {
     this.rate = rate;
   }
 
-  /** False while the receiver is the limit, which looks like a slow link from here. */
+  /**
+   * Enables or disables compression. It is disabled while the receiver is the bottleneck, which the
+   * sender would otherwise mistake for a slow link.
+   */
   void mayCompress(boolean may) {
     mayCompress = may;
   }
@@ -79,7 +82,9 @@ final class PieceOutput extends OutputStream {
     }
   }
 
-  /** Returns the compressed length, or 0 unless that saves an eighth. */
+  /**
+   * Returns the compressed length, or 0 if compression is backing off or saves less than an eighth.
+   */
   private int compress() {
     if (pauseLeft > 0) {
       pauseLeft--;
@@ -98,7 +103,7 @@ final class PieceOutput extends OutputStream {
     return deflater.finished() ? length : 0;
   }
 
-  /** Frees the compressor. It neither flushes nor closes the stream beneath. */
+  /** Frees the compressor. It neither flushes nor closes the underlying stream. */
   @Override
   public void close() {
     if (deflater != null) {

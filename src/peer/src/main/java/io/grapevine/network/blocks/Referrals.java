@@ -14,13 +14,16 @@ import org.jspecify.annotations.Nullable;
  * get it there. Safe for use by many threads.
  */
 final class Referrals {
-  /** A block or a fetcher that is forgotten costs the source one more upload. */
+  /** Bounds the table. Evicting a block or a fetcher only costs the source another upload. */
   private static final int BLOCKS_MAX = 32_768;
 
   private static final int FETCHERS_MAX = 128;
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** A secret of the tree's fetchers. With it they show each other that the source serves them. */
+  /**
+   * A secret with which the tree's fetchers prove to each other that the source has authorized
+   * them.
+   */
   final ByteString ticket;
 
   private final Map<Digest, PeerId> holders = new BoundedMap<>(BLOCKS_MAX);
@@ -33,8 +36,8 @@ final class Referrals {
   }
 
   /**
-   * The other fetcher that was sent a block. If there is none, the asker is that fetcher from now
-   * on, and the caller sends it the block.
+   * Returns another fetcher that was sent this block. If there is none, it records the asker as the
+   * holder and returns null, and the caller must send the block.
    *
    * @param record the asker's signed peer record
    */

@@ -13,7 +13,7 @@ final class Want {
   final Node node;
   final @Nullable Want parent;
 
-  /** Among the children of its parent, from 0. */
+  /** The zero-based index of this node among its parent's children. */
   final int number;
 
   final Branch branch;
@@ -21,7 +21,7 @@ final class Want {
   /** The next want for the same block in another role, such as a file that is also a directory. */
   @Nullable Want twin;
 
-  /** Whether a request to a source is on its way. */
+  /** Whether a request for this block is in flight to a source. */
   boolean isAtSource;
 
   boolean hasArrived;
@@ -41,7 +41,7 @@ final class Want {
     return Objects.equals(parent, other.parent);
   }
 
-  /** The numbers of its ancestors, from the root down. */
+  /** The child indexes that lead from the root down to this node's parent. */
   List<Integer> pathToParent() {
     List<Integer> path = new ArrayList<>();
     for (Want above = parent; above != null; above = above.parent) {

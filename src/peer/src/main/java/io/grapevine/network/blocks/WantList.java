@@ -23,15 +23,18 @@ import org.jspecify.annotations.Nullable;
  * change that a waiting thread may care about, and is never held while the disk is read.
  */
 final class WantList {
-  /** No directory is asked for while so many files wait. That keeps the frontier small. */
+  /**
+   * No more directories or indexes are requested while this many leaves wait, to bound the
+   * frontier.
+   */
   private static final int LEAVES_ENOUGH = 16_384;
 
   private static final int INNER_PER_BATCH = 32;
 
-  /** Keeps a request within its frame. */
+  /** Limits the path elements in a request, so that it fits in one frame. */
   private static final int PATH_NUMBERS_MAX = 8192;
 
-  /** No valid tree reaches these. */
+  /** This limit and the next guard against malicious trees. No valid tree reaches them. */
   private static final int WANTED_MAX = 300_000;
 
   private static final int STEPS_MAX = 4_000_000;
@@ -47,7 +50,7 @@ final class WantList {
   private final Deque<Want> inner = new ArrayDeque<>();
   private final Deque<Want> leaves = new ArrayDeque<>();
 
-  /** Those that no partner has delivered, and that the source must send itself. */
+  /** Blocks to retry, which the source must send itself instead of referring them to a partner. */
   private final Deque<Want> direct = new ArrayDeque<>();
 
   private int arriving;
@@ -56,7 +59,7 @@ final class WantList {
   private long missingBlockBytes;
 
   /**
-   * @param checks whether the blocks that are here are read, so that damaged ones are fetched too
+   * @param checks whether to verify local blocks, so that damaged ones are fetched again
    */
   WantList(BlockStore store, Inventory inventory, boolean checks) {
     this.store = store;
@@ -153,7 +156,8 @@ final class WantList {
         visitChildren(want, want.node.children(store));
       }
     }
-    // After an exception the list never becomes empty, so the download fails.
+    // This is deliberately not in a finally block: after an exception the list must never look
+    // empty, or the download would seem complete.
     synchronized (this) {
       arriving--;
       if (!first.node.isLeaf() || first.twin != null || isEmpty()) {
@@ -196,7 +200,7 @@ final class WantList {
   static final class Batch {
     final List<Want> wants = new ArrayList<>();
 
-    /** Whether the source must send them itself. */
+    /** Whether the asked peer must send the blocks itself, without referrals. */
     final boolean isDirect;
 
     long bytes;
@@ -225,7 +229,7 @@ final class WantList {
   /**
    * Takes the next blocks to ask a source for; null if there are none.
    *
-   * @param overtakes whether to take also blocks that partners were asked for, if no others wait
+   * @param overtakes whether to also take blocks assigned to partners when no others wait (endgame)
    */
   synchronized @Nullable Batch takeForSource(long bytesMax, boolean overtakes) {
     Batch batch = new Batch(false);
@@ -257,7 +261,7 @@ final class WantList {
     notifyAll();
   }
 
-  /** Asks a source again for blocks that have not come, and lets it refer them to no partner. */
+  /** Queues undelivered blocks to be requested from a source again, this time without referrals. */
   synchronized void retry(Iterable<Want> wants) {
     for (Want want : wants) {
       want.isAtSource = false;

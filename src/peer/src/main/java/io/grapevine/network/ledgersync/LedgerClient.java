@@ -25,11 +25,11 @@ import java.time.InstantSource;
 import java.util.List;
 
 /**
- * Reads the ledger of another peer and appends new outcomes to the own one. It checks the
+ * Reads the ledger of another peer and appends new outcomes to the local ledger. It checks the
  * requesters' signatures and relies on neither order nor completeness.
  */
 final class LedgerClient {
-  /** Answers of one peer in a row. */
+  /** The maximum number of pages that one fetch reads from a peer. */
   static final int ANSWERS_MAX = 4_096;
 
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(5);
@@ -53,15 +53,16 @@ final class LedgerClient {
   /**
    * Fetches the outcomes that a peer has received lately.
    *
-   * @param age longest time since then
-   * @return number of outcomes in new envelopes, those in the ledger included
+   * @param age how far back to fetch
+   * @return the number of outcomes in new envelopes, including outcomes that were already known
    * @throws MalformedException if the peer breaks the protocol or sends a forged envelope
-   * @throws IOException if it cannot be read or takes too long; outcomes until then are appended
+   * @throws IOException if the peer cannot be read or takes too long; outcomes already read are
+   *     kept
    */
   int fetch(PeerId peer, Duration age) throws IOException {
     long deadline = System.nanoTime() + limit.toNanos();
     try (Stream stream = network.host().open(peer, List.of(Topics.LEDGER_PROTOCOL), DIAL_LIMIT)) {
-      // With a limit for each read alone, the peer could send single bytes without end.
+      // Use an overall deadline. With only a read timeout, the peer could trickle bytes for ever.
       InputStream input =
           new DeadlineInput(
               stream.input(),

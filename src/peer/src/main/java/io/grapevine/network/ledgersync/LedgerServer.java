@@ -21,7 +21,7 @@ final class LedgerServer {
   /** Longest answer, in bytes. */
   static final int ANSWER_MAX = 256 << 10;
 
-  /** Envelopes of one answer. */
+  /** The maximum number of envelopes in one answer. */
   static final int ENVELOPES_MAX = 256;
 
   private static final int ENVELOPE_BYTES_MAX = ANSWER_MAX - (16 << 10);

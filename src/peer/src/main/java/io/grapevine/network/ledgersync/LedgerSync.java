@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches outcomes that gossip did not deliver from connected peers, and serves the own ledger to
+ * Fetches outcomes that gossip did not deliver from connected peers, and serves the local ledger to
  * them. It does so after the start, after a time without connections, and every few minutes. A peer
  * may have missed the same outcomes or withhold some, so several are asked. A peer that sends a
  * forged envelope is not asked again before a restart.
@@ -37,10 +37,10 @@ public final class LedgerSync implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LedgerSync.class);
   private static final int FORGERS_MAX = 1_000;
 
-  /** Time between two looks at the clock, while no connection begins or ends. */
+  /** The polling interval while no connection opens or closes. */
   private static final Duration TICK = Duration.ofSeconds(10);
 
-  /** Wait after a change of the connections, in which further ones follow and Identify ends. */
+  /** The debounce delay after a connection changes, which also lets Identify finish. */
   private static final Duration SETTLING = Duration.ofMillis(500);
 
   private static final Duration WINDOW_MAX = Duration.ofMinutes(5);
@@ -51,10 +51,10 @@ public final class LedgerSync implements AutoCloseable {
   /** Longest time for one peer. */
   private static final Duration READ_LIMIT = Duration.ofMinutes(1);
 
-  /** Clocks and the delays of gossip differ by less. */
+  /** A safety margin for clock skew and gossip delays. */
   private static final Duration MARGIN = Duration.ofMinutes(1);
 
-  /** The time for which a peer with an empty ledger asks. */
+  /** How far back a peer with an empty ledger fetches. */
   private static final Duration FIRST_WINDOW = Duration.ofDays(1);
 
   /** Time after which a peer that failed is asked again. */
@@ -67,7 +67,7 @@ public final class LedgerSync implements AutoCloseable {
 
   private final PeerNetwork network;
 
-  /** The time of the day, since other clocks stand still while the machine sleeps. */
+  /** The wall clock, which is needed because monotonic clocks stop while the machine sleeps. */
   private final InstantSource wall;
 
   private final NetworkObserver observer;
@@ -97,7 +97,10 @@ public final class LedgerSync implements AutoCloseable {
       this.openedAt = now;
     }
 
-    /** The window that follows. It contains this one if no peer has answered. */
+    /**
+     * Returns the next window. If no peer has answered for this one, the next covers its period
+     * too.
+     */
     Window next(Instant now) {
       return new Window(answers > 0 ? openedAt : since, now);
     }
@@ -108,7 +111,6 @@ public final class LedgerSync implements AutoCloseable {
     }
   }
 
-  /** Starts at once. */
   LedgerSync(
       PeerNetwork network,
       OutcomeLedger ledger,
@@ -148,7 +150,7 @@ public final class LedgerSync implements AutoCloseable {
   }
 
   /**
-   * Starts to serve the ledger and to complete it.
+   * Starts serving the ledger and fetching missed outcomes.
    *
    * @param clock gives the times of the ledger's entries
    */
@@ -193,7 +195,7 @@ public final class LedgerSync implements AutoCloseable {
     }
   }
 
-  /** In random order, without those that sent forged envelopes. */
+  /** The connected peers in random order, except those that have sent forged envelopes. */
   private List<PeerId> connectedPeers() {
     List<PeerId> peers =
         network.host().connections().stream()

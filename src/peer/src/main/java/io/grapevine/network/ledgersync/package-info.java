@@ -1,6 +1,6 @@
 /**
  * Anti-entropy for the ledger of outcomes. {@link io.grapevine.network.ledgersync.LedgerSync}
- * fetches outcomes that gossip did not deliver from connected peers and serves the own ledger to
+ * fetches outcomes that gossip did not deliver from connected peers and serves the local ledger to
  * them.
  */
 @NullMarked

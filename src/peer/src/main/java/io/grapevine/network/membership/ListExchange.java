@@ -95,7 +95,10 @@ final class ListExchange {
     return theirs;
   }
 
-  /** The connection of a peer that was just removed stays for a moment. */
+  /**
+   * Returns the statements that the remote peer may see. A removed peer stays connected for a
+   * moment, and gets only the statements that concern it.
+   */
   private List<Statement> listFor(Stream stream) {
     MemberList list = membership.state().list();
     if (list == null) {

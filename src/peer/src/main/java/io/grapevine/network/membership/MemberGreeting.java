@@ -66,7 +66,8 @@ final class MemberGreeting implements Greeting {
       shown.addAll(withProof ? list.proofOf(self) : List.of());
       shown.addAll(list.newsFor(peer));
     }
-    // What does not fit comes with the whole list. The margin is for the fields around the bytes.
+    // Statements that do not fit follow later with the full list. The margin allows for protobuf
+    // framing.
     int room = GREETING_BYTES_MAX - GREETING_BYTES_MAX / 16;
     List<Statement> fitting = new ArrayList<>();
     for (Statement statement : shown.stream().distinct().toList()) {

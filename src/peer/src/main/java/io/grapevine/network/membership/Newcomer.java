@@ -149,7 +149,10 @@ public final class Newcomer {
     }
   }
 
-  /** A network in which each connection ends after the greeting, which shows the secret. */
+  /**
+   * A stub network for joining. It presents the invitation's secret in the greeting, records the
+   * answer, and then rejects the connection.
+   */
   private static final class Request implements PrivateNetwork, Greeting {
     private final PreSharedKey key;
     private final Invitation.Ticket ticket;

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Announcements of peers in gossip. */
+/** Encodes and decodes the announcements that peers gossip. */
 public final class AnnouncementCodec {
   /** Longest message, in bytes. */
   static final int BYTES_MAX = 16 << 10;
@@ -42,7 +42,7 @@ public final class AnnouncementCodec {
   public record Decoded(Announcement announcement, @Nullable PeerRecord peerRecord) {}
 
   /**
-   * Encodes an announcement without what other peers would refuse.
+   * Encodes an announcement, leaving out whatever exceeds the limits that other peers enforce.
    *
    * @param peerRecord signed peer record in its envelope; may be empty
    */
@@ -144,7 +144,9 @@ public final class AnnouncementCodec {
     return variants;
   }
 
-  /** A record that cannot be read does not make the rest of the announcement malformed. */
+  /**
+   * Opens the peer record. An unreadable one yields null, and does not invalidate the announcement.
+   */
   private static @Nullable PeerRecord peerRecord(ByteString envelope, PeerId author)
       throws MalformedException {
     require(envelope.size() <= PEER_RECORD_BYTES_MAX, "peer record is too long");

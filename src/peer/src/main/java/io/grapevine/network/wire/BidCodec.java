@@ -6,7 +6,7 @@ import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 
-/** Frames of a bid stream. */
+/** Encodes and decodes the frames of a bid stream. */
 public final class BidCodec {
   /** Longest frame, in bytes. */
   public static final int FRAME_MAX = 16 << 10;

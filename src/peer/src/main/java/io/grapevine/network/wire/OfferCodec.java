@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** Offers in gossip. */
+/** Encodes and decodes the offers that requesters gossip. */
 public final class OfferCodec {
   /** Longest message, in bytes. */
   static final int BYTES_MAX = 16 << 10;
@@ -51,7 +51,7 @@ public final class OfferCodec {
   /**
    * Decodes a message.
    *
-   * @throws MalformedException if the offer is not sound
+   * @throws MalformedException if the offer is invalid
    */
   public static Decoded decode(byte[] encoded) throws MalformedException {
     require(encoded.length <= BYTES_MAX, "offer is longer than " + BYTES_MAX + " bytes");

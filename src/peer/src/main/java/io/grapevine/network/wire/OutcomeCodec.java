@@ -23,7 +23,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Outcomes in the envelope that their requester signs.
+ * Encodes and decodes outcomes, in envelopes that their requester signs.
  *
  * <p>Every peer decrypts, hashes and stores every byte of an envelope, so further outcomes leave
  * out what can be derived. They refer to an earlier one for the work type and the peers, and have
@@ -32,22 +32,28 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutcomeCodec {
 
-  /** Domain of the signature. */
+  /** The domain separation string of the signature. */
   public static final String DOMAIN = "grapevine-outcome";
 
-  /** Most outcomes in one envelope. So many usual ones fit into its bytes. */
+  /**
+   * The maximum number of outcomes in an envelope. This many typical ones fit in {@link
+   * #BYTES_MAX}.
+   */
   public static final int OUTCOMES_MAX = 400;
 
-  /** Longest envelope. Each one costs every peer two checks of a signature and a commit. */
+  /**
+   * The maximum size of an envelope. Each envelope costs every peer two signature checks and a
+   * commit.
+   */
   static final int BYTES_MAX = 64 << 10;
 
   private static final byte[] PAYLOAD_TYPE =
       "/grapevine/1/outcome".getBytes(StandardCharsets.US_ASCII);
 
-  /** Key, type, signature and the fields around them, at most. */
+  /** An upper bound on the size of an envelope's key, type, signature and framing. */
   private static final int OVERHEAD_BYTES = 256;
 
-  /** Tag and length of a further outcome, at most. */
+  /** An upper bound on the size of the protobuf tag and length of each additional outcome. */
   private static final int FIELD_BYTES = 4;
 
   /** The fields that an outcome can take from an earlier one. */
@@ -95,7 +101,7 @@ public final class OutcomeCodec {
   }
 
   /**
-   * @param like place of an earlier outcome with the same parties; null if there is none
+   * @param like the index of an earlier outcome with the same parties; null if there is none
    */
   private static io.grapevine.network.wire.Outcome encodeFurther(
       Outcome outcome, @Nullable Integer like) {
@@ -118,7 +124,9 @@ public final class OutcomeCodec {
     return message.build();
   }
 
-  /** The detail of a failure may quote the payload, and all peers get outcomes. */
+  /**
+   * Strips the detail of a failure, because it may quote the payload and outcomes go to all peers.
+   */
   private static Outcome withoutDetail(Outcome outcome) {
     Failure failure = outcome.failure();
     return failure == null
@@ -162,7 +170,8 @@ public final class OutcomeCodec {
     var first = WireFields.parse(io.grapevine.network.wire.Outcome.parser(), envelope.payload());
     int count = 1 + first.getAlsoCount();
     require(count <= OUTCOMES_MAX, "too many outcomes in one envelope");
-    // A ledger limits its outcomes, so padding would fill the disk.
+    // The ledger limits the number of outcomes and not their size, so padded ones could fill the
+    // disk.
     require(
         envelope.encoded().length <= count * SignedEnvelope.MAX_BYTES,
         "the envelope is too long for its outcomes");

@@ -15,13 +15,16 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** Receipts in the envelope that their worker signs. */
+/** Encodes and decodes receipts, in envelopes that their worker signs. */
 public final class ReceiptCodec {
   static final String DOMAIN = "grapevine-receipt";
   private static final byte[] PAYLOAD_TYPE =
       "/grapevine/1/receipt".getBytes(StandardCharsets.US_ASCII);
 
-  /** Longest receipt. It leaves room for the outcome around it, which has a limit as a whole. */
+  /**
+   * The maximum size of a receipt. It leaves space for the enclosing outcome within the envelope
+   * limit.
+   */
   private static final int BYTES_MAX = SignedEnvelope.MAX_BYTES / 2;
 
   /** An Ed25519 signature, which is the last field of an envelope. */
@@ -60,8 +63,9 @@ public final class ReceiptCodec {
   }
 
   /**
-   * The signature of a receipt, if {@link #restore} gets the very same envelope back from it and
-   * the short form. Empty if the worker has another kind of key, or has encoded it in another way.
+   * Extracts a receipt's signature, provided that {@link #restore} can rebuild the identical
+   * envelope from it and the short form. Returns empty if the worker uses another key type or
+   * encoding.
    */
   static Optional<ByteString> detachSignature(Receipt receipt) {
     byte[] envelope = receipt.envelope().array();
@@ -116,9 +120,9 @@ public final class ReceiptCodec {
   }
 
   /**
-   * Reads a receipt that has its worker's key, without a check of the signature.
+   * Reads a receipt without verifying its signature.
    *
-   * @throws MalformedException if it cannot be read or has another key
+   * @throws MalformedException if it cannot be read, or the envelope's key is not the worker's
    */
   public static Receipt read(byte[] envelope) throws MalformedException {
     return decode(SignedEnvelope.read(envelope, SignedEnvelope.MAX_BYTES));

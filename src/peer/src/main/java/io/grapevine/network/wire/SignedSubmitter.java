@@ -45,7 +45,10 @@ public record SignedSubmitter(String name, Bytes signature) {
         "the requester did not sign the submitter");
   }
 
-  /** The id and the digest have fixed sizes, and a work type has no space. */
+  /**
+   * Builds the bytes to sign. Concatenation is unambiguous, because the id and digest have fixed
+   * sizes and a work type contains no space.
+   */
   private static byte[] statement(JobId job, WorkType type, Digest payload, String name) {
     ByteArrayOutputStream statement = new ByteArrayOutputStream();
     statement.writeBytes(DOMAIN);

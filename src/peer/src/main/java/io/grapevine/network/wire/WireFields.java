@@ -37,7 +37,10 @@ public final class WireFields {
   private static final int JOB_ID_BYTES = 16;
   private static final int LOAD_COUNT_MAX = 1_000_000;
 
-  /** The first constant of each wire type is the prefix and {@code UNSPECIFIED}. */
+  /**
+   * Caches the name prefix of each protobuf enum, taken from its first constant, {@code
+   * <PREFIX>UNSPECIFIED}.
+   */
   private static final ClassValue<String> PREFIXES =
       new ClassValue<>() {
         @Override
@@ -48,13 +51,12 @@ public final class WireFields {
 
   private WireFields() {}
 
-  /** Builds a value from fields that may not fit together. */
+  /** Builds a value from fields that may be invalid or inconsistent. */
   @FunctionalInterface
   interface Reading<T> {
     T read() throws MalformedException;
   }
 
-  /** Parses a message. */
   public static <T> T parse(Parser<T> parser, byte[] encoded) throws MalformedException {
     try {
       return parser.parseFrom(encoded);
@@ -63,12 +65,12 @@ public final class WireFields {
     }
   }
 
-  /** Reads a message behind its length; see {@link LengthPrefixed#read}. */
+  /** Reads a length-prefixed message; see {@link LengthPrefixed#read}. */
   public static <T> T read(InputStream in, Parser<T> parser, int bytesMax) throws IOException {
     return parse(parser, LengthPrefixed.read(in, bytesMax));
   }
 
-  /** Writes a message behind its length, and flushes. */
+  /** Writes a length-prefixed message, and flushes. */
   public static void send(OutputStream out, MessageLite.Builder message) throws IOException {
     LengthPrefixed.send(out, message.build().toByteArray());
   }
@@ -80,7 +82,10 @@ public final class WireFields {
     }
   }
 
-  /** Reports a value that its record refuses as a malformed message. */
+  /**
+   * Builds a value, and turns a validation error from its constructor into a {@link
+   * MalformedException}.
+   */
   static <T> T sound(Reading<T> reading) throws MalformedException {
     try {
       return reading.read();
@@ -129,7 +134,7 @@ public final class WireFields {
     return Digest.ofDigest(bytes.toByteArray());
   }
 
-  /** Whole milliseconds, from 1 to a week. */
+  /** Converts a duration to milliseconds, clamped between 1 ms and a week. */
   static int millis(Duration duration) {
     return millis(duration, 1);
   }
@@ -146,7 +151,7 @@ public final class WireFields {
     return Duration.ofMillis(between(millis, min, (int) DURATION_MAX.toMillis(), "duration"));
   }
 
-  /** A size in bytes. The receiver decides whether that is too large. */
+  /** Checks that a size is not negative. The caller enforces any upper limit. */
   static long size(long bytes) throws MalformedException {
     require(bytes >= 0, "a size is below 2^63");
     return bytes;
@@ -161,7 +166,9 @@ public final class WireFields {
     return value;
   }
 
-  /** A text of another peer. Characters that databases refuse are replaced. */
+  /**
+   * Checks the length of a text from another peer, and replaces characters that databases reject.
+   */
   static String text(String text, int lengthMax, String name) throws MalformedException {
     require(text.length() <= lengthMax, name + " is longer than " + lengthMax + " characters");
     return WellFormedText.of(text);
@@ -171,13 +178,13 @@ public final class WireFields {
     return text(detail, DETAIL_LENGTH_MAX, "detail");
   }
 
-  /** Shortens a detail of this peer to what others accept. */
+  /** Truncates an outgoing detail text to the length that other peers accept. */
   static String shortened(String detail) {
     return WellFormedText.shortened(detail, DETAIL_LENGTH_MAX);
   }
 
   /**
-   * The constant for a wire constant, whose name has the name of its type as a prefix.
+   * Maps a protobuf enum constant to the domain constant with the same name, minus the type prefix.
    *
    * @throws MalformedException if there is none
    */
@@ -192,8 +199,8 @@ public final class WireFields {
   }
 
   /**
-   * The constant for a reason. Newer peers may have further reasons, which are read as a general
-   * one.
+   * Maps a reason to its domain constant. An unknown reason from a newer peer becomes {@code
+   * general}.
    */
   static <E extends Enum<E>> E reason(Enum<?> wire, E general) throws MalformedException {
     return wire.name().equals("UNRECOGNIZED")

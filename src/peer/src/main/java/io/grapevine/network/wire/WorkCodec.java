@@ -15,7 +15,7 @@ import io.grapevine.libp2p.multiformats.MalformedException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Frames of a work stream. */
+/** Encodes and decodes the frames of a work stream. */
 public final class WorkCodec {
   /** Longest frame, in bytes, without the content that may follow it. */
   public static final int FRAME_MAX = 16 << 10;
@@ -114,7 +114,6 @@ public final class WorkCodec {
     return encoded.build();
   }
 
-  /** Decodes a frame. */
   public static WorkMessage decode(byte[] encoded) throws MalformedException {
     WorkFrame frame = WireFields.parse(WorkFrame.parser(), encoded);
     return switch (frame.getKindCase()) {

@@ -50,7 +50,10 @@ public sealed interface WorkMessage {
   record Payload(String mediaType, long size, @Nullable TraceParent trace, boolean inBlocks)
       implements WorkMessage {}
 
-  /** The attempt is still running; from the requester, it still makes the payload's index. */
+  /**
+   * From the worker: the attempt is still running. From the requester: it is still hashing the
+   * payload.
+   */
   record Heartbeat(@Nullable Progress progress) implements WorkMessage {}
 
   /**
@@ -96,7 +99,7 @@ public sealed interface WorkMessage {
   /** From the requester: it has stored the result. */
   record Acknowledgement() implements WorkMessage {}
 
-  /** From the requester: the work is to end, and to deliver what it has. */
+  /** From the requester: the worker should stop the work and deliver what it has so far. */
   record Signal(io.grapevine.job.StopSignal signal) implements WorkMessage {}
 
   /** From the requester: it has ended the attempt. */

@@ -42,7 +42,9 @@ final class Cancellations {
         .list();
   }
 
-  /** One request for a job. A request without a signal, which ends the job at once, comes first. */
+  /**
+   * Finds a cancellation of the job, preferring one without a signal, which ends the job at once.
+   */
   static Optional<CancelRequested> of(JobId job, JdbcClient reads) {
     return reads
         .sql(COLUMNS + " FROM job_cancellations WHERE job = ? ORDER BY signal LIMIT 1")

@@ -3,8 +3,8 @@ package io.grapevine.storage.jobs;
 import io.grapevine.job.data.DamagedDataException;
 
 /**
- * The history of one job is damaged. The rest of the store is not affected. Other packages know it
- * by its cause, a {@link DamagedDataException}.
+ * The history of one job is damaged. The rest of the store is not affected. Other packages
+ * recognize it by its cause, a {@link DamagedDataException}.
  */
 final class DamagedJobException extends RuntimeException {
 

@@ -11,14 +11,17 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache of the jobs that finished last, since most clients ask for them then. Limited by number
- * and by bytes.
+ * Caches recently finished jobs, because most clients read a job right after it ends. The cache is
+ * bounded by count and by bytes.
  */
 final class FinishedJobs {
   private static final int JOBS_MAX = 1_000;
   private static final long BYTES_MAX = 16L << 20;
 
-  /** Longer histories are rare, and their memory is not counted. */
+  /**
+   * The longest history that is cached. Longer ones are rare, and histories do not count towards
+   * the byte limit.
+   */
   private static final int ENTRIES_MAX = 8;
 
   private final SequencedMap<JobId, Finished> jobs = new LinkedHashMap<>();
@@ -26,7 +29,7 @@ final class FinishedJobs {
 
   /**
    * @param job without the bytes of its payload
-   * @param history is kept only for a share, whose batch and whose clients read it next
+   * @param history cached only for batches and shares, whose history is likely to be read next
    */
   synchronized void add(Job job, @Nullable Content result, List<JobEvent> history) {
     boolean isKept =

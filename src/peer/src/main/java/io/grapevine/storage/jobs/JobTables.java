@@ -47,7 +47,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
-/** The tables of jobs. Repeating a write changes nothing. */
+/**
+ * The SQL for the job tables. Writes are meant to be idempotent, because the writer may repeat
+ * them.
+ */
 final class JobTables {
   static final int PAYLOAD = 0;
   static final int RESULT = 1;
@@ -82,7 +85,7 @@ final class JobTables {
   /**
    * Adds a new job with everything that its client sent.
    *
-   * @param payload as {@link LargeContents#write} has given it
+   * @param payload the payload as returned by {@link LargeContents#write}
    */
   void insert(
       WriteBatch batch,
@@ -156,7 +159,7 @@ final class JobTables {
         key == null ? null : 1);
   }
 
-  /** Ties a new job to its predecessors, and to the job that it repeats. */
+  /** Links a new job to its predecessors, and to the job that it retries. */
   private static void insertLinks(WriteBatch batch, JobSpec job) throws SQLException {
     byte[] id = Columns.id(job.id());
     for (JobId predecessor : requireNonNullElse(job.options().after(), List.<JobId>of())) {
@@ -175,7 +178,7 @@ final class JobTables {
     }
   }
 
-  /** Adds an entry to a history; fails if another one has its place. */
+  /** Adds an entry to a history. The write fails if a different entry has this sequence number. */
   static void insertEvent(WriteBatch batch, JobId job, int seq, String encoded)
       throws SQLException {
     batch.addRequired(
@@ -243,12 +246,14 @@ final class JobTables {
   }
 
   /**
-   * Such a job may give up its owner, after which no other update of it would match. All its
-   * updates therefore use this one statement, whose rows keep their order within a group.
+   * Updates a job that has a backoff policy. Deferring such a job clears its owner, after which an
+   * earlier update would no longer match. All its non-final updates therefore use this one
+   * statement, because a group preserves the order of rows only within a statement.
    */
   private void updateWithBackoff(WriteBatch batch, UnfinishedJob.Entry entry) throws SQLException {
     Job job = entry.after();
-    // The scheduler's clock stands still while the machine sleeps, so only the length counts.
+    // Rebase the delay on the wall clock, because the scheduler's clock stops while the machine
+    // sleeps.
     Instant dueAt =
         entry.event() instanceof JobEvent.Deferred(var _, Instant at, Instant until)
             ? clock.instant().plus(Duration.between(at, until))
@@ -278,7 +283,7 @@ final class JobTables {
         Columns.nanos(at));
   }
 
-  /** Replaces the events of a history from one place on with a single event. */
+  /** Replaces all events from this sequence number on with a single event. */
   static void replaceEnd(WriteBatch batch, JobId job, int seq, String encoded) throws SQLException {
     batch.add(
         "INSERT INTO job_events (job, seq, version, checksum, event) VALUES (?, ?, ?, ?, ?)"
@@ -302,7 +307,7 @@ final class JobTables {
     }
   }
 
-  /** The key was used before. */
+  /** Signals that the idempotency key is already in use. */
   static final class KeyTakenException extends RuntimeException {}
 
   /** A key and the job for which it was used. */
@@ -342,7 +347,8 @@ final class JobTables {
                   sound.add(decode(row));
                 }
               } catch (DamagedJobException _) {
-                // No later event has the number that is due.
+                // Skipping this event also skips all later ones, because their sequence numbers no
+                // longer match.
               }
             });
     return sound;
@@ -393,7 +399,10 @@ final class JobTables {
     return history;
   }
 
-  /** A damaged content stays as it is, so that only its own job fails. */
+  /**
+   * Loads a content onto the heap. A damaged one is returned unchanged, so that only its own job
+   * fails.
+   */
   private static Content onHeap(Content content) {
     try {
       return content.from(Bytes.wrap(content.bytes().array()));
@@ -446,9 +455,10 @@ final class JobTables {
   }
 
   /**
-   * The oldest of them that are not shares of a batch.
+   * The 100 oldest unfinished jobs and batches of this requester, without the shares of batches.
    *
-   * @param withScheduled whether no other requester would run the scheduled jobs
+   * @param withScheduled whether to include scheduled jobs, because no other requester would run
+   *     them
    */
   List<JobId> open(boolean withScheduled) {
     WhereClause where =
@@ -475,7 +485,9 @@ final class JobTables {
     return new WhereClause().and("owner = ?", self.toString()).and("outcome IS NULL");
   }
 
-  /** The newest jobs that meet the conditions, one more than the page has room for. */
+  /**
+   * The newest jobs that match the query, with one extra row to show whether another page follows.
+   */
   List<JobId> page(JobQuery query) {
     WhereClause where = new WhereClause();
     switch (query.scope()) {
@@ -510,10 +522,13 @@ final class JobTables {
     return ids(where, "ORDER BY id DESC LIMIT " + (query.limit() + 1));
   }
 
-  /** SQLite uses a partial index only if the query repeats its condition. */
+  /**
+   * Filters by status. The redundant conditions are needed because SQLite uses a partial index only
+   * if the query repeats the index's condition.
+   */
   private static void restrict(WhereClause where, Set<JobStatus> statuses) {
     if (statuses.stream().noneMatch(JobStatus::isFinal)) {
-      // Released jobs have an owner, and are few beside a million scheduled ones.
+      // Look only at jobs that have an owner, to avoid scanning up to a million scheduled ones.
       where.and(
           statuses.contains(JobStatus.SCHEDULED)
               ? "outcome IS NULL"
@@ -527,7 +542,8 @@ final class JobTables {
   }
 
   /**
-   * Selects the jobs that the caller may use, so that {@link JobQuery#matches} leaves pages full.
+   * Applies the access rule in SQL, so that {@link JobQuery#matches} does not thin out pages
+   * afterwards.
    */
   private static void restrict(WhereClause where, Caller caller) {
     StringBuilder any = new StringBuilder("(1 = 0");

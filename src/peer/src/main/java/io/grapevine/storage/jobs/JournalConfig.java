@@ -13,17 +13,17 @@ import java.time.Duration;
  */
 public record JournalConfig(
     Duration keptFor, long keptMax, long keptBytesMax, Duration lease, boolean mayBeShared) {
-  /** For a database that may be shared. */
+  /** Creates the limits for a database that may be shared. */
   public JournalConfig(Duration keptFor, long keptMax, long keptBytesMax, Duration lease) {
     this(keptFor, keptMax, keptBytesMax, lease, true);
   }
 
-  /** For a database that only this requester has open. */
+  /** Returns a copy for a database that only this requester has open. */
   public JournalConfig unshared() {
     return new JournalConfig(keptFor, keptMax, keptBytesMax, lease, false);
   }
 
-  /** With these limits where they are lower. */
+  /** Returns a copy whose retention limits are capped at these values. */
   public JournalConfig atMost(long jobs, long bytes) {
     return new JournalConfig(
         keptFor, Math.min(keptMax, jobs), Math.min(keptBytesMax, bytes), lease, mayBeShared);

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.springframework.dao.DataAccessException;
 
-/** Translates failures of the database into those that the port of the journal names. */
+/** Translates database failures into the exceptions that the journal's interface declares. */
 final class JournalFailures {
   private JournalFailures() {}
 

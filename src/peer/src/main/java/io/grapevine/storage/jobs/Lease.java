@@ -60,10 +60,13 @@ final class Lease implements AutoCloseable {
 
   private static final int TICKS_PER_LEASE = 3;
 
-  /** Without other requesters, a renewal only shows that the store works, and costs an fsync. */
+  /**
+   * A lone requester renews less often, because a renewal is then only a health check and costs an
+   * fsync.
+   */
   private static final int TICKS_PER_RENEWAL_ALONE = 12;
 
-  /** Jobs that are taken over before the lease is renewed. */
+  /** The maximum number of jobs that are claimed from one requester between two renewals. */
   private static final int CLAIMS_PER_TICK = 100;
 
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
@@ -92,7 +95,7 @@ final class Lease implements AutoCloseable {
   private volatile long epoch;
   private volatile boolean isClosed;
 
-  /** Whether no other requester can take over jobs of this one, or has left any to it. */
+  /** Whether the store is not shared and no other requester has left unfinished jobs in it. */
   private volatile boolean isAlone;
 
   private volatile @Nullable Thread thread;
@@ -299,7 +302,7 @@ final class Lease implements AutoCloseable {
 
   /**
    * Takes over one job. The write may run twice if the result of its commit is unknown, so each run
-   * adds a candidate.
+   * may claim a job and records it as a candidate.
    */
   private boolean claim(String peer, Ownership ownership) {
     write(

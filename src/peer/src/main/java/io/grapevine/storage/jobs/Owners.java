@@ -32,8 +32,9 @@ final class Owners {
   /**
    * Begins an epoch.
    *
-   * @param onlyIfOver whether a current lease of another process with this identity stays
-   * @return the epoch; 0 if that lease stays
+   * @param onlyIfOver whether to yield to another process that holds a valid lease under this
+   *     identity
+   * @return the new epoch, or 0 if the other process keeps its lease
    */
   long register(WriteBatch batch, boolean onlyIfOver) throws SQLException {
     String now = dialect.nowMillis();
@@ -80,7 +81,6 @@ final class Owners {
         self.toString());
   }
 
-  /** Renews the lease. */
   void renew(WriteBatch batch, long epoch) throws SQLException {
     batch.addRequired(
         "UPDATE owners SET lease_until = "
@@ -105,7 +105,10 @@ final class Owners {
         "UPDATE owners SET network = ? WHERE peer = ?", String.join(" ", keys), self.toString());
   }
 
-  /** The living peers that have none of these network keys. Peers without any key fit together. */
+  /**
+   * The live peers that share none of these network keys. Peers without any key count as one
+   * network.
+   */
   List<String> inOtherNetworks(JdbcClient reads, List<String> keys) {
     List<String> own = keys.isEmpty() ? List.of("") : keys;
     return reads

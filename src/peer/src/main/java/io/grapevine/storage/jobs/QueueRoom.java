@@ -12,11 +12,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How many more scheduled jobs this requester takes into its memory. A million jobs may become due
- * at the same moment, so they are released as the earlier ones finish.
+ * Limits how many due jobs this requester loads into memory. A million jobs may become due at the
+ * same moment, so they are released as earlier ones finish.
  *
  * <p>Jobs that would wait behind each other in the queue anyway share a <em>lane</em>, and each
- * lane has room of its own. So a backlog that no worker takes holds up no other kind of job.
+ * lane has its own limit. A backlog that no worker accepts therefore does not block other kinds of
+ * job.
  */
 final class QueueRoom {
   static final int JOBS_PER_LANE = 1_000;

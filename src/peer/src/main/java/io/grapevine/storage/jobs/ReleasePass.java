@@ -35,9 +35,9 @@ import org.springframework.jdbc.core.RowMapper;
  * on to {@code TIME}, which it passes at once.
  *
  * <p>The transaction that ends a job knows nothing of this. A job that others may wait for is
- * marked as {@code awaited}, so its outcome puts it into the index of jobs whose end is news. The
- * pass clears the mark before it reads the waiting jobs, and a new successor sets it again. Both
- * lock the job's row, so no wake-up is lost between requesters.
+ * marked as {@code awaited}, so its outcome puts it into the index of finished jobs that a pass has
+ * yet to process. The pass clears the mark before it reads the waiting jobs, and a new successor
+ * sets it again. Both lock the job's row, so no wake-up is lost between requesters.
  *
  * <p>On PostgreSQL an advisory lock lets one pass run at a time, which is what keeps a concurrency
  * limit across requesters. Every step follows from the rows alone, so a pass may be repeated.
@@ -87,7 +87,10 @@ final class ReleasePass {
   private static final String COUNT_HOLDERS =
       "SELECT count(*) FROM jobs WHERE concurrency_key = ? AND holds_key = 1 AND outcome IS NULL";
 
-  /** A due job that is still in TIME counts too, so that no younger one overtakes it. */
+  /**
+   * Grants a concurrency key to the oldest due job. Due jobs that are still in {@code TIME} are
+   * included, so that a younger job cannot overtake them.
+   */
   private static final String GRANT_KEY =
       """
       UPDATE jobs SET holds_key = 1, waits_for = 'ROOM'
@@ -108,7 +111,7 @@ final class ReleasePass {
   private final long now;
   private final Consumer<JobId> claims;
 
-  /** The concurrency keys that may have a free place, or a new job that wants one. */
+  /** The concurrency keys to re-examine, because a holder has finished or a new job is waiting. */
   private final Set<String> keys = new LinkedHashSet<>();
 
   private int claimed;
@@ -176,7 +179,7 @@ final class ReleasePass {
     }
   }
 
-  /** Only the scheduler ends jobs, so a cancelled one is released whatever it waits for. */
+  /** Releases cancelled jobs whatever they wait for, because only the scheduler can end a job. */
   private void claimCancelled() throws SQLException {
     batch.execute(
         "DELETE FROM job_cancellations WHERE job IN (SELECT job"

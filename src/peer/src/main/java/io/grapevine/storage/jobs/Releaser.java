@@ -42,11 +42,11 @@ import org.springframework.jdbc.core.simple.JdbcClient;
  * stored cancellations. {@link ReleasePass} decides which jobs those are.
  *
  * <p>The thread sleeps until the next job is due, or until something happens that may free one. It
- * also looks once a second, which covers a wall clock that jumps and a notification that is lost. A
- * look is one read of a few indexes, and only if it finds work does a transaction follow.
+ * also polls once a second, which covers a wall clock that jumps and a notification that is lost. A
+ * poll is one read of a few indexes, and only if it finds work does a transaction follow.
  */
 final class Releaser implements ScheduledJobs, AutoCloseable {
-  /** The notification that makes the other requesters look at once. */
+  /** The notification that makes the other requesters poll at once. */
   private static final String HINT = "scheduled";
 
   private static final Logger LOG = LoggerFactory.getLogger(Releaser.class);
@@ -74,7 +74,9 @@ final class Releaser implements ScheduledJobs, AutoCloseable {
   /** Jobs whose claim was written, though perhaps not committed, in the order of their release. */
   private final Set<JobId> claims = Collections.synchronizedSet(new LinkedHashSet<>());
 
-  /** Whether a pass has failed, which the server may still commit. For the thread only. */
+  /**
+   * Whether a failed pass may still be committed by the server. Confined to the releaser's thread.
+   */
   private boolean mayCommitLate;
 
   private volatile boolean hasSuccessors;
@@ -83,7 +85,7 @@ final class Releaser implements ScheduledJobs, AutoCloseable {
 
   /** What the releaser needs from its journal. */
   interface Journal {
-    /** The room that the released jobs in memory leave. */
+    /** The capacity that remains, given the released jobs that are already in memory. */
     QueueRoom room();
 
     /** Loads a job into memory; empty if it is not an unfinished job of this requester. */
@@ -124,14 +126,16 @@ final class Releaser implements ScheduledJobs, AutoCloseable {
     wake();
   }
 
-  /** The outcome of a job is durable. */
+  /**
+   * Wakes the releaser after a job's outcome is durable, if other jobs may be waiting for that job.
+   */
   void concluded(JobSpec job) {
     if (hasSuccessors || job.options().concurrency() != null) {
       wakeUps.release();
     }
   }
 
-  /** Makes all requesters on this store look. */
+  /** Wakes the releasers of all requesters on this store. */
   void wake() {
     wakeUps.release();
     database.notifications().publish(HINT);
@@ -156,7 +160,7 @@ final class Releaser implements ScheduledJobs, AutoCloseable {
     }
   }
 
-  /** Does what is due, and returns the time until the next look. */
+  /** Polls the store, releases what is due, and returns the time until the next poll. */
   private Duration look(Ownership ownership) {
     Look look = database.reads().sql(LOOK).query((row, _) -> look(row)).single();
     hasSuccessors = look.hasSuccessors();
@@ -205,7 +209,10 @@ final class Releaser implements ScheduledJobs, AutoCloseable {
     return hasMore.get();
   }
 
-  /** If a job cannot be read now, it stays among the claims for the next look. */
+  /**
+   * Passes the claimed jobs to the scheduler. A job that cannot be read now is retried at the next
+   * poll.
+   */
   private void deliverClaims(Ownership ownership) {
     if (claims.isEmpty()) {
       return;

@@ -27,9 +27,9 @@ import org.springframework.jdbc.core.simple.JdbcClient;
  * Deletes finished jobs that are too old or too many, a few in each transaction, so that other
  * writes do not wait long. The shares of a batch count as jobs, but are deleted only with their
  * batch, since its results are read from them. A job stays as long as its callback is pending, and
- * until the jobs that wait for it have heard of its end. Above a limit, the oldest jobs of the
- * client that has the most go first, so that one client cannot push out the results of the others.
- * Requesters that share a database each apply their own limits to all jobs.
+ * until the jobs that wait for it have been updated. Above a limit, the oldest jobs of the client
+ * with the largest usage are deleted first, so that one client cannot push out the results of the
+ * others. Requesters that share a database each apply their own limits to all jobs.
  */
 final class Retention implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
@@ -41,10 +41,16 @@ final class Retention implements AutoCloseable {
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(60);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
 
-  /** A single result may be larger than all that is kept. Its client has this long to read it. */
+  /**
+   * The minimum retention of a large job. A single result may exceed the whole byte limit, and its
+   * client still needs time to read it.
+   */
   private static final Duration LARGE_KEPT_MIN = Duration.ofMinutes(10);
 
-  /** Jobs that are spared are not deleted, and do not count towards the limits. */
+  /**
+   * The SQL condition that excludes exempt jobs, which are neither deleted nor counted against the
+   * limits.
+   */
   private static final String NOT_SPARED =
       "(content_size <= "
           + Bytes.ARRAY_MAX
@@ -54,7 +60,7 @@ final class Retention implements AutoCloseable {
   /** Jobs that are deleted in one transaction. */
   private static final int JOBS_PER_WRITE = 100;
 
-  /** Free pages that a file keeps for new jobs. */
+  /** The number of free pages that the SQLite file keeps for new jobs instead of shrinking. */
   private static final int FREE_PAGES_KEPT = 2_500;
 
   private static final int PAGES_PER_WRITE = 500;
@@ -169,7 +175,8 @@ final class Retention implements AutoCloseable {
   /**
    * The jobs and batches that finished first among those that meet a condition.
    *
-   * @param values the time since which large jobs are spared, those of the condition, and the limit
+   * @param values the SQL parameters: the time since which large jobs are exempt, the condition's
+   *     own values, and the row limit
    */
   private List<Finished> oldest(String condition, Object... values) {
     return finished(
@@ -185,7 +192,7 @@ final class Retention implements AutoCloseable {
     Size deleted = new Size(0, 0);
     for (Finished job : oldest) {
       if (job.isBatch()) {
-        // The batch goes last, so that an interrupted deletion is completed later.
+        // Delete the batch after its shares, so that an interrupted deletion is completed later.
         deleted = deleted.plus(deleteShares(job.id()));
       }
     }
@@ -242,7 +249,7 @@ final class Retention implements AutoCloseable {
       write(
           batch -> {
             try (var statement = batch.connection().createStatement()) {
-              // Not execute(), which frees one page and stops.
+              // This needs executeUpdate(), because execute() frees only one page.
               statement.executeUpdate("PRAGMA incremental_vacuum(" + PAGES_PER_WRITE + ")");
             }
           });
@@ -282,7 +289,10 @@ final class Retention implements AutoCloseable {
 
     Size size;
 
-    /** Earlier jobs are deleted, so the next query need not pass those of other clients again. */
+    /**
+     * The finish time up to which this client's jobs are deleted. The next query starts here, so
+     * that it does not rescan other clients' rows.
+     */
     long oldest = Long.MIN_VALUE;
 
     Account(String client, Size size) {

@@ -18,7 +18,7 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 final class ScheduledCounts {
   private static final Duration INTERVAL_MIN = Duration.ofSeconds(1);
 
-  /** The pause after a count is so many times as long as the count took. */
+  /** The interval between counts, as a multiple of the time that the last count took. */
   private static final int PAUSE_FACTOR = 50;
 
   private final JdbcClient reads;
@@ -86,7 +86,7 @@ final class ScheduledCounts {
       dueByType = Map.copyOf(due);
       total = clients.values().stream().mapToLong(Long::longValue).sum();
     }
-    // Other requesters release jobs without saying so.
+    // Keep recounting, because other requesters release jobs without sending a notification.
     if (!clients.isEmpty()) {
       changed();
     }

@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces the payloads of finished jobs by their form without secrets.
+ * Redacts the secrets in the stored payloads of finished jobs.
  *
  * <p>A job that may have secrets is marked in the transaction that stores it, and the mark changes
  * only together with the payload. So if a crash or an outage of the database prevents an erasure, a
@@ -57,14 +57,14 @@ final class SecretEraser implements AutoCloseable {
     return eraser;
   }
 
-  /** Marks a job that is being inserted. */
+  /** Marks a new job for later erasure if its work type may have secrets. */
   void submitted(WriteBatch batch, JobSpec job) throws SQLException {
     if (catalog.hasSecrets(job.type())) {
       batch.add("UPDATE jobs SET secrets = 'STORED' WHERE id = ?", (Object) Columns.id(job.id()));
     }
   }
 
-  /** Does not block. */
+  /** Wakes the eraser if the finished job may have secrets. It does not block. */
   void finished(JobSpec job) {
     if (catalog.hasSecrets(job.type())) {
       wakeUps.release();
@@ -78,7 +78,7 @@ final class SecretEraser implements AutoCloseable {
         try {
           eraseAll();
         } catch (RuntimeException failed) {
-          // The exception may quote a payload.
+          // Log only the class, because the message may quote a payload.
           LOG.debug("The secrets of finished jobs cannot be erased now: {}", failed.getClass());
         }
         var _ = wakeUps.tryAcquire(INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
@@ -100,7 +100,10 @@ final class SecretEraser implements AutoCloseable {
     }
   }
 
-  /** A share waits for the end of its batch, which may run its items again. */
+  /**
+   * Finds the jobs whose secrets can be erased. A share must wait until its batch is over, because
+   * the batch may rerun its items.
+   */
   private List<JobId> due(WorkType type) {
     return database
         .reads()

@@ -45,7 +45,10 @@ final class SqlCallbackOutbox implements CallbackOutbox {
           + " next_attempt_at = ? WHERE job = ? AND attempts = ? AND next_attempt_at IS NOT NULL"
           + " RETURNING attempts";
 
-  /** Scheme, host and port. A backslash begins the path, as it does when the URL is called. */
+  /**
+   * Matches the scheme, host and port of a URL. A backslash starts the path, as it does in the HTTP
+   * client.
+   */
   private static final Pattern ORIGIN =
       Pattern.compile("(https?)://(\\[[^\\]]*]|[^:/?#\\\\]*)(?::0*([0-9]+))?");
 

@@ -79,7 +79,7 @@ import org.slf4j.LoggerFactory;
 public final class SqlJobJournal implements JobJournal {
   private static final Logger LOG = LoggerFactory.getLogger(SqlJobJournal.class);
 
-  /** Longest wait of a reader for the writes before it. */
+  /** How long a reader waits for earlier writes to settle. */
   private static final Duration SETTLE_LIMIT = Duration.ofSeconds(30);
 
   /**
@@ -102,14 +102,17 @@ public final class SqlJobJournal implements JobJournal {
   private final DamagedJobs damagedJobs;
   private final InstantSource clock;
 
-  /** Includes jobs whose submission is still queued. Admission control bounds its size. */
+  /**
+   * The cache of unfinished jobs, including those whose submission is still queued. Admission
+   * control bounds its size.
+   */
   private final Map<JobId, UnfinishedJob> unfinished = new ConcurrentHashMap<>();
 
   private final FinishedJobs finished = new FinishedJobs();
 
   /**
-   * Idempotency keys that are being written. A second request with such a key waits here: in the
-   * database it would fail, and with it the group of the first.
+   * The idempotency keys that are being written. A second request with the same key waits here,
+   * because a conflict in the database would roll back the whole group commit.
    */
   private final Map<String, CompletableFuture<Void>> keys = new ConcurrentHashMap<>();
 
@@ -134,8 +137,8 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   /**
-   * Opens the journal and begins a new epoch of this requester: another process with the same
-   * identity can write no more.
+   * Opens the journal and begins a new epoch, which fences any other process with the same
+   * identity.
    *
    * @throws StoreException if the database does not work
    */
@@ -159,7 +162,9 @@ public final class SqlJobJournal implements JobJournal {
     }
   }
 
-  /** From now on, jobs that finish lose the secrets that the catalog finds in their payloads. */
+  /**
+   * Starts erasing secrets from the payloads of finished jobs. The catalog identifies the secrets.
+   */
   public void eraseSecrets(WorkCatalog catalog) {
     eraser = SecretEraser.start(database, tables, catalog);
   }
@@ -312,7 +317,7 @@ public final class SqlJobJournal implements JobJournal {
       return CompletableFuture.failedFuture(
           new JournalException("job " + event.job() + " is not an unfinished job of the journal"));
     }
-    // The order of the history is the order of the queue.
+    // The lock makes entries reach the write queue in the order of the history.
     synchronized (job) {
       if (job.isBroken()) {
         return CompletableFuture.failedFuture(gap(event.job()));
@@ -393,7 +398,9 @@ public final class SqlJobJournal implements JobJournal {
     database.notifications().publish(job.toString());
   }
 
-  /** Starts what follows the commit of an outcome. */
+  /**
+   * Notifies the releaser, the secret eraser and the callback outbox that an outcome is committed.
+   */
   private void concluded(Job job) {
     releaser.concluded(job.spec());
     Optional.ofNullable(eraser).ifPresent(it -> it.finished(job.spec()));
@@ -414,7 +421,7 @@ public final class SqlJobJournal implements JobJournal {
         : Optional.of(new Submission.KeyConflict(job));
   }
 
-  /** An unfinished job that the database has. */
+  /** Returns a cached unfinished job, provided that its submission is durable. */
   private Optional<UnfinishedJob> stored(JobId id) {
     return Optional.ofNullable(unfinished.get(id)).filter(UnfinishedJob::isStored);
   }
@@ -490,7 +497,8 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public Optional<Content> result(JobId id) {
-    // A job stays among the unfinished ones for a moment after find has shown its outcome.
+    // Check the status, because a finished job stays in this map briefly after find() shows its
+    // outcome.
     if (stored(id).filter(job -> !job.job().status().isFinal()).isPresent()) {
       return Optional.empty();
     }
@@ -567,7 +575,7 @@ public final class SqlJobJournal implements JobJournal {
     unfinished.forEach(
         (id, job) -> {
           if (job.isBroken() && !ours.contains(id) && unfinished.remove(id, job)) {
-            // The write of its outcome may have failed after its commit.
+            // Its outcome may have been committed even though the write reported a failure.
             Optional.ofNullable(tables.histories(List.of(id)).get(id))
                 .flatMap(UnfinishedJob::foldIfSound)
                 .filter(stored -> stored.status().isFinal())
@@ -581,7 +589,8 @@ public final class SqlJobJournal implements JobJournal {
    * events of it may be queued. A job that is damaged in the database fails here, so its history
    * ends with an outcome.
    *
-   * @return the history; empty if it is damaged beyond that, or its submission is not written yet
+   * @return the history; empty if the job is too damaged to be given an outcome, or if its
+   *     submission is not written yet
    */
   synchronized List<JobEvent> load(JobId id) {
     UnfinishedJob known = unfinished.get(id);
@@ -618,7 +627,7 @@ public final class SqlJobJournal implements JobJournal {
     unfinished.values().forEach(UnfinishedJob::markBroken);
   }
 
-  /** A job was deleted from the database. */
+  /** Evicts a job that was deleted from the database from the cache. */
   void forget(JobId id) {
     finished.remove(id);
   }

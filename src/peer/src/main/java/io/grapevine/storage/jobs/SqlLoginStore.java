@@ -22,8 +22,8 @@ public final class SqlLoginStore implements LoginStore {
   }
 
   /**
-   * Opens the table. On SQLite the tokens end with their process: another program may have taken
-   * the port while the peer was off, and collected them from open pages.
+   * Opens the table. On SQLite this deletes all tokens, because another program may have taken the
+   * port while the peer was off, and collected tokens from open browser tabs.
    */
   public static SqlLoginStore open(Database database) {
     SqlLoginStore logins = new SqlLoginStore(database);

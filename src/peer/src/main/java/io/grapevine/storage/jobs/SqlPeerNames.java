@@ -15,7 +15,6 @@ import org.springframework.dao.DataAccessException;
 public final class SqlPeerNames implements PeerNames.Archive {
   private final Database database;
 
-  /** Names in an open database. */
   public SqlPeerNames(Database database) {
     this.database = database;
   }
@@ -60,7 +59,7 @@ public final class SqlPeerNames implements PeerNames.Archive {
     write("DELETE FROM peer_names WHERE peer = ?", peer.toString());
   }
 
-  /** Failures are only logged, by the writer: a lost name is received again. */
+  /** Writes in the background. A failure is harmless, because peers announce their names again. */
   private void write(String sql, Object... values) {
     var _ = database.writer().submit(rows -> rows.add(sql, values));
   }

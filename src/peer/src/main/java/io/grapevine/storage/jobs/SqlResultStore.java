@@ -54,10 +54,10 @@ public final class SqlResultStore implements ResultStore {
   private final Database database;
   private final String worker;
 
-  /** Stores that are under way. */
+  /** The result writes that are in progress. */
   private final Map<Assignment, CompletableFuture<Void>> storing = new ConcurrentHashMap<>();
 
-  /** Results in an open database, which other workers may share. */
+  /** Creates the store for one worker, in a database that other workers may share. */
   public SqlResultStore(Database database, PeerId worker) {
     this.database = database;
     this.worker = worker.toString();
@@ -158,8 +158,9 @@ public final class SqlResultStore implements ResultStore {
   }
 
   /**
-   * Fails for a result that is known to be damaged. The requester would wait too long for a check
-   * of a large one: its delivery breaks at the damage, and the next load fails.
+   * Throws if a result is known to be damaged. A large result is not verified up front, because
+   * that would keep the requester waiting. Instead its delivery breaks at the damaged part, and the
+   * next load fails.
    */
   private static Content checked(Content result) {
     if (result.bytes().isDamaged()) {
@@ -168,7 +169,10 @@ public final class SqlResultStore implements ResultStore {
     return result;
   }
 
-  /** Failures are only logged, by the writer: the result is found after a restart, and expires. */
+  /**
+   * Deletes a result in the background. If that fails, the result is found after a restart and
+   * expires.
+   */
   @Override
   public void forget(Assignment assignment) {
     Object[] key = key(assignment).toArray();
@@ -210,7 +214,7 @@ public final class SqlResultStore implements ResultStore {
   @Override
   public void storeAttempt(StoredAttempt attempt) {
     if (attempt.payload().size() > ShareFormat.SIZE_MAX) {
-      return; // The row has the whole payload.
+      return; // Too large to store inline in the row.
     }
     String sql =
         "INSERT INTO worker_attempts (worker, requester, job, attempt, reservation, type,"

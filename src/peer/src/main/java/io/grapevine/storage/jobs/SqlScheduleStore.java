@@ -130,7 +130,10 @@ final class SqlScheduleStore implements ScheduleStore {
     return JournalFailures.await(journal.schedule(job, null, isOurTick), WRITE_LIMIT);
   }
 
-  /** A payload may have secrets, which must not stay in SQLite's log when it is replaced. */
+  /**
+   * Writes as an erasure, because a replaced payload may have secrets that must not stay in
+   * SQLite's WAL.
+   */
   private void write(Write write) {
     JournalFailures.await(database.writer().submitErasure(write, 0), WRITE_LIMIT);
   }

@@ -20,7 +20,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** What requesters on one PostgreSQL database leave in it for each other, besides their jobs. */
+/**
+ * Shares job ownership, batch progress and change notifications between the requesters on one
+ * PostgreSQL database.
+ */
 final class SqlSharedStore implements SharedStore {
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS);

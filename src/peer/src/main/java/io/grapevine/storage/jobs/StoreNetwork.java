@@ -15,8 +15,9 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * What lets the peers on one store find each other without any setting: a network key, and their
- * addresses. Whoever can read the store can read all jobs already, so the key reveals nothing more.
+ * Stores a network key and the peers' addresses, so that peers on one store find each other without
+ * configuration. Read access to the store already reveals all jobs, so the key reveals nothing
+ * more.
  *
  * <p>Each method waits for the store, and throws a {@link
  * io.grapevine.coordination.JournalException} if that does not work.
@@ -31,7 +32,7 @@ public final class StoreNetwork {
     this.database = database;
   }
 
-  /** A random UUID that tells this store from all others. */
+  /** A random UUID that identifies this store. */
   public String storeId() {
     return putIfAbsent("id", UUID.randomUUID().toString());
   }

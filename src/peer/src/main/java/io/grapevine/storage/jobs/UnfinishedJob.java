@@ -28,7 +28,7 @@ final class UnfinishedJob {
   /** The {@linkplain QueueRoom lane} of a job that came out of the store; absent for others. */
   private @Nullable String lane;
 
-  /** Complete when the latest write is in the queue of the writer. */
+  /** Completes when this job's latest write has entered the writer's queue. */
   private CompletableFuture<?> queued = CompletableFuture.completedFuture(null);
 
   private UnfinishedJob(List<JobEvent> history, Job job, int entries) {
@@ -54,9 +54,9 @@ final class UnfinishedJob {
   }
 
   /**
-   * The job with this history.
+   * Rebuilds a job from its history.
    *
-   * @throws DamagedJobException if there is none
+   * @throws DamagedJobException if the history is inconsistent
    */
   static Job fold(List<JobEvent> history) {
     if (!(history.getFirst() instanceof JobEvent.Submitted first)) {
@@ -72,7 +72,7 @@ final class UnfinishedJob {
     }
   }
 
-  /** Empty if the history is damaged. */
+  /** Rebuilds a job from its history, or returns empty if that is damaged. */
   static Optional<Job> foldIfSound(List<JobEvent> history) {
     try {
       return Optional.of(fold(history));
@@ -82,8 +82,8 @@ final class UnfinishedJob {
   }
 
   /**
-   * Applies the next entry, which is written after this. An entry that is not kept changes the job
-   * only in memory.
+   * Applies an event to the pending state, and returns the entry for the caller to write. An entry
+   * that the history does not keep changes the job only in memory.
    *
    * @throws IllegalStateException if the job does not accept it now
    */
@@ -98,12 +98,12 @@ final class UnfinishedJob {
   }
 
   /**
-   * Submits a write when the parts of its content are stored, and after the earlier writes of this
-   * job. Without a large content that is at once.
+   * Submits a write once its large content is stored and the job's earlier writes are queued.
+   * Without large contents, this happens at once.
    *
-   * @param written runs when the write is durable, before that of any later write
-   * @return complete after that; failed if this write or an earlier one failed, which breaks the
-   *     job
+   * @param written runs when the write is durable, before the callback of any later write
+   * @return a future that completes after {@code written}. It fails if this write or an earlier one
+   *     has failed, which marks the job as broken
    */
   @SuppressWarnings("FutureReturnValueIgnored") // the next write waits for the outer future only
   synchronized <C> CompletableFuture<Void> inTurn(
@@ -137,7 +137,7 @@ final class UnfinishedJob {
     durable = entry.after();
   }
 
-  /** Counts this job if it was released. */
+  /** Counts this job against its lane's limit, if it has a lane. */
   synchronized void countIn(QueueRoom room) {
     if (lane != null && !broken) {
       room.add(lane, payload().size(), durable.spec().isBatch());

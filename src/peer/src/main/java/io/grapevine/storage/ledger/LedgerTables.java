@@ -42,15 +42,18 @@ import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
- * The tables of one peer's ledger. Outcomes are stored only in their envelopes. Two indexes lead to
- * these: {@code ledger_jobs} from a job, and {@code ledger_facets} from the conditions of a page. A
- * query decodes the envelopes that it finds, and picks its entries. Repeating a write changes
- * nothing.
+ * The tables of one peer's ledger. Outcomes are stored only in their envelopes. Two tables index
+ * the envelopes: {@code ledger_jobs} by job, and {@code ledger_facets} by the fields that queries
+ * filter on. A query decodes the envelopes that it finds, and picks its entries. All writes are
+ * idempotent.
  */
 final class LedgerTables {
   private static final Logger LOG = LoggerFactory.getLogger(LedgerTables.class);
 
-  /** The mark of an outcome that is an entry. One that the ledger had before has the mark 0. */
+  /**
+   * Marks an outcome in an envelope as the first one of its job. A duplicate is marked 0 and is no
+   * entry.
+   */
   private static final byte FIRST = 1;
 
   private static final byte CONFLICTING = 2;
@@ -68,7 +71,7 @@ final class LedgerTables {
     this.reader = reader;
   }
 
-  /** The values by which a page can select an entry within its envelope. */
+  /** The fields by which a query can filter the entries within an envelope. */
   private record Facet(@Nullable PeerId worker, WorkType type, JobStatus status) {}
 
   /** Stores an envelope with its new entries, at least one. */
@@ -107,7 +110,8 @@ final class LedgerTables {
       }
       for (LedgerEntry entry : entries) {
         if (!entry.conflicting()) {
-          // An earlier row leads to an envelope that cannot be read any more.
+          // Overwrite any existing row, which can only point to an envelope that has become
+          // unreadable.
           batch.add(
               "INSERT INTO ledger_jobs (scope, job, envelope) VALUES (?, ?, ?)"
                   + " ON CONFLICT (scope, job) DO UPDATE SET envelope = excluded.envelope",
@@ -119,7 +123,9 @@ final class LedgerTables {
     };
   }
 
-  /** Stands for this ledger and a requester in 8 bytes, where their ids would take 104. */
+  /**
+   * Hashes the ids of this ledger and a requester into an 8-byte key. The ids would take 104 bytes.
+   */
   private long scope(PeerId requester) {
     return ByteBuffer.wrap(Digest.of((ledger + requester).getBytes(US_ASCII)).toBytes()).getLong();
   }
@@ -140,7 +146,7 @@ final class LedgerTables {
             total.resultBytes());
   }
 
-  /** Stores the youngest job of a requester whose entry is dropped. */
+  /** Stores a requester's horizon, which is its newest job whose entry has been deleted. */
   Write updateHorizon(PeerId requester, JobId job) {
     return batch ->
         batch.add(
@@ -270,16 +276,16 @@ final class LedgerTables {
   }
 
   /**
-   * What the ledger has of some jobs.
+   * The result of looking up jobs in the ledger.
    *
-   * @param entries the outcomes that their requester stated first
-   * @param unread the jobs that have such an outcome too, in an envelope that was not decoded
+   * @param entries the first outcome that the requester published for each job
+   * @param unread the jobs whose first outcome is in an envelope that was not decoded
    */
   record Found(List<LedgerEntry> entries, Set<JobId> unread) {}
 
   /**
-   * Looks up jobs of a requester. It decodes only a few envelopes: a hostile requester could name
-   * one job from each of hundreds of full ones, again and again.
+   * Looks up jobs of a requester. It decodes only a few envelopes, because a hostile requester
+   * could otherwise force hundreds to be decoded by naming one job from each.
    */
   Found find(PeerId requester, List<JobId> jobs) {
     long scope = scope(requester);
@@ -325,7 +331,7 @@ final class LedgerTables {
     return new Found(found, byEnvelope.values().stream().flatMap(Set::stream).collect(toSet()));
   }
 
-  /** One entry more than the page has room for, if there is one. */
+  /** Returns the matching entries, with one extra entry if another page follows. */
   List<LedgerEntry> page(OutcomeQuery query) {
     WhereClause where =
         new WhereClause()
@@ -336,8 +342,8 @@ final class LedgerTables {
             .andIfPresent("worker = ?", query.worker(), PeerId::toString)
             .andIfPresent("type = ?", query.type(), type -> type.name())
             .andIfPresent("received_at >= ?", query.since(), Columns::nanos);
-    // CROSS makes SQLite begin with the facets. The first envelope may have its matches on the page
-    // before, and each other one has at least one.
+    // CROSS JOIN makes SQLite start with the facets. Fetch limit + 2 envelopes: the matches of the
+    // first may all be on the previous page, and every other envelope has at least one.
     String envelopes =
         "SELECT DISTINCT f.envelope FROM ledger_facets f CROSS JOIN ledger_envelopes v"
             + where
@@ -356,7 +362,7 @@ final class LedgerTables {
     return found;
   }
 
-  /** The other conditions of a query hold for whole envelopes. */
+  /** Checks the conditions that vary within an envelope. The SQL query has applied the others. */
   private static boolean matches(Outcome outcome, OutcomeQuery query) {
     return (query.status() == null || query.status() == outcome.status())
         && (query.worker() == null || Objects.equals(query.worker(), outcome.worker()))

@@ -52,12 +52,12 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
 
   private static final int QUEUE_BYTES_MAX = 32 << 20;
 
-  /** Memory of a decoded outcome, beside the bytes of its envelope. */
+  /** The estimated heap size of a decoded outcome, in addition to the bytes of its envelope. */
   private static final int OUTCOME_BYTES = 600;
 
   private static final int ENVELOPES_PER_WRITE = 64;
 
-  /** More than one envelope has. */
+  /** The number of entries deleted per transaction. It must exceed the entries of one envelope. */
   private static final int ENTRIES_PER_DELETE = 2_000;
 
   private static final int SEEN_MAX = 16_384;
@@ -161,8 +161,8 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
   }
 
   /**
-   * Entries and totals are written together, so that each entry counts once, whenever the process
-   * ends.
+   * Writes entries and totals in one transaction, so that each entry is counted once even after a
+   * crash.
    */
   private void write(List<Received> group) throws InterruptedException {
     Map<Key, Outcome> known = new HashMap<>();
@@ -191,11 +191,10 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
   }
 
   /**
-   * The outcomes of an envelope that the ledger does not have. One whose job is known, but whose
-   * first outcome was not read, is taken for a repetition.
+   * Returns the outcomes of an envelope that are new to the ledger. If a job is known but its first
+   * outcome was not decoded, the new outcome is assumed to be a duplicate.
    *
-   * @param known first outcomes of jobs, also those that are not written yet; gets those of this
-   *     envelope
+   * @param known the first outcome of each job, including unwritten ones; this method adds to it
    */
   private List<LedgerEntry> newEntries(Received received, long number, Map<Key, Outcome> known)
       throws InterruptedException {

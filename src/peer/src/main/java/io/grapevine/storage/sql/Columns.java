@@ -42,7 +42,10 @@ public final class Columns {
     return crc.getValue();
   }
 
-  /** Nanoseconds since 1970; the ends of the range, some 290 years away, for what is beyond. */
+  /**
+   * Converts to nanoseconds since 1970, saturating at the limits of a long, about 290 years either
+   * way.
+   */
   public static long nanos(Instant instant) {
     try {
       return Math.addExact(Math.multiplyExact(instant.getEpochSecond(), NANOS), instant.getNano());

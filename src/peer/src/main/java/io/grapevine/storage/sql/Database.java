@@ -30,7 +30,10 @@ public final class Database implements AutoCloseable {
   /** The schema that has the tables on PostgreSQL, unless the URL names a {@code currentSchema}. */
   public static final String SCHEMA = "grapevine";
 
-  /** Not the usual {@code db/migration}, which belongs to an application that embeds the peer. */
+  /**
+   * The location of the migrations. Flyway's default, {@code db/migration}, is left to the
+   * application that embeds the peer.
+   */
   static final String MIGRATIONS = "classpath:io/grapevine/storage/migration";
 
   private static final Logger LOG = LoggerFactory.getLogger(Database.class);
@@ -44,7 +47,7 @@ public final class Database implements AutoCloseable {
   private final Notifications notifications;
   private final LargeContents contents = new LargeContents(this);
 
-  /** The lock of a file, or the connection that keeps a database in memory. */
+  /** The lock on the SQLite file, or the connection that keeps an in-memory database alive. */
   private final AutoCloseable held;
 
   private Database(
@@ -169,7 +172,10 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  /** Releases only add migrations, so one with another checksum is from a development build. */
+  /**
+   * Explains a schema that fails validation. Releases only add migrations, so a checksum mismatch
+   * means that a development build created the store.
+   */
   private static String describeOtherSchema(Flyway flyway, Dialect dialect, String name) {
     if (Arrays.stream(flyway.info().applied()).allMatch(MigrationInfo::isChecksumMatching)) {
       return ("The store %s was made by a newer version of Grapevine. Start that version, or give"
@@ -205,7 +211,7 @@ public final class Database implements AutoCloseable {
     return dialect;
   }
 
-  /** Its file, or its server and database, for an operator. */
+  /** The store's name in messages for operators: its file, or its server and database. */
   public String name() {
     return name;
   }
@@ -220,7 +226,10 @@ public final class Database implements AutoCloseable {
     return writer;
   }
 
-  /** For queries; sees what is committed, and in memory also what is being committed. */
+  /**
+   * The client for queries. It reads committed data, except that an in-memory database allows dirty
+   * reads.
+   */
   public JdbcClient reads() {
     return reads;
   }

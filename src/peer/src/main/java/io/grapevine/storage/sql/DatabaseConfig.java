@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param url {@code jdbc:sqlite:} and the path of a file, or {@code jdbc:postgresql://host/name}
  * @param user absent for a file, and where the server asks for none
- * @param password absent likewise
+ * @param password absent in the same cases as the user
  * @param readers connections for reading, at least 1
  * @param patience how long a group of writes is retried when the connection breaks
  * @param queueMax most writes that wait
@@ -23,17 +23,19 @@ public record DatabaseConfig(
     int queueMax,
     long queueBytesMax) {
 
-  /** Four readers, 3 s of patience, and a queue of 32 768 writes and 128 MiB. */
+  /**
+   * Returns the defaults: four readers, retries for 3 s, and a queue of 32 768 writes or 128 MiB.
+   */
   public static DatabaseConfig of(String url) {
     return of(url, null, null);
   }
 
-  /** The same with an account. */
+  /** Returns the defaults with a user and a password. */
   public static DatabaseConfig of(String url, @Nullable String user, @Nullable String password) {
     return new DatabaseConfig(url, user, password, 4, Duration.ofSeconds(3), 32_768, 128L << 20);
   }
 
-  /** Without the password. */
+  /** Leaves out the password field, so that it does not reach a log. */
   @Override
   public String toString() {
     return "%s as %s".formatted(url, user);

@@ -32,12 +32,13 @@ public enum Dialect {
       if (state.startsWith("40") || state.equals("55P03")) {
         return Trouble.PASSING;
       }
-      // Connection, user, database, resources, shutdown by an operator, system error, read-only.
+      // These SQLSTATEs mean: connection error, failed authorization, unknown database, lack of
+      // resources, shutdown by an operator, system error, and read-only transaction.
       return state.matches("(08|28|3D|53|57P|58).*|25006") ? Trouble.AWAY : Trouble.REFUSED;
     }
   };
 
-  /** Cuts the extension off an SQLite error code. */
+  /** The mask that reduces an extended SQLite result code to its primary code. */
   private static final int PRIMARY_CODE = 0xFF;
 
   /** What a failure means for the write. */
@@ -64,7 +65,7 @@ public enum Dialect {
   }
 
   /**
-   * What happened, where, and what to do.
+   * Describes a failure for an operator: what happened, where, and what to do.
    *
    * @param database its name for an operator
    */
@@ -89,7 +90,9 @@ public enum Dialect {
     };
   }
 
-  /** Parts of migrations that differ. */
+  /**
+   * The values of the placeholders for those parts of the migrations that depend on the database.
+   */
   public Map<String, String> placeholders() {
     return this == SQLITE
         ? Map.of("bytes", "BLOB", "clustered", "WITHOUT ROWID")
@@ -103,7 +106,10 @@ public enum Dialect {
         : "CAST(extract(epoch FROM clock_timestamp()) * 1000 AS BIGINT)";
   }
 
-  /** The end of a query that locks its rows; empty for SQLite, where one connection writes. */
+  /**
+   * Returns a row-locking clause, or an empty string for SQLite, whose single writer needs no row
+   * locks.
+   */
   public String rowLock(String clause) {
     return this == SQLITE ? "" : clause;
   }

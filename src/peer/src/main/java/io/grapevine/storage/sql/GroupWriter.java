@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * For example, if 100 jobs are submitted within one fsync, the first is committed alone and the
  * other 99 together: two fsyncs and not 100. A single write on an idle store waits for nothing.
  * Under load the writer lingers for a millisecond so that groups grow, and a write with a
- * {@linkplain #submit(Write, long, Duration) delay} waits that long for company.
+ * {@linkplain #submit(Write, long, Duration) delay} waits that long for other writes to share its
+ * commit.
  *
  * <p>Sharing a transaction must not mean sharing its failures. There are two kinds:
  *
@@ -50,7 +51,7 @@ import org.slf4j.LoggerFactory;
 public final class GroupWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupWriter.class);
 
-  /** The delay of a write for which nothing waits. */
+  /** The commit delay for a write that no caller is waiting for. */
   public static final Duration LAZY = Duration.ofMillis(5);
 
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
@@ -62,7 +63,7 @@ public final class GroupWriter implements AutoCloseable {
   private static final long FIRST_PAUSE_MILLIS = 20;
   private static final long LONGEST_PAUSE_MILLIS = 500;
 
-  /** Memory of a waiting write beside its bytes. */
+  /** The estimated heap size of a queued write, in addition to its data. */
   private static final int OVERHEAD_BYTES = 512;
 
   /** Part of the queue that new work may fill; the rest is for running work. */
@@ -132,7 +133,7 @@ public final class GroupWriter implements AutoCloseable {
   /**
    * Submits a write that belongs to running work.
    *
-   * @param delay after which it is committed, unless another write has taken it along before
+   * @param delay how long the write may wait for another write whose commit it can share
    */
   public CompletableFuture<Void> submit(Write write, long bytes, Duration delay) {
     return submit(write, bytes, 1, delay);

@@ -35,14 +35,15 @@ import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
 
 /**
- * Stores large payloads and results in parts, so that no statement and no transaction has a whole
- * one. They are in the database, and so in its backups and at each requester that shares it. A
- * content is written first, and then named by a row of another table. It is deleted when no row
- * names it any more.
+ * Stores large payloads and results in parts, so that no statement and no transaction has to hold a
+ * whole one. Because they live in the database, backups include them and every requester that
+ * shares it can read them. A content is written first, and then referenced by a row of another
+ * table. It is deleted when no row refers to it any more.
  *
  * <p>All contents are checked when they are read: a small one against its digest, and each part of
- * a large one against a checksum, so that a range costs no more than its parts. The bytes of a
- * damaged content cannot be read; see {@link Bytes#isDamaged}. Safe for use by many threads.
+ * a large one against a checksum, so that a range request reads only the parts that it needs. The
+ * bytes of a damaged content cannot be read; see {@link Bytes#isDamaged}. Safe for use by many
+ * threads.
  */
 public final class LargeContents {
   /** The columns for {@link #read}, of a table that is called {@code c} in the query. */
@@ -52,19 +53,25 @@ public final class LargeContents {
 
   private static final Logger LOG = LoggerFactory.getLogger(LargeContents.class);
 
-  /** Damaged contents that are remembered. Others are found again when they are read. */
+  /**
+   * How many damaged contents are remembered. A forgotten one is detected again when it is read.
+   */
   private static final int DAMAGED_MAX = 1_000;
 
-  /** Stored contents depend on it. */
+  /** The size of a part. Changing it would make existing contents unreadable. */
   private static final int PART_SIZE = 128 << 10;
 
   private static final int PARTS_PER_WRITE = 8;
   private static final int PARTS_PER_DELETE = 64;
 
-  /** Other writes wait behind these, so there are few. */
+  /**
+   * The limit on concurrent writes of parts. It is low because all other writes queue behind them.
+   */
   private static final int WRITES_AT_ONCE = 4;
 
-  /** How long a content waits for its next part, or for the row that names it. */
+  /**
+   * How long an unreferenced content is protected from deletion after its latest part was written.
+   */
   private static final Duration GRACE = Duration.ofMinutes(5);
 
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
@@ -95,10 +102,10 @@ public final class LargeContents {
   /**
    * Writes the parts of a large content, on a thread of its own.
    *
-   * @param isWanted is asked between the parts
-   * @return the content as it is read from here, for {@link #attach}; complete at once if it is
-   *     small and on the heap, or is here already; failed with {@link StoreException} if it cannot
-   *     be written
+   * @param isWanted polled between writes; returning false aborts the copy
+   * @return a future of the stored content, to pass to {@link #attach}. It is already complete if
+   *     the content is small and on the heap, or is already stored. It fails with {@link
+   *     StoreException} if the content cannot be written
    */
   public CompletableFuture<Content> write(Content content, BooleanSupplier isWanted) {
     if (parts(content) != null
@@ -118,7 +125,7 @@ public final class LargeContents {
 
   private Bytes copy(Bytes bytes, Digest digest, BooleanSupplier isWanted) throws IOException {
     if (!bytes.isLarge()) {
-      // A small slice of a spooled file must outlive that file, in the journal's cache.
+      // Copy a small slice to the heap, because the journal's cache outlives the spool file.
       return Bytes.wrap(bytes.stream().readAllBytes());
     }
     byte[] id = new byte[16];
@@ -170,7 +177,9 @@ public final class LargeContents {
     }
   }
 
-  /** Fails if the deletion has begun. */
+  /**
+   * Sets the time until which a content is protected. The write fails if its deletion has begun.
+   */
   private static void keepUntil(WriteBatch batch, byte[] id, String time) throws SQLException {
     batch.addRequired(
         "UPDATE large_contents SET kept_until = " + time + " WHERE id = ? AND kept_until >= 0",
@@ -217,13 +226,14 @@ public final class LargeContents {
     }
   }
 
-  /** A content whose row is gone or malformed. */
+  /** Returns a damaged placeholder for a content whose row is missing or malformed. */
   public Content lost(Digest digest) {
     return new Content("application/octet-stream", damagedBytes(digest.hex(), 1), digest);
   }
 
   private Bytes damagedBytes(String id, long size) {
-    // Empty bytes would never be read.
+    // Claim at least one byte, because an empty content is never read and would not report the
+    // damage.
     return Bytes.of(new Damaged(found(id)), Math.max(1, size));
   }
 
@@ -252,7 +262,7 @@ public final class LargeContents {
             .list();
     for (Unused content : found) {
       byte[] id = HexFormat.of().parseHex(content.id());
-      // The mark decides between this deletion and a row that is written now.
+      // Marking the content first settles the race with a concurrent write that refers to it.
       String mark = "UPDATE large_contents SET kept_until = -1 WHERE id = ? AND " + unused;
       String marked = "(SELECT id FROM large_contents WHERE id = ? AND kept_until < 0)";
       for (long done = 0; done * PART_SIZE < content.size(); done += PARTS_PER_DELETE) {
@@ -277,7 +287,7 @@ public final class LargeContents {
     }
   }
 
-  /** Deletes the temporary files of a database in memory, which ends with this. */
+  /** Deletes the temporary files of an in-memory database. */
   void close() {
     files.values().forEach(file -> file.scope().close());
   }
@@ -327,7 +337,10 @@ public final class LargeContents {
   private record Parts(LargeContents owner, String id, long size, Digest digest)
       implements Bytes.Source {
 
-    /** Also covers the columns that say where the part belongs. */
+    /**
+     * Computes a part's checksum. It includes the content's digest and size and the part's index,
+     * so that a misplaced part is detected too.
+     */
     long checksum(int place, byte[] part) {
       byte[] numbers = ByteBuffer.allocate(2 * Long.BYTES).putLong(size).putLong(place).array();
       return Columns.checksum(digest.toBytes(), numbers, part);

@@ -53,12 +53,16 @@ final class Postgres {
     return source;
   }
 
-  /** For migrations, during which another connection waits in a transaction. */
+  /**
+   * Returns a data source for migrations. It has no timeouts for statements or idle transactions,
+   * because migrations are slow and Flyway keeps a second connection waiting in a transaction.
+   */
   static DataSource migrating(DatabaseConfig config) {
     PGSimpleDataSource source = source(config);
     source.setSocketTimeout(MIGRATION_SECONDS);
     source.setOptions(LOCK_LIMIT);
-    // The URL names every default, and Flyway needs half a second to search that for a password.
+    // Strip the default properties from the URL. Flyway would take half a second to scan them all
+    // for a password.
     String url = source.getUrl();
     for (PGProperty property : PGProperty.values()) {
       url = url.replace("&" + property.getName() + "=" + property.getDefaultValue() + "&", "&");

@@ -31,8 +31,8 @@ final class SqliteFile {
   private static final int WAL_BYTES_KEPT = 64 << 20;
 
   /**
-   * Pages of the write-ahead log after which they are copied into the file. Many commits change the
-   * same pages, so that copying rarely means copying less.
+   * The WAL size, in pages, that triggers a checkpoint. Many commits change the same pages, so rare
+   * checkpoints copy less in total.
    */
   private static final int WAL_PAGES_MAX = 10_000;
 
@@ -97,7 +97,10 @@ final class SqliteFile {
     }
   }
 
-  /** Makes it possible to shrink the file after deletions. That must be set while it is empty. */
+  /**
+   * Enables WAL mode and incremental vacuum, which lets the file shrink after deletions. The vacuum
+   * mode must be set while the database is still empty.
+   */
   static void prepare(Path file) throws SQLException {
     loadLibrary(file);
     try (Connection connection = source(file, new SQLiteConfig()).getConnection();

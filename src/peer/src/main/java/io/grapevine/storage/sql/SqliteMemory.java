@@ -15,7 +15,7 @@ import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteDataSource;
 
-/** An SQLite database in memory. Its connections share one cache, and it ends with the last one. */
+/** An in-memory SQLite database with a shared cache. It is lost when its last connection closes. */
 final class SqliteMemory {
   private SqliteMemory() {}
 
@@ -30,7 +30,10 @@ final class SqliteMemory {
     return source;
   }
 
-  /** Runs all migrations. The database has no history, and Flyway would take most of its start. */
+  /**
+   * Runs the migration scripts directly. A new database needs no schema history, and Flyway would
+   * dominate its startup time.
+   */
   static void createTables(Connection connection) throws IOException, SQLException {
     Resource[] scripts =
         new PathMatchingResourcePatternResolver(SqliteMemory.class.getClassLoader())

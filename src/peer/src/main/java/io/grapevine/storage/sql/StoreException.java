@@ -28,7 +28,10 @@ public final class StoreException extends RuntimeException {
     return trouble;
   }
 
-  /** The innermost cause as one sentence in one line, since outer ones repeat statements. */
+  /**
+   * Returns the root cause's message on one line. The wrapping exceptions only repeat the SQL
+   * statement.
+   */
   public static String reason(Throwable failure) {
     Throwable cause = failure;
     for (Throwable next = cause.getCause(); next != null; next = cause.getCause()) {
@@ -36,7 +39,7 @@ public final class StoreException extends RuntimeException {
     }
     String reason = String.valueOf(cause.getMessage()).strip().replaceAll("\\s+", " ");
     if (cause instanceof UnknownHostException) {
-      // Its message is only the name.
+      // This exception's message is only the host name.
       reason = "there is no host " + reason;
     }
     if (reason.length() > REASON_MAX) {

@@ -10,7 +10,6 @@ public final class WhereClause {
   private final List<String> conditions = new ArrayList<>();
   private final List<Object> values = new ArrayList<>();
 
-  /** Adds a condition. */
   public WhereClause and(String condition, Object... itsValues) {
     conditions.add(condition);
     values.addAll(List.of(itsValues));

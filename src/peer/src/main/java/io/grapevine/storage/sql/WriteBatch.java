@@ -26,7 +26,7 @@ public final class WriteBatch {
   private final Map<String, PreparedStatement> queries = new LinkedHashMap<>();
   private final Set<String> used = new LinkedHashSet<>();
 
-  /** Questions that this group has answered with yes. */
+  /** The {@link #exists} queries that have already returned true in this group. */
   private final Set<Object> confirmed = new LinkedHashSet<>();
 
   WriteBatch(Connection connection) {
@@ -43,9 +43,9 @@ public final class WriteBatch {
   }
 
   /**
-   * Adds one row that must change something.
+   * Adds a row to a statement that must affect at least one row of its table.
    *
-   * @param otherwise the failure of this write if the row changes nothing
+   * @param otherwise supplies the exception with which the write fails if the update count is 0
    */
   public void addRequired(
       String sql, Supplier<? extends RuntimeException> otherwise, @Nullable Object... values)
@@ -54,8 +54,8 @@ public final class WriteBatch {
   }
 
   /**
-   * Whether a query has a result, before any row of this group is sent. The same query with the
-   * same values runs once per group.
+   * Whether a query returns a row. It runs now, before any row of this group is sent, and a
+   * positive answer is cached for the rest of the group.
    */
   public boolean exists(String sql, Object... values) throws SQLException {
     List<Object> question = new ArrayList<>(List.of(values));
@@ -89,7 +89,7 @@ public final class WriteBatch {
     return statement;
   }
 
-  /** The connection, for statements that are no changes of rows. */
+  /** The raw connection, for statements such as PRAGMAs that do not change rows. */
   public Connection connection() {
     return connection;
   }

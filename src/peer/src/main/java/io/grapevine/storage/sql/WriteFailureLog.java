@@ -40,7 +40,7 @@ final class WriteFailureLog {
     return isNews ? "Writes fail: " + why : null;
   }
 
-  /** Writes succeeded; likewise. */
+  /** Records a successful write, and returns the line to log if the store has recovered. */
   @Nullable String written(long nanos) {
     hasSucceeded = true;
     if (!isFailing || !isQuiet(nanos)) {

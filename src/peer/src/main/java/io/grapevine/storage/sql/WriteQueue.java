@@ -20,7 +20,10 @@ final class WriteQueue {
   /** After a group of this size the next one waits a moment, so that it is large too. */
   static final int LARGE_GROUP = 8;
 
-  /** That moment, a fraction of the time that a job takes under load. */
+  /**
+   * How long the writer lingers after a large group. It is a fraction of a job's latency under
+   * load.
+   */
   private static final long GATHER_NANOS = 1_000_000;
 
   private final int writesMax;
@@ -44,7 +47,7 @@ final class WriteQueue {
   /**
    * Adds a write.
    *
-   * @param share of the queue, from 0 to 1, that this write and all before it may fill
+   * @param share the fraction of the queue, from 0 to 1, that may be full once this write is added
    * @return false if there is no room
    */
   boolean offer(Waiting waiting, double share) {
@@ -77,7 +80,7 @@ final class WriteQueue {
    * Waits for the next group. It is returned as soon as the delay of one of its writes is over.
    * Empty when the queue is closed and empty.
    *
-   * @param underLoad whether the last group was large, so that this one may gather
+   * @param underLoad whether the last group was large, so that the writer lingers for more writes
    */
   List<Waiting> next(boolean underLoad) throws InterruptedException {
     lock.lockInterruptibly();

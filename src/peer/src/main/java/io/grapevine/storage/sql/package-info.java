@@ -1,7 +1,7 @@
 /**
  * Access to the database: an SQLite file of this process alone, or a PostgreSQL database that
  * several requesters share. {@code storage.jobs} and {@code storage.ledger} keep jobs and outcomes
- * with it. Nothing else of Grapevine knows SQL.
+ * with it. No other package of this module uses SQL.
  *
  * <p>{@link io.grapevine.storage.sql.Database} opens the database and brings its tables up to date.
  * Queries go through {@link io.grapevine.storage.sql.Database#reads()}, on a small pool of

@@ -149,7 +149,7 @@ public final class EchoHandler implements WorkHandler {
     }
   }
 
-  /** The same for one attempt at every worker. */
+  /** Decides pseudo-randomly whether an attempt fails. Every worker gets the same answer for it. */
   static boolean isUnlucky(AttemptId attempt, double rate) {
     long bits = attempt.job().value().getLeastSignificantBits() + attempt.number();
     return new SplittableRandom(bits).nextDouble() < rate;

@@ -34,7 +34,7 @@ public record AllowedTarget(NetworkRange network, int port) {
     } catch (MalformedException malformed) {
       problem = malformed.getMessage();
     } catch (NumberFormatException notAPort) {
-      // The problem is named already.
+      // The default problem text already covers this case.
     }
     throw new IllegalArgumentException(
         "an address range looks like 127.0.0.0/8, fd00::/8 or 127.0.0.1/32:8080, not like %s: %s"

@@ -68,12 +68,12 @@ public final class BoundedHttpClient implements AutoCloseable {
   private static HttpClientConnectionManager connections(
       SSLContext tls, Timeout connectTimeout, int connectionsMax) {
     return PoolingHttpClientConnectionManagerBuilder.create()
-        // It knows no names, so it fails if the library ever tries to resolve one.
+        // This empty resolver fails if the library ever tries to resolve a name by itself.
         .setDnsResolver(new InMemoryDnsResolver())
         .setTlsSocketStrategy(new DefaultClientTlsStrategy(tls))
         .setMaxConnTotal(connectionsMax)
         .setMaxConnPerRoute(connectionsMax)
-        // The library would end an exchange after three minutes of silence.
+        // By default, the library would end an exchange after three minutes of silence.
         .setDefaultSocketConfig(SocketConfig.custom().setSoTimeout(Timeout.DISABLED).build())
         .setDefaultConnectionConfig(
             ConnectionConfig.custom()
@@ -114,7 +114,8 @@ public final class BoundedHttpClient implements AutoCloseable {
       Duration limit,
       HttpClientResponseHandler<T> reader)
       throws IOException, InterruptedException {
-    // Or the server would wait for another request, and log the reset (RFC 9112, section 9.6).
+    // Without this, the server would wait for another request and log a reset (RFC 9112, section
+    // 9.6).
     request.setHeader("Connection", "close");
     FutureTask<T> exchange = new FutureTask<>(() -> send(url, addresses, request, reader));
     // Reading from a socket can be interrupted on virtual threads only.
@@ -147,7 +148,7 @@ public final class BoundedHttpClient implements AutoCloseable {
       try {
         return send(url.at(address), request, reader);
       } catch (ConnectException | NoRouteToHostException | ConnectTimeoutException unreachable) {
-        // The host has more addresses.
+        // Try the host's next address.
       }
     }
     return send(url.at(addresses.getLast()), request, reader);
@@ -169,8 +170,8 @@ public final class BoundedHttpClient implements AutoCloseable {
   }
 
   /**
-   * Describes a failed exchange for clients, after a name of the server. The messages of the HTTP
-   * library are left out, because they contain addresses.
+   * Describes a failed exchange for clients, as a phrase that follows the server's name. The
+   * messages of the HTTP library are left out, because they contain addresses.
    */
   public static String describe(IOException fault) {
     return switch (fault) {

@@ -20,13 +20,16 @@ import tools.jackson.databind.json.JsonMapper;
 /**
  * Sends one job to an endpoint and waits for the result. While the endpoint answers 202 with a
  * {@code Location}, that is polled for progress. If the job ends earlier, the endpoint gets a
- * {@code DELETE}. For one thread.
+ * {@code DELETE}. Not thread-safe.
  */
 final class EndpointCall {
   private static final Backoff FIRST_PAUSE =
       new Backoff(Duration.ofMillis(100), Duration.ofSeconds(1));
 
-  /** Shorter than the time in which an interrupted handler must return. */
+  /**
+   * The timeout of the {@code DELETE}. It is shorter than the grace period of an interrupted
+   * handler.
+   */
   private static final Duration DELETE_LIMIT = Duration.ofSeconds(2);
 
   /** Polls in a row that may fail before the job counts as lost. */
@@ -70,7 +73,7 @@ final class EndpointCall {
           redirects++;
         }
         response = poll(url);
-        // The work has begun, so a limit delays the next poll only.
+        // The work has already begun, so a 429 only delays the next poll.
         while (response.status() == EndpointResponse.TOO_MANY_REQUESTS) {
           Thread.sleep(response.retryAfter().filter(Duration::isPositive).orElse(RetryPause.FIRST));
           response = poll(url);
@@ -90,7 +93,10 @@ final class EndpointCall {
     return hasBegun;
   }
 
-  /** An endpoint that has accepted the job need not repeat the {@code Location}. */
+  /**
+   * Whether the result is still to be fetched. After the first 202, an endpoint need not repeat the
+   * {@code Location} header.
+   */
   private boolean isPending(EndpointResponse response) {
     return switch (response.status()) {
       case EndpointResponse.ACCEPTED -> response.location().isPresent() || accepted != null;
@@ -99,7 +105,10 @@ final class EndpointCall {
     };
   }
 
-  /** A {@code Location} at another host is refused: that host would see the job and the headers. */
+  /**
+   * Resolves the URL to poll next. A {@code Location} on another origin is refused, because that
+   * server would see the job's id and the configured headers.
+   */
   private HttpUrl next(HttpUrl url, EndpointResponse response) {
     if (response.location().isEmpty()) {
       return url;
@@ -112,7 +121,7 @@ final class EndpointCall {
       }
       fault = "leads to another host";
     } catch (WorkException malformed) {
-      // Its message is for clients that sent such a URL.
+      // That message blames the client's input, so the one below is used instead.
     }
     throw WorkException.retryable(
         "%s answered %d with a Location that %s; it has to be a path"
@@ -144,7 +153,7 @@ final class EndpointCall {
     try {
       send("DELETE", url, DELETE_LIMIT);
     } catch (IOException ignored) {
-      // The endpoint need not support it.
+      // Cancelling is best effort, and the endpoint need not support DELETE.
     } catch (InterruptedException again) {
       Thread.currentThread().interrupt();
     }
@@ -175,7 +184,7 @@ final class EndpointCall {
         response -> EndpointResponse.read(response, job));
   }
 
-  /** The body may say {@code {"percent": 40, "message": "page 4 of 10"}}. */
+  /** Reports the progress in a body such as {@code {"percent": 40, "message": "page 4 of 10"}}. */
   private void report(Content content) {
     if (!content.isJson()) {
       return;

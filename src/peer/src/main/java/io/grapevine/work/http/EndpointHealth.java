@@ -23,7 +23,7 @@ import org.slf4j.event.Level;
  * thread to stop. Thread-safe.
  */
 final class EndpointHealth {
-  /** Between two probes of an endpoint that is up, and the longest for one that is down. */
+  /** The probe interval while an endpoint is up, and the maximum backoff while it is down. */
   static final Duration PAUSE_MAX = Duration.ofSeconds(5);
 
   /** First pause after an endpoint went down; doubles with each failed probe. */
@@ -114,7 +114,7 @@ final class EndpointHealth {
       return;
     }
     if (isChange) {
-      // Peers and endpoints start in any order, so the first failure is no warning.
+      // Peers and endpoints start in any order, so a failure at startup is not logged as a warning.
       LOG.atLevel(isKnown ? Level.WARN : Level.INFO)
           .log(
               "The endpoint of {} at {}:{} {}; this worker accepts such jobs as soon as it is up",

@@ -19,9 +19,9 @@ import org.apache.hc.core5.http.HttpHeaders;
 /**
  * The response of an endpoint.
  *
- * @param location where the result is or will be, as it was sent
+ * @param location the raw {@code Location} header, which says where the result is or will be
  * @param retryAfter the pause that the endpoint asks for
- * @param content the whole body of a result, or the beginning of another one
+ * @param content the whole body of a result, or the start of any other body
  * @param isWritten whether the body went to the output of the job
  */
 public record EndpointResponse(
@@ -38,7 +38,7 @@ public record EndpointResponse(
   static final int SEE_OTHER = 303;
   static final int TOO_MANY_REQUESTS = 429;
 
-  /** The URL or the key in the worker's configuration is wrong. */
+  /** Statuses that suggest a wrong URL or key in the worker's configuration. */
   private static final Set<Integer> MISCONFIGURED = Set.of(401, 403, 404, 405, 407, 410);
 
   private static final Set<Integer> TEMPORARY = Set.of(408, 425, 429);
@@ -75,7 +75,7 @@ public record EndpointResponse(
    * Reads a response that its caller parses. A result that is a stream goes to the output of the
    * job as it comes.
    *
-   * @throws BodyTooLargeException if another result has more bytes
+   * @throws BodyTooLargeException if a result that is not streamed exceeds {@code sizeMax}
    */
   public static EndpointResponse read(ClassicHttpResponse response, int sizeMax, JobContext job)
       throws IOException {
@@ -128,7 +128,10 @@ public record EndpointResponse(
     return status >= 500 || status < 400 || TEMPORARY.contains(status) || isMisconfigured();
   }
 
-  /** Whether nothing was done because of a limit. A 503 that names no pause may be a defect. */
+  /**
+   * Whether the request was rate-limited. A 503 without {@code Retry-After} does not count, because
+   * it may be a real fault.
+   */
   public boolean isLimit() {
     return Responses.isLimit(status, retryAfter);
   }

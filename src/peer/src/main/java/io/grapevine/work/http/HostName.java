@@ -110,7 +110,9 @@ public final class HostName {
     return letter == 'ı' ? "ı" : upper.toLowerCase(Locale.ROOT);
   }
 
-  /** RFC 3492 section 6.3. A label is too short for an overflow. */
+  /**
+   * Encodes a label as Punycode (RFC 3492 section 6.3). Labels are too short to cause an overflow.
+   */
   private static String punycode(int[] label) {
     StringBuilder code = new StringBuilder();
     Arrays.stream(label).filter(letter -> letter < ASCII_END).forEach(code::appendCodePoint);

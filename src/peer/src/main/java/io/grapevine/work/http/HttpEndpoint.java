@@ -30,7 +30,7 @@ public record HttpEndpoint(
   private static final Pattern HEADER_NAME = Pattern.compile("[!#$%&'*+.^_`|~0-9A-Za-z-]+");
   private static final Pattern HEADER_VALUE = Pattern.compile("[\\x20-\\x7e\\t]*");
 
-  /** Headers that follow from the request. */
+  /** Headers that the HTTP client sets itself, and that cannot be configured. */
   private static final Set<String> OWN_HEADERS =
       Set.of("connection", "content-length", "content-type", "host", "transfer-encoding");
 

@@ -80,7 +80,8 @@ public record HttpUrl(URI uri) {
               + "://"
               + host
               + (port.isEmpty() ? "" : ":" + port);
-      // Compose and others name hosts with underscores, which java.net.URI does not take for hosts.
+      // Docker Compose and others put underscores in host names, which java.net.URI does not
+      // accept.
       URI checked = new URI(origin.replace('_', 'x'));
       if (checked.getHost() == null || checked.getPort() > 65_535 || checked.getPort() == 0) {
         throw malformed(trimmed, "has no valid host and port");
@@ -91,7 +92,7 @@ public record HttpUrl(URI uri) {
     }
   }
 
-  /** The path and the query of a request. */
+  /** Normalizes and escapes the path and query of a URL. */
   private static String path(String text) {
     int query = text.indexOf('?') < 0 ? text.length() : text.indexOf('?');
     Deque<String> segments = new ArrayDeque<>();

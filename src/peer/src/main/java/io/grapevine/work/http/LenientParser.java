@@ -13,11 +13,12 @@ import org.apache.hc.core5.http.message.LazyLaxLineParser;
 import org.apache.hc.core5.util.CharArrayBuffer;
 
 /**
- * Reads the headers of responses as browsers do, since servers are tested with them alone. A line
- * without a colon means nothing. The body ends with the connection if its length is unreadable.
+ * Parses response headers as leniently as browsers do, because many servers are tested only against
+ * browsers. A line without a colon is ignored. If the length is unreadable, the body ends when the
+ * connection closes.
  */
 final class LenientParser extends BasicLineParser {
-  /** Length of a body. */
+  /** Determines the length of a body by the same lenient rules. */
   static final ContentLengthStrategy LENGTH = LenientParser::length;
 
   @Override
@@ -34,7 +35,7 @@ final class LenientParser extends BasicLineParser {
     if (coding != null && coding.getValue().toLowerCase(Locale.ROOT).contains("chunked")) {
       return ContentLengthStrategy.CHUNKED;
     }
-    // Of several lengths the largest loses nothing.
+    // If there are several lengths, use the largest, so that the body is not truncated.
     return Arrays.stream(response.getHeaders(HttpHeaders.CONTENT_LENGTH))
         .map(Header::getValue)
         .filter(length -> length.matches("[0-9]{1,18}"))

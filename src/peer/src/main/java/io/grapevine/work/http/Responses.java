@@ -50,7 +50,7 @@ public final class Responses {
     return content == null ? InputStream.nullInputStream() : content;
   }
 
-  /** Whether a response says that its request came too early: 429, or 503 with a pause. */
+  /** Whether a response signals rate limiting: 429, or 503 with {@code Retry-After}. */
   public static boolean isLimit(int status, Optional<Duration> retryAfter) {
     return status == EndpointResponse.TOO_MANY_REQUESTS
         || (status == 503 && retryAfter.isPresent());

@@ -35,7 +35,7 @@ public final class TargetAddresses {
   /**
    * The addresses that may be dialled; at least one.
    *
-   * @param target as the client knows it
+   * @param target the name of the target in error messages
    * @param deadline by {@link System#nanoTime}
    * @throws WorkException if there is none; another worker may have one
    */
@@ -52,7 +52,7 @@ public final class TargetAddresses {
       }
     }
     if (allowed.isEmpty()) {
-      // The configuration does not change while the job lasts.
+      // Retrying at this worker is pointless, because its policy will not change during the job.
       throw WorkException.unreachable(refused(target, reason)).after(Failure.RETRY_AFTER_MAX);
     }
     return allowed;
@@ -82,7 +82,8 @@ public final class TargetAddresses {
   }
 
   /**
-   * A look-up cannot be interrupted, so it has a thread of its own, which may outlive the fetch.
+   * Resolves a name on a separate thread, because a DNS lookup cannot be interrupted. The thread
+   * may outlive the request.
    */
   private List<InetAddress> resolve(String host, Object target, long deadline)
       throws InterruptedException {

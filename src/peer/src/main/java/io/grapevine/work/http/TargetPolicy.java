@@ -111,7 +111,7 @@ public final class TargetPolicy {
         .or(() -> isIsatap(bytes) ? refusal(ip4(bytes, 12), port) : Optional.empty());
   }
 
-  /** Whether both are the same address, or share the 64 bits of an IPv6 network. */
+  /** Whether two addresses are equal, or are in the same IPv6 /64 network. */
   private static boolean isSameNetwork(InetAddress mine, InetAddress other) {
     return mine.equals(other)
         || (mine.getAddress().length == 16
@@ -128,7 +128,7 @@ public final class TargetPolicy {
         && address[11] == (byte) 0xFE;
   }
 
-  /** The IPv4 address to which an IPv6 address leads. */
+  /** Extracts the IPv4 address that is embedded in an IPv6 address at this offset. */
   private static InetAddress ip4(byte[] address, int from) {
     try {
       return InetAddress.getByAddress(Arrays.copyOfRange(address, from, from + 4));

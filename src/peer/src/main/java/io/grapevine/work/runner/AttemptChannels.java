@@ -20,10 +20,13 @@ import org.slf4j.LoggerFactory;
 final class AttemptChannels {
   private static final Logger LOG = LoggerFactory.getLogger(AttemptChannels.class);
 
-  /** Open channels of one attempt. Each has a platform thread. */
+  /** The maximum number of open channels per attempt. Each has a platform thread. */
   static final int OPEN_MAX = 128;
 
-  /** A client may be faster than the handler, which first prepares its work. */
+  /**
+   * How long a client waits for the handler to offer a channel. The handler may still be preparing
+   * its work.
+   */
   private static final long OFFER_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private record Open(ChannelHandler handler, Future<?> task) {}
@@ -112,7 +115,10 @@ final class AttemptChannels {
     }
   }
 
-  /** Temporary, since the job may go on in another attempt, or after a restart of this peer. */
+  /**
+   * The refusal for an attempt that has ended. It is temporary, because the job may continue in
+   * another attempt or after a restart of this peer.
+   */
   static ChannelException ended() {
     return ChannelException.temporary("The job does not run on this worker any more.");
   }

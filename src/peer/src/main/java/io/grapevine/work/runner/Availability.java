@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
  * continue, except in a {@link Pause}. Safe for use by many threads.
  */
 public final class Availability {
-  /** The machine counts as used if other programs cause more load. */
+  /**
+   * The machine counts as in use if other programs take more than this fraction of its CPU time.
+   */
   private static final double OTHERS_MAX = 0.25;
 
   /** The machine counts as idle after this time without other load. */
@@ -36,7 +38,7 @@ public final class Availability {
   private long busyAt;
   private volatile boolean isStarting;
 
-  /** A time of the day, every day; it may contain midnight. */
+  /** A daily time range, which may span midnight. */
   public record Hours(LocalTime from, LocalTime until) {
     /**
      * Reads {@code 22:00-07:00}; the end may be {@code 24:00}.

@@ -14,7 +14,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The plan of a work type, whose crashes must not reach the scheduler of all jobs. */
+/**
+ * Wraps a handler's batch plan, so that an exception in it cannot crash the scheduler that all jobs
+ * share.
+ */
 final class GuardedPlan implements BatchPlan {
   private static final Logger LOG = LoggerFactory.getLogger(GuardedPlan.class);
 
@@ -66,7 +69,10 @@ final class GuardedPlan implements BatchPlan {
     return guarded(() -> plan.key(item), item);
   }
 
-  /** An empty item is not JSON, so it fails at its worker, and the client sees that. */
+  /**
+   * Falls back to an empty item after a crash. That is not valid JSON, so the item fails at its
+   * worker and the client sees the error.
+   */
   @Override
   public String item(String key) {
     return guarded(() -> plan.item(key), "");

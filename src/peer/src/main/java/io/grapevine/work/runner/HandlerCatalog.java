@@ -28,14 +28,19 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * All handlers of this peer by work type, with compiled schemas. An invalid handler stops the peer
- * at its start, not a client later. Immutable.
+ * All handlers of this peer by work type, with compiled schemas. An invalid handler fails the
+ * peer's startup, rather than a client's request later. Immutable.
  */
 public final class HandlerCatalog implements WorkCatalog {
-  /** Payloads of this size are checked on separate threads; smaller ones take less than 1 ms. */
+  /**
+   * Payloads from this size up are validated on a separate pool. Smaller ones take less than 1 ms.
+   */
   static final int LARGE_PAYLOAD = 16 << 10;
 
-  /** One check of a large payload per processor at once, since each takes much memory. */
+  /**
+   * Validates at most one large payload per processor at a time, because each needs a lot of
+   * memory.
+   */
   private static final Executor CHECKS = HandlerThreads.perProcessor("grapevine-check");
 
   private final SortedMap<WorkType, Entry> entries = new TreeMap<>();
@@ -94,7 +99,8 @@ public final class HandlerCatalog implements WorkCatalog {
     if (entry == null) {
       return List.of();
     }
-    // One that is not on the heap reserves its memory.
+    // A payload that is off the heap needs no pool, because its check reserves from the heap
+    // budget.
     return payload.bytes().heapSize() < LARGE_PAYLOAD
         ? entry.schema.check(payload)
         : CompletableFuture.supplyAsync(() -> entry.schema.check(payload), CHECKS).join();

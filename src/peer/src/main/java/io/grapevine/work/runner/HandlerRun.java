@@ -149,7 +149,7 @@ final class HandlerRun {
     onReconnect.run();
   }
 
-  /** Bytes of live output that have left. */
+  /** The number of bytes of live output sent so far. */
   long sent() {
     return sent.get();
   }
@@ -212,7 +212,7 @@ final class HandlerRun {
     return true;
   }
 
-  /** The handler has returned: its thread is no longer interrupted. */
+  /** Records that the handler has returned, so that a later stop does not interrupt its thread. */
   synchronized void leave() {
     working = null;
   }

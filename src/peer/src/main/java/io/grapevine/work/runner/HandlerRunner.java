@@ -77,7 +77,10 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
   private final JobTracing tracing;
   private final ScheduledExecutorService timer = timer();
 
-  /** Never shut down, since later starts must be reported as failed; idle threads end. */
+  /**
+   * The pool is never shut down, because starts after closing must still be reported as failed. Its
+   * idle threads end by themselves.
+   */
   private final Executor threads = HandlerThreads.unbounded("grapevine-run");
 
   private final Map<Assignment, HandlerRun> runs = new ConcurrentHashMap<>();
@@ -180,7 +183,10 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
             .toList();
   }
 
-  /** Requesters choose the ids of their jobs, so the id alone does not say whose run it is. */
+  /**
+   * Routes a channel to its run. It matches the requester too, because requesters choose their own
+   * job ids and could name another's.
+   */
   @Override
   public void serve(PeerId requester, AttemptId attempt, JobChannel channel) throws IOException {
     runs.values().stream()
@@ -226,7 +232,7 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
     }
     run.schedule(() -> stop(run, new RunResult.Failed(outOfTime(limit))), lastCall);
     if (pausedFor().isPositive()) {
-      // It was awarded just before the pause, or is resumed after a restart.
+      // The run was awarded just before the pause, or is being resumed after a restart.
       evict(run, config.stopGrace());
     }
     threads.execute(() -> carryOut(run));
@@ -258,7 +264,7 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
       LOG.error("{} crashed with an exception that cannot be read", run.assignment());
     } finally {
       run.leave();
-      // An interrupt that came too late must not reach the listener's queue.
+      // Clear a late interrupt, so that it does not disturb the listener.
       Thread.interrupted();
       if (!finish(run, ending)) {
         abandoned.decrementAndGet();
@@ -318,7 +324,8 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
             "the payload does not satisfy the schema of %s: %s"
                 .formatted(handler.type(), JsonSchema.describe(errors)));
       }
-      // Libraries look there for the handler's resources and service providers.
+      // Libraries use the context class loader to find the handler's resources and service
+      // providers.
       thread.setContextClassLoader(handler.getClass().getClassLoader());
       WorkResult returned = handler.run(job);
       return new WorkResult(job.result(returned.content()), returned.failure());
@@ -340,7 +347,7 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
           result.failure() == null ? null : Failure.ofResult(result.failure()));
     } catch (WorkException failure) {
       if (failure.getCause() != null) {
-        // The results of a batch have the failure of each item, and there may be thousands.
+        // Log items at DEBUG only: a batch may have thousands, and its results report each failure.
         LOG.atLevel(ShareFormat.isShare(run.payload()) ? Level.DEBUG : Level.INFO)
             .log(
                 "{} failed in {}: {}", run.type(), run.assignment(), failure.getMessage(), failure);
@@ -350,7 +357,7 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
       return failed("the handler interrupted itself");
     } catch (Throwable crash) {
       crashes.write(run.type(), run.assignment(), crash);
-      // The stack is for the worker's log only, also if the message quotes it.
+      // Keep stack traces in the worker's log, even if the exception's message contains one.
       return failed("the handler crashed: " + crash.toString().replaceAll("\\R\tat .*", ""));
     }
   }
@@ -405,7 +412,7 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
   }
 
   private void abandon(HandlerRun run) {
-    // Counted before the end is reported.
+    // Count the thread before reporting the end, so that the listener sees the new count.
     int alive = abandoned.incrementAndGet();
     if (finish(run, new RunResult.Failed(CANCELLED))) {
       LOG.warn(

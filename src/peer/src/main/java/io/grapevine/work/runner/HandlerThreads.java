@@ -56,7 +56,10 @@ final class HandlerThreads {
                 });
   }
 
-  /** The JVM ignores thread priorities on Linux, where each thread has a nice value of its own. */
+  /**
+   * Sets the nice value of the current thread on Linux, where the JVM ignores Java thread
+   * priorities.
+   */
   @SuppressWarnings("restricted") // the manifest allows native access
   private static void lowerPriority() {
     if (!OperatingSystem.LINUX.isCurrent()) {

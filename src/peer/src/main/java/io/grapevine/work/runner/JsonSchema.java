@@ -32,7 +32,7 @@ import tools.jackson.databind.json.JsonMapper;
  * reference.
  */
 public final class JsonSchema {
-  /** Errors that one check names at most. */
+  /** The maximum number of errors that one check reports. */
   static final int ERRORS_MAX = 20;
 
   /** Keyword evaluations that one check may take. */
@@ -41,13 +41,16 @@ public final class JsonSchema {
   private static final int DEPTH_MAX = 512;
   private static final int DETAIL_LENGTH_MAX = 300;
 
-  /** Sub-schema keyword whose members replace the validator's sentences, by keyword. */
+  /**
+   * The schema keyword for custom error messages. Its members replace the validator's message for
+   * each keyword.
+   */
   private static final String SENTENCES = "errorMessage";
 
   private static final SchemaRegistry REGISTRY =
       registry(loader -> loader.fetchRemoteResources(false).block(address -> true));
 
-  /** The schema of schemas, which the validator carries with it. */
+  /** The meta-schema, which is bundled with the validator. */
   private static final JsonSchema OF_SCHEMAS =
       new JsonSchema(
           registry(loader -> loader.fetchRemoteResources(false))
@@ -175,8 +178,9 @@ public final class JsonSchema {
   }
 
   /**
-   * Keeps the first errors and drops the rest, so that a long list of bad items costs no memory.
-   * One more than is named, since validators compare the length before and after.
+   * Keeps the first errors and drops the rest, so that a long list of bad items costs no memory. It
+   * keeps one more than is reported, because validators detect errors by comparing the list's size
+   * before and after.
    */
   private static final class FirstErrors extends ArrayList<Error> {
     @Override

@@ -18,9 +18,9 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Reads of a large JSON text only what a schema looks at. A value of which the schema asks nothing,
- * or only the type, is replaced by an empty one. So the schema finds the same errors, and an
- * attachment of any size needs no memory. The methods throw {@link
+ * Parses only those parts of a large JSON text that a schema inspects. A value that the schema does
+ * not constrain, except perhaps by type, is replaced by an empty one. So the schema finds the same
+ * errors, and an attachment of any size needs no memory. The methods throw {@link
  * tools.jackson.core.JacksonException} if the text is not one JSON value.
  */
 final class LargeJson {
@@ -43,7 +43,10 @@ final class LargeJson {
           "required",
           "additionalProperties");
 
-  /** Bytes of a tree for an object, an array or a member, and for another value. */
+  /**
+   * The estimated heap size of an object, array or member in a JSON tree. The next constant is for
+   * scalars.
+   */
   private static final int CONTAINER_BYTES = 100;
 
   private static final int VALUE_BYTES = 40;
@@ -61,7 +64,7 @@ final class LargeJson {
   static long weigh(Bytes text, JsonNode schema) {
     LargeJson scale = new LargeJson();
     var _ = parse(text, schema, scale::add);
-    // The parser has the characters of a string twice before it makes the string.
+    // The parser holds two more copies of a string's characters while it builds the string.
     return scale.weight + 3 * scale.longestToken;
   }
 
@@ -126,7 +129,7 @@ final class LargeJson {
       JsonToken token = parser.currentToken();
       depth += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
       weight += token.isScalarValue() ? VALUE_BYTES : token.isStructEnd() ? 0 : CONTAINER_BYTES;
-      // The end of a string is known only if it is read, so it is read into nothing.
+      // The parser finds the end of a string only by reading it, so read and discard it.
       if (token == JsonToken.VALUE_STRING) {
         parser.readString(Writer.nullWriter());
       }

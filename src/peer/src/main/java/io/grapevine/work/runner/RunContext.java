@@ -32,7 +32,10 @@ final class RunContext implements JobContext, AutoCloseable {
   /** Spreads numbers over 64 bits: 2^64 divided by the golden ratio. */
   private static final long SPREAD = 0x9E3779B97F4A7C15L;
 
-  /** Handlers that wait for endpoints have many slots, which must not all compute at once. */
+  /**
+   * Limits concurrent hashing of large results. I/O-bound handlers have many slots, which must not
+   * all use the CPU at once.
+   */
   private static final Semaphore DIGESTS =
       new Semaphore(Runtime.getRuntime().availableProcessors(), true);
 
@@ -131,7 +134,10 @@ final class RunContext implements JobContext, AutoCloseable {
     return run.isResumed();
   }
 
-  /** An item reports none: its share counts items. */
+  /**
+   * Reports progress, except for an item of a batch, whose share reports the count of finished
+   * items instead.
+   */
   @Override
   public void progress(int percent, String message) {
     if (item == null) {
@@ -172,7 +178,7 @@ final class RunContext implements JobContext, AutoCloseable {
     return output;
   }
 
-  /** The tree of a large payload counts as memory until the run ends. */
+  /** Parses the payload. A large one is charged to the heap budget until the run ends. */
   @Override
   public JsonNode payloadTree() {
     reserveForTree();
@@ -198,7 +204,7 @@ final class RunContext implements JobContext, AutoCloseable {
   }
 
   /**
-   * Repeats a step while others have the memory for it.
+   * Runs a step, and retries it as long as other work holds the heap budget that it needs.
    *
    * @throws WorkException if the heap is too small, which is no fault of the job
    */
@@ -215,8 +221,8 @@ final class RunContext implements JobContext, AutoCloseable {
   }
 
   /**
-   * The result of the run, off the heap if it is large: the output that has not left yet, unless
-   * the handler has returned something in its place.
+   * Returns the result of the run, spooled to disk if it is large. This is the buffered output,
+   * unless the handler returned other content instead.
    */
   Content result(Content returned) throws IOException, InterruptedException {
     if (output != null && (returned.size() == 0 || run.sent() > 0)) {
@@ -251,7 +257,10 @@ final class RunContext implements JobContext, AutoCloseable {
     }
   }
 
-  /** Live output leaves for the client at once; other output becomes a result. For one thread. */
+  /**
+   * Sends live output to the client at once, and buffers other output as the result. Not
+   * thread-safe.
+   */
   private final class Output extends OutputStream {
     private final boolean isLive = item == null && run.isLive();
     private final Spool.Writer kept = spool.writer();

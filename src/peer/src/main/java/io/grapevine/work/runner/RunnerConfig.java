@@ -25,7 +25,10 @@ public record RunnerConfig(
     Duration progressInterval,
     int abandonedMax) {
 
-  /** 5 s of grace, progress 4 times a second, 16 abandoned threads. */
+  /**
+   * Returns the defaults: a grace period of 5 s, 4 progress reports a second, and 16 abandoned
+   * threads.
+   */
   public static RunnerConfig of(Spool spool, Path shareLogs) {
     return new RunnerConfig(
         spool,

@@ -14,12 +14,13 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a share while it grows. Its lines are sent ahead, so that they survive this worker.
- * The sender has a thread of its own, since an item may run for hours and the requester may read
- * slowly. If the stream breaks, it begins with the first line again on the next one. Thread-safe.
+ * Collects the result lines of a running share and streams them to the requester, so that they
+ * survive the loss of this worker. The sender has its own thread, because an item may run for hours
+ * and the requester may read slowly. After a reconnect, it resends from the first line.
+ * Thread-safe.
  */
 final class ShareLines {
-  /** Lines gather for this time, so that short items cost no message each. */
+  /** Lines are batched for this long, so that short items do not each cost a message. */
   static final Duration GATHER = Duration.ofMillis(10);
 
   private final HandlerRun run;
@@ -32,10 +33,13 @@ final class ShareLines {
 
   private boolean isStopped;
 
-  /** The sender, while it may be interrupted. It must not be while it syncs files. */
+  /**
+   * The sender thread while it is safe to interrupt, and otherwise null. It must not be interrupted
+   * during an fsync.
+   */
   private @Nullable Thread writing;
 
-  /** Held while lines are sent ahead, and for good once the items are over. */
+  /** Held by the sender during each send. {@link #stopSending} takes it and never releases it. */
   private final Semaphore sending = new Semaphore(1);
 
   ShareLines(HandlerRun run, Spool.Scope spool) {
@@ -68,7 +72,7 @@ final class ShareLines {
     }
   }
 
-  /** Begins to send lines ahead. */
+  /** Starts the thread that streams lines to the requester. */
   void startSending() {
     run.onReconnect(this::reconnected);
     Thread.ofVirtual().name("grapevine-share-lines").start(this::sendAhead);
@@ -79,7 +83,10 @@ final class ShareLines {
     notifyAll();
   }
 
-  /** Returns when no piece can leave any more, since none may follow the result. Call it once. */
+  /**
+   * Stops the sender and waits for any send in progress, because no piece may follow the final
+   * result. Call it only once.
+   */
   void stopSending() {
     synchronized (this) {
       isStopped = true;
@@ -88,7 +95,7 @@ final class ShareLines {
         writing.interrupt();
       }
     }
-    // A join would wait for a processor for the sender.
+    // Take the permit instead of joining the sender, which would have to be scheduled first.
     sending.acquireUninterruptibly();
   }
 
@@ -103,7 +110,7 @@ final class ShareLines {
         }
       }
     } catch (InterruptedException _) {
-      // The result has all lines.
+      // Unsent lines are not lost, because the final result contains all lines.
     }
   }
 

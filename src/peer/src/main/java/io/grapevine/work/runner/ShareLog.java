@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that tells the next process of this peer how far a share of a long-running type has come.
- * It has the line of each item that is over, and an empty line whenever a further item begins. The
- * first item needs no entry, so a share without a file is at its first item.
+ * A progress log from which a long-running share is resumed after a restart of the peer. It has the
+ * result line of each finished item, and an empty line whenever another item starts. The first item
+ * needs no entry, so a share without a file is at its first item.
  *
  * <p>The file is never synced, since it only has to outlive the process. No work survives a loss of
  * power, a resumed share begins no further item, and the requester keeps the lines that it has.
@@ -82,7 +82,8 @@ final class ShareLog {
           isUnderWay = true;
         } else {
           lines.add(ItemResult.parse(Arrays.copyOfRange(all, start, end)));
-          // The items behind a long one are given back while it runs.
+          // A given-back item does not end the running one: queued items are given back while a
+          // long one runs.
           isUnderWay &= lines.getLast().isGivenBack();
         }
       }
@@ -92,7 +93,10 @@ final class ShareLog {
     return new Earlier(lines, isUnderWay);
   }
 
-  /** Logs that a further item begins. Returns false if it must not, since the disk has failed. */
+  /**
+   * Logs that another item starts. Returns false if the log cannot be written, and the item must
+   * then not start.
+   */
   boolean begin() {
     append(new byte[0]);
     return !isBroken;

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the handler for each item of a share (a part of a batch), one after the other in one slot. A
  * failed item does not end the share. Items that do not fit into the time or size of a share get no
- * line, and neither do those after a signal, or after an item that met a limit for all. The lines
- * of finished items go ahead of the result: see {@link ShareLines}.
+ * line, and neither do those after a signal, or after an item that was throttled. The lines of
+ * finished items are streamed ahead of the result: see {@link ShareLines}.
  *
  * <p>An item that takes unexpectedly long must not hold up those behind it. An ordinary item is
  * cheap to repeat, so it is stopped, and its batch runs it alone after the others. An item of a
@@ -39,16 +39,28 @@ import org.jspecify.annotations.Nullable;
  * {@link ShareLog}, resumes the item that was under way, and begins no other.
  */
 final class ShareRunner {
-  /** No item starts when one of so many parts of the room is used. The rest is for one result. */
+  /**
+   * No new item starts once the results fill an eighth of the size limit. The rest is reserved for
+   * one large result.
+   */
   private static final int PARTS = 8;
 
-  /** After this time an ordinary share of several items ends, also if one of them hangs. */
+  /**
+   * The time limit of a share with several ordinary items, so that a hanging item does not block
+   * the rest.
+   */
   static final Duration OVERDUE = Duration.ofSeconds(2);
 
-  /** The log outlasts its share until the result is acknowledged or stored, in case of a crash. */
+  /**
+   * How long the log is kept after its share ends, to cover a crash before the result is
+   * acknowledged or stored.
+   */
   private static final Duration LOG_KEPT = Duration.ofSeconds(10);
 
-  /** The bytes of a result, its characters, its text, and its line. */
+  /**
+   * The heap needed to turn a result into a line, as a multiple of its size. It covers the bytes, a
+   * char array, a string and the line.
+   */
   private static final int COPIES = 6;
 
   private static final Failure STOPPED =
@@ -68,10 +80,13 @@ final class ShareRunner {
   private @Nullable BatchItem current;
   private @Nullable ShareLog log;
 
-  /** Whether the result of an item reports a failure. Then that of the share does, too. */
+  /** Whether any item's result reports a failure, in which case the share's result does too. */
   private boolean hasFailedResult;
 
-  /** Whether the result is made. Later lines would be sent ahead, and not be in it. */
+  /**
+   * Whether the final result has been built. Later lines are dropped, because they would be
+   * streamed but be missing from it.
+   */
   private boolean isClosed;
 
   /**
@@ -161,7 +176,8 @@ final class ShareRunner {
 
   /** The item that begins after this line; absent if the share is over. */
   private synchronized @Nullable BatchItem next(ItemResult last) {
-    // A long-running handler fails like this if its machine is unfit, and so would the next items.
+    // The next items would fail too after throttling, or after a retryable failure of a
+    // long-running handler, which indicates a problem with this machine.
     boolean isWorkerAtFault =
         (isLongRunning && last.kind() == ItemResult.Kind.RETRYABLE)
             || last.failure().filter(one -> one.code() == FailureCode.THROTTLED).isPresent();
@@ -189,7 +205,10 @@ final class ShareRunner {
     }
   }
 
-  /** Lets other slots have the items behind a long one. */
+  /**
+   * Gives the items that are queued behind a long one back to the requester, so that other slots
+   * can run them.
+   */
   private synchronized void giveBackWaiting() {
     while (current != null && !waiting.isEmpty()) {
       add(ItemResult.deferred(waiting.remove().number(), Duration.ZERO));
@@ -246,7 +265,10 @@ final class ShareRunner {
     };
   }
 
-  /** A result takes at most the room that is always left. */
+  /**
+   * Builds an item's result line. The item fails if the line exceeds the space that {@link #PARTS}
+   * reserves.
+   */
   private ItemResult result(BatchItem item, RunResult.Completed done, Duration runTime)
       throws InterruptedException, IOException {
     Content result = done.result();

@@ -32,7 +32,10 @@ public final class SleepInhibitor implements Finding.Check, AutoCloseable {
   private final BooleanSupplier isWorking;
   private final List<WakeLock> locks;
 
-  /** Has the only thread that uses the fields below, and that holds the lock on Windows. */
+  /**
+   * The fields below are confined to this executor's single thread, which also holds the lock on
+   * Windows.
+   */
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("grapevine-awake").factory());

@@ -27,7 +27,7 @@ interface WakeLock {
   /** What the lock is called in a finding of the doctor. */
   String name();
 
-  /** The ways of this system, the best first. */
+  /** The mechanisms that this operating system offers, in order of preference. */
   static List<WakeLock> ofThisSystem() {
     return switch (OperatingSystem.CURRENT) {
       case WINDOWS -> List.of(new ExecutionState());
@@ -91,7 +91,7 @@ interface WakeLock {
         process.getOutputStream().write(PROBE);
         process.getOutputStream().flush();
       } catch (IOException ended) {
-        // Its output says why.
+        // The program has already exited, and its output, which is read below, says why.
       }
       InputStream output = process.getInputStream();
       byte[] said = new byte[REASON_BYTES_MAX];
@@ -107,7 +107,7 @@ interface WakeLock {
     }
   }
 
-  /** The request of a thread to Windows. */
+  /** The Windows mechanism, {@code SetThreadExecutionState}, which applies per thread. */
   record ExecutionState() implements WakeLock {
     private static final int ES_CONTINUOUS = 0x80000000;
     private static final int ES_SYSTEM_REQUIRED = 1;

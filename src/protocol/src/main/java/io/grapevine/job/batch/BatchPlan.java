@@ -7,15 +7,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a work type says about the items of one batch: which of them take turns, and which further
- * items follow from a result. Items and results are JSON texts.
+ * The rules of a work type for one batch: how its items are grouped, and which further items a
+ * result leads to. Items and results are JSON texts.
  *
  * <p>The requester calls the plan, so a worker cannot add an item that the plan would not make. It
- * calls it from several threads, and again after a restart: each method must return at once, and
- * the same for the same arguments.
+ * calls it from several threads, and again after a restart: each method must be deterministic and
+ * must not block.
  */
 public interface BatchPlan {
-  /** The batch has the items that were submitted, in their order. */
+  /** The plan of a batch that runs only the submitted items, in order. */
   BatchPlan FIXED = new BatchPlan() {};
 
   /**
@@ -39,7 +39,7 @@ public interface BatchPlan {
     return Optional.empty();
   }
 
-  /** How far the batch may grow. The methods below matter only if it may. */
+  /** The limits on adding items. The methods below matter only for a batch that may grow. */
   default Growth growth() {
     return Growth.NONE;
   }
@@ -47,7 +47,7 @@ public interface BatchPlan {
   /**
    * The items that follow from a result. The batch adds those whose keys are new to it.
    *
-   * @param result as a worker sent it, so it may be anything
+   * @param result untrusted text from a worker
    */
   default List<Further> further(String item, String result) {
     return List.of();
@@ -58,13 +58,16 @@ public interface BatchPlan {
    * redirect. The batch adds no item for this key any more. Of several items with the same key, the
    * client gets only the first line, and the lines of submitted items.
    *
-   * @param result as a worker sent it, so it may be anything
+   * @param result untrusted text from a worker
    */
   default Optional<String> alias(String item, String result) {
     return Optional.empty();
   }
 
-  /** What identifies an item. The keys of a batch have at most 16 Mi characters together. */
+  /**
+   * The key by which items are deduplicated. The keys of a batch have at most 16 Mi characters
+   * together.
+   */
   default String key(String item) {
     return item;
   }
@@ -83,11 +86,11 @@ public interface BatchPlan {
    * @param omission see {@link #leftOut}
    */
   record Further(String key, boolean isDeeper, @Nullable String omission) {
-    /** Longest key. */
+    /** The maximum length of a key, in characters. */
     public static final int KEY_LENGTH_MAX = 65_536;
 
     /**
-     * @throws IllegalArgumentException if the omission is no reason of a {@link LeftOut}
+     * @throws IllegalArgumentException if the omission is not a valid reason for a {@link LeftOut}
      */
     public Further {
       if (omission != null) {
@@ -100,7 +103,10 @@ public interface BatchPlan {
       this(key, isDeeper, null);
     }
 
-    /** Something that the batch lacks. Its progress counts the key under this reason. */
+    /**
+     * An item that was found but is not to be added. The batch's progress counts its key under the
+     * given reason.
+     */
     public static Further leftOut(String key, String reason) {
       return new Further(key, false, reason);
     }
@@ -115,7 +121,10 @@ public interface BatchPlan {
    * @param isBestEffort whether the batch succeeds if any item does
    */
   record Growth(int itemsMax, int depthMax, String keyName, boolean isBestEffort) {
-    /** A batch has more numbers than this, because a restart can leave some without an item. */
+    /**
+     * The highest allowed {@code itemsMax}. It is well below the highest item number, because a
+     * restart can leave gaps in the numbering.
+     */
     public static final int ITEMS_MAX = BatchItem.NUMBER_MAX / 4;
 
     /** The batch does not grow. */
@@ -132,7 +141,10 @@ public interface BatchPlan {
       depthMax = Math.min(depthMax, ITEMS_MAX);
     }
 
-    /** The batch fails if an item fails. The line of that item has its {@code key}. */
+    /**
+     * Creates rules under which one failed item fails the batch. The line of a failed item reports
+     * its key in the member {@code key}.
+     */
     public Growth(int itemsMax, int depthMax) {
       this(itemsMax, depthMax, "key", false);
     }

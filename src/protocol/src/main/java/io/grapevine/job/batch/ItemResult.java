@@ -45,20 +45,20 @@ import java.util.stream.Collectors;
 public record ItemResult(int item, Kind kind, Bytes text) {
   private static final char FIRST_PRINTABLE = 0x20;
 
-  /** Longest text before the value of a line, with room to spare. */
+  /** A generous upper bound on the bytes that precede the value in a line. */
   private static final int HEAD_MAX = 256;
 
-  /** Longest line with a failure, with room to spare. */
+  /** A generous upper bound on the length of a line that reports a failure. */
   private static final int FAILURE_MAX = 8 * Failure.DETAIL_LENGTH_MAX;
 
-  /** Longest pause because of one worker, or before a deferred item is sent again. */
+  /** The maximum pause of an item that was deferred, or whose target one worker could not reach. */
   private static final Duration WORKER_PAUSE_MAX = Duration.ofMinutes(1);
 
   private static final Duration LIMIT_PAUSE_MIN = Duration.ofSeconds(1);
 
   /**
-   * Groups: item; a result; pause of a deferred item; code, retryable, retryAfter and detail of a
-   * failure.
+   * Matches the start of a line. Group 1 is the item number, 2 marks a result, 3 is the pause of a
+   * deferred item, and 4 to 7 are the code, retryable flag, retryAfter and detail of a failure.
    */
   private static final Pattern HEAD =
       Pattern.compile(
@@ -72,11 +72,11 @@ public record ItemResult(int item, Kind kind, Bytes text) {
   /** How an item ended at its worker. */
   public enum Kind {
     SUCCEEDED,
-    /** It failed, and would fail at every worker. */
+    /** The item failed, and would fail at every worker. */
     FAILED,
-    /** It failed, and may succeed later or at another worker. */
+    /** The item failed, but may succeed later or at another worker. */
     RETRYABLE,
-    /** The worker gave it back before it started. */
+    /** The worker returned the item without starting it. */
     DEFERRED
   }
 
@@ -136,12 +136,12 @@ public record ItemResult(int item, Kind kind, Bytes text) {
   }
 
   /**
-   * Reads a line from a worker, which may be anything.
+   * Parses an untrusted line from a worker.
    *
-   * @throws IllegalArgumentException with a sentence if it has none of the forms, or is not JSON
+   * @throws IllegalArgumentException if the line has none of the known forms, or is not JSON
    */
   public static ItemResult parse(byte[] line) {
-    // The line itself is an object around the result.
+    // The line wraps the result in an object, which adds one level of nesting.
     if (!JsonText.isValue(line, JsonText.DEPTH_MAX + 1) || hasControls(line)) {
       throw new IllegalArgumentException("a line is not JSON");
     }
@@ -172,10 +172,10 @@ public record ItemResult(int item, Kind kind, Bytes text) {
   }
 
   /**
-   * The limit for all such jobs that ended a share. Only the last line of the result can report
-   * one, so that a requester finds it without reading the rest.
+   * Returns the {@code THROTTLED} failure that cut a share short, if there is one. Only the last
+   * line of the result can report one, so that a requester finds it without reading the rest.
    *
-   * @param result of a share, which may be anything
+   * @param result the untrusted result of a share
    */
   public static Optional<Failure> throttling(Content result) {
     long from = Math.max(0, result.size() - FAILURE_MAX);
@@ -283,14 +283,14 @@ public record ItemResult(int item, Kind kind, Bytes text) {
     return Optional.of(line.substring(head.end(), end));
   }
 
-  /** The same with the time that the handler took for the item, rounded down to microseconds. */
+  /** Appends the handler's run time, rounded down to microseconds, unless the item was deferred. */
   public ItemResult withRunTime(Duration runTime) {
     return kind == Kind.DEFERRED
         ? this
         : withLastMember("runTime", runTime.truncatedTo(ChronoUnit.MICROS).toString());
   }
 
-  /** The same with one more member at the end of the line. */
+  /** Returns a copy with one more JSON member at the end of the line. */
   public ItemResult withLastMember(String name, String value) {
     byte[] line = text.array();
     int end = line.length - 1;
@@ -311,7 +311,10 @@ public record ItemResult(int item, Kind kind, Bytes text) {
     return new StringBuilder(line).insert(line.indexOf(','), member).toString().getBytes(UTF_8);
   }
 
-  /** The same without the content of the result. */
+  /**
+   * Returns a copy without the text, to save memory. An item that will be retried keeps the start
+   * of its line, which holds the failure and the pause.
+   */
   public ItemResult withoutContent() {
     byte[] line = text.array();
     int kept = isTriedAgain() ? Math.min(line.length, HEAD_MAX) : 0;

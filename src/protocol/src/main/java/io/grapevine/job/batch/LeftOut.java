@@ -3,14 +3,14 @@ package io.grapevine.job.batch;
 import java.util.regex.Pattern;
 
 /**
- * What a batch that grows has left out for one reason.
+ * Counts the items that a growing batch found but did not add, for one reason.
  *
  * @param reason one of the constants, or one of the batch's plan: up to 40 capitals and underscores
  * @param count of different keys; a lower bound if they are very many
  * @param example the beginning of the first key, with a space for each character that JSON escapes
  */
 public record LeftOut(String reason, int count, String example) {
-  /** The batch has as many items as it may have. */
+  /** The batch has reached its maximum number of items. */
   public static final String MAX_ITEMS = "MAX_ITEMS";
 
   /** The item is too many steps away from the submitted ones. */

@@ -14,11 +14,14 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
-/** Finds the trees of files that a payload or a result names, also in a batch and in a share. */
+/**
+ * Finds the ids of the file trees that a payload or result refers to, including those of batches
+ * and shares.
+ */
 public final class TreeNames {
   /**
-   * Most trees of one content: one for each item of a full batch, and more. Further ones are not
-   * found.
+   * The maximum number of trees found in one content, which is more than one per item of a full
+   * batch. Further trees are ignored.
    */
   public static final int COUNT_MAX = 110_000;
 
@@ -30,8 +33,8 @@ public final class TreeNames {
   }
 
   /**
-   * The trees, each with a JSON pointer to the first member that names it. The content may be
-   * anything: what is not an id names no tree.
+   * Returns the trees, each with a JSON pointer to the first member that refers to it. The content
+   * is untrusted, and values that are not ids are ignored.
    *
    * @param members at the top of a payload, an item or a result; each has an id or a list of ids
    */
@@ -53,7 +56,7 @@ public final class TreeNames {
         names.value(parser, isBatch ? "/" + Math.max(0, line) : "", isShare);
       }
     } catch (JacksonException malformed) {
-      // The check of the content reports it.
+      // Malformed JSON is reported when the content is validated.
     }
     return names.trees;
   }
@@ -91,11 +94,15 @@ public final class TreeNames {
     }
     Beginning text = new Beginning();
     parser.readString(text);
-    // The schema of the work type decides whether another text is allowed.
+    // Strings that are not ids are ignored here. The work type's schema decides whether they are
+    // valid.
     BlobId.ofText(text.kept.toString()).ifPresent(id -> trees.putIfAbsent(id, pointer));
   }
 
-  /** A string may have any length. This keeps more of it than an id has. */
+  /**
+   * Keeps only the start of a string, which may be huge. That is enough to tell whether it is an
+   * id.
+   */
   private static final class Beginning extends Writer {
     private static final int LENGTH_MAX = 100;
 

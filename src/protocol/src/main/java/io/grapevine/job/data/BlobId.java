@@ -53,7 +53,8 @@ public record BlobId(Digest digest, long size, int indexSize) {
 
   /** The id with this text; empty if it is malformed. */
   public static Optional<BlobId> ofText(String text) {
-    // An upload has an id for each file, and a pattern took a fifth of the peer's time for it.
+    // This is parsed by hand: an upload has an id per file, and a regular expression took a fifth
+    // of the peer's time for the upload.
     int first = 2 * Digest.SIZE_BYTES;
     if (text.length() <= first || text.charAt(first) != '-') {
       return Optional.empty();

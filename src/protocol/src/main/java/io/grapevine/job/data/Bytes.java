@@ -17,10 +17,13 @@ import org.jspecify.annotations.Nullable;
  * piece from a {@link Source}, and equal only to others from that source.
  */
 public final class Bytes {
-  /** Largest payload or result that is kept on the heap, and largest piece of a larger one. */
+  /**
+   * The size up to which a payload or result stays on the heap, and the maximum chunk size for
+   * reading a larger one.
+   */
   public static final int PIECE_MAX = 128 << 10;
 
-  /** Most bytes that {@link #array} reads from a source. */
+  /** The maximum number of bytes that {@link #array} reads from a source. */
   public static final int ARRAY_MAX = 32 << 20;
 
   private static final byte[] NONE = {};
@@ -29,7 +32,7 @@ public final class Bytes {
   private final @Nullable Source source;
   private final long size;
 
-  /** Port: has bytes outside of the heap. Safe for use by many threads. */
+  /** The port to storage outside the heap. Implementations must be thread-safe. */
   @FunctionalInterface
   public interface Source {
     /**
@@ -39,7 +42,7 @@ public final class Bytes {
      */
     byte[] read(long position) throws IOException;
 
-    /** Whether damage was found, so that each read fails. Never waits. */
+    /** Whether corruption has been detected, after which every read fails. Never blocks. */
     default boolean isDamaged() {
       return false;
     }
@@ -56,7 +59,7 @@ public final class Bytes {
     return new Bytes(content, null, content.length);
   }
 
-  /** The first bytes of a source. */
+  /** Returns a view of the first {@code size} bytes of a source. */
   public static Bytes of(Source source, long size) {
     return new Bytes(NONE, source, size);
   }
@@ -71,7 +74,7 @@ public final class Bytes {
     return content.length;
   }
 
-  /** Absent if the bytes are on the heap. */
+  /** The source of the bytes, or null if they are on the heap. */
   public @Nullable Source source() {
     return source;
   }
@@ -119,7 +122,7 @@ public final class Bytes {
     return source == null ? new ByteArrayInputStream(content) : new Pieces();
   }
 
-  /** Passes on bytes of any size, piece by piece. */
+  /** Passes the bytes to the consumer in chunks, so they need not fit on the heap. */
   public void forEachPiece(Consumer<byte[]> consumer) throws IOException {
     for (long position = 0; position < size; ) {
       byte[] piece = pieceAt(position);
@@ -147,7 +150,7 @@ public final class Bytes {
         : of(position -> whole.read(from + position), end - from);
   }
 
-  /** These bytes and others. Large ones are not copied. */
+  /** Concatenates these bytes with {@code next}. A large result is a view, not a copy. */
   public Bytes followedBy(Bytes next) {
     if (size == 0 || next.size == 0) {
       return size == 0 ? next : this;
@@ -176,7 +179,7 @@ public final class Bytes {
     return HexFormat.of().formatHex(content, 0, shown) + (shown < size ? "…" : "");
   }
 
-  /** Has one piece on the heap. */
+  /** A stream that keeps only the current chunk on the heap. */
   private final class Pieces extends InputStream {
     private InputStream piece = InputStream.nullInputStream();
     private long next;

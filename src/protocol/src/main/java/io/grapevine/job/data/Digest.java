@@ -16,8 +16,8 @@ public record Digest(String hex) {
   /** Length of the digest in bytes. */
   public static final int SIZE_BYTES = 32;
 
-  // A project has a digest for each file. Tables have no branch that random digits would
-  // mispredict, and are several times as fast as HexFormat under C1.
+  // Hex conversion is hot, since every file of a project has a digest. Lookup tables avoid branch
+  // mispredictions on random digits, and are several times as fast as HexFormat under C1.
   private static final byte[] DIGITS = "0123456789abcdef".getBytes(ISO_8859_1);
   private static final byte[] VALUES = new byte[256];
 
@@ -50,7 +50,10 @@ public record Digest(String hex) {
     return ofDigest(sha256(content.length).digest(content));
   }
 
-  /** For content that comes in pieces, of about so many bytes in all. */
+  /**
+   * Returns an incremental SHA-256 digest. The expected size decides whether libcrypto or the JDK
+   * computes it.
+   */
   public static MessageDigest sha256(long bytes) {
     return Libcrypto.forBytes(bytes).map(Libcrypto::sha256).orElseGet(Digest::sha256);
   }
@@ -63,7 +66,7 @@ public record Digest(String hex) {
     }
   }
 
-  /** The digest with these 32 bytes. */
+  /** Wraps the 32 bytes of a digest that is already computed. */
   public static Digest ofDigest(byte[] digest) {
     byte[] digits = new byte[2 * digest.length];
     for (int i = 0; i < digest.length; i++) {

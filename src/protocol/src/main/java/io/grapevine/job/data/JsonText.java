@@ -23,7 +23,7 @@ public final class JsonText {
   /** Deepest nesting of a payload or a result; also the default limit of Jackson. */
   public static final int DEPTH_MAX = 500;
 
-  /** No other limits, because the size of each text was checked before. */
+  /** Limits only the nesting depth, because callers have already checked the size of the text. */
   private static final JsonFactory FACTORY =
       JsonFactory.builder()
           .streamReadConstraints(
@@ -36,7 +36,10 @@ public final class JsonText {
           .disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
           .build();
 
-  /** For texts of any size. Names and numbers have the default limits. */
+  /**
+   * Creates streaming parsers for texts of any size. Names and numbers keep Jackson's default
+   * length limits.
+   */
   private static final JsonFactory STREAMS =
       JsonFactory.builder()
           .streamReadConstraints(
@@ -54,7 +57,8 @@ public final class JsonText {
    * that is not on the heap, bytes that are not of the character set are an error.
    */
   public static JsonParser parser(Bytes text, Charset charset) {
-    // A reader has buffers that would take most of the time of a small text.
+    // A text on the heap is parsed from a String, because allocating a Reader's buffers would
+    // dominate the time for a small one.
     return text.source() == null
         ? STREAMS.createParser(ObjectReadContext.empty(), new String(text.array(), charset))
         : STREAMS.createParser(
@@ -62,7 +66,8 @@ public final class JsonText {
   }
 
   /**
-   * The values of some members of an object of any size, as texts. Empty if it is another value.
+   * Extracts the named members of a JSON object of any size, as strings. The map is empty if the
+   * text is not an object.
    *
    * @param names of members whose values are short, and neither objects nor arrays
    */
@@ -111,7 +116,10 @@ public final class JsonText {
     }
   }
 
-  /** The same value with spaces instead of line breaks and tabs, which are only between tokens. */
+  /**
+   * Replaces line breaks and tabs with spaces. This is safe because valid JSON has them only
+   * between tokens.
+   */
   public static byte[] onOneLine(byte[] text) {
     byte[] flat = text.clone();
     for (int i = 0; i < flat.length; i++) {

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Digests content that comes in pieces, with a key (HMAC-SHA256, RFC 2104). Without the key, a
- * guess of the content cannot be checked. For one thread at a time.
+ * guess of the content cannot be checked. Not thread-safe.
  */
 public final class KeyedDigest {
   private static final int BLOCK_SIZE = 64;
@@ -18,13 +18,13 @@ public final class KeyedDigest {
   private final byte[] key;
 
   /**
-   * The JDK's Mac cannot use the faster digest that {@link Digest#sha256} has for large content.
+   * The inner hash. HMAC is implemented here because the JDK's Mac cannot use the faster digest
+   * that {@link Digest#sha256} offers for large content.
    */
   private @Nullable MessageDigest inner;
 
   private long size;
 
-  /** Begins without content. */
   public KeyedDigest(Bytes key) {
     byte[] bytes = key.size() > BLOCK_SIZE ? Digest.of(key.array()).toBytes() : key.array();
     this.key = Arrays.copyOf(bytes, BLOCK_SIZE);
@@ -74,9 +74,9 @@ public final class KeyedDigest {
   }
 
   /**
-   * The digest that {@link #finish} would give after this piece, which is not added. It can be
-   * empty unless it was also called before the first piece, since the faster digest cannot be
-   * copied.
+   * Returns what {@link #finish} would return after this piece, without adding the piece. The
+   * result is empty if the native digest is in use, since that cannot be cloned. Calling this
+   * method before the first {@code add} selects the JDK's digest, which can.
    */
   public Optional<Digest> peek(Bytes piece) {
     try {

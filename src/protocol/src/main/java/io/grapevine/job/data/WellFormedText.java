@@ -9,7 +9,7 @@ public final class WellFormedText {
 
   private WellFormedText() {}
 
-  /** Whether a text has no such characters. */
+  /** Whether the text is free of unpaired surrogates and NUL characters. */
   public static boolean isWellFormed(CharSequence text) {
     return indexOfFault(text, 0) < 0;
   }

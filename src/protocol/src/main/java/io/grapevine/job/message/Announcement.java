@@ -12,8 +12,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A peer's regular message to all others about itself, for the directory. No decision depends on
- * it.
+ * The message in which a peer periodically describes itself to all others. It feeds the peer
+ * directory, but jobs are awarded on bids, not on announcements.
  *
  * @param name of the peer, see {@link #isName}; empty if it has none. Not verified, and not unique
  * @param workTypes what the peer does at the moment; empty for a peer without a worker
@@ -35,16 +35,16 @@ public record Announcement(
     Attributes attributes,
     Duration interval,
     Duration pausedFor) {
-  /** Longest name. */
+  /** The maximum length of a peer's name. */
   public static final int NAME_LENGTH_MAX = 63;
 
   /** The interval in a network of up to 50 peers. */
   public static final Duration INTERVAL_MIN = Duration.ofSeconds(10);
 
-  /** The longest interval, which 9 000 peers reach. */
+  /** The maximum interval, which is reached in a network of 9 000 peers. */
   public static final Duration INTERVAL_MAX = Duration.ofMinutes(30);
 
-  /** The time between two announcements of the whole network. */
+  /** The target time between consecutive announcements across the whole network. */
   private static final Duration NETWORK_GAP = Duration.ofMillis(200);
 
   /** The longest time between two announcements of a work type that several peers have. */

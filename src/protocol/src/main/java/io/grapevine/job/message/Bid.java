@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param worker the bidder; proven by the stream on which the bid came
  * @param reservation names the slots; quoted by the awards
  * @param slots number of slots, 1 to {@value #SLOTS_MAX}
- * @param inUse further slots in which such jobs of this requester run; absent if it is not told
+ * @param inUse further slots in which such jobs of this requester run; absent if the worker does
+ *     not report it
  * @param validFor how long the slots are held, from receipt
  * @param payloadSizeMax largest payload that the worker accepts, in bytes
  * @param load of the worker
@@ -32,7 +33,7 @@ public record Bid(
     Load load,
     @Nullable Duration runTime,
     Attributes attributes) {
-  /** Most slots of one bid. */
+  /** The maximum number of slots in one bid. */
   public static final int SLOTS_MAX = 1_000;
 
   /**

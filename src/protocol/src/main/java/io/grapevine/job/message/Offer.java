@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A requester asks for slots, because jobs of one kind wait. Workers answer with a {@link Bid} or a
- * {@link Refusal}. An offer tells nothing of a payload.
+ * A requester's call for slots for its waiting jobs of one kind. Workers answer with a {@link Bid}
+ * or a {@link Refusal}. An offer reveals nothing about the payloads.
  *
  * @param id unique for this requester, also after a restart
  * @param type work type of the jobs
@@ -34,7 +34,7 @@ public record Offer(
     List<Requirement> requirements,
     Set<PeerId> workers,
     Duration waited) {
-  /** Most jobs that an offer tells of; there may be more. */
+  /** The cap on the job count in an offer. More jobs than this may be waiting. */
   public static final int JOBS_MAX = 1_000_000;
 
   /**

@@ -57,7 +57,10 @@ public record Sample(int start, int width, int refusalWidth) {
     return (int) Long.remainderUnsigned(finish(FNV_OFFSET_BASIS, peer), RING);
   }
 
-  /** An even 64-bit hash of the 8 big-endian bytes of a value and the binary id of a peer. */
+  /**
+   * An evenly distributed 64-bit hash of the 8 big-endian bytes of a value and the binary id of a
+   * peer.
+   */
   public static long hash(long value, PeerId peer) {
     long hash = FNV_OFFSET_BASIS;
     for (int shift = Long.SIZE - Byte.SIZE; shift >= 0; shift -= Byte.SIZE) {

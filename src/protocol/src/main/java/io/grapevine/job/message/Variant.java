@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * @param details that only the work type understands
  */
 public record Variant(WorkType type, String name, Attributes details) {
-  /** Most variants of one worker. */
+  /** The maximum number of variants that one worker announces. */
   public static final int COUNT_MAX = 64;
 
   private static final Pattern NAME = Pattern.compile("[!-~]{1,200}");

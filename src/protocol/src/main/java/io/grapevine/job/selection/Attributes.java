@@ -14,16 +14,15 @@ import java.util.TreeMap;
  *     values of at most {@value #VALUE_LENGTH_MAX}, all of printable ASCII
  */
 public record Attributes(SortedMap<String, String> values) {
-  /** Most attributes of one worker. */
+  /** The maximum number of attributes of one worker. */
   public static final int COUNT_MAX = 32;
 
-  /** Longest name. */
+  /** The maximum length of an attribute's name. */
   public static final int NAME_LENGTH_MAX = 63;
 
-  /** Longest value. */
+  /** The maximum length of an attribute's value. */
   public static final int VALUE_LENGTH_MAX = 255;
 
-  /** No attributes. */
   public static final Attributes NONE = new Attributes(new TreeMap<>());
 
   /**
@@ -39,12 +38,10 @@ public record Attributes(SortedMap<String, String> values) {
     values.forEach(Attributes::check);
   }
 
-  /** The attributes of any map. */
   public static Attributes of(Map<String, String> values) {
     return new Attributes(new TreeMap<>(values));
   }
 
-  /** The value of one attribute. */
   public Optional<String> find(String name) {
     return Optional.ofNullable(values.get(name));
   }

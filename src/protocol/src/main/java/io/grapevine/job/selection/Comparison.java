@@ -10,13 +10,13 @@ public enum Comparison {
   EQUALS,
   /** The values differ, or the worker does not have the attribute. */
   DIFFERS,
-  /** The required value is a list, separated by commas, that has the attribute. */
+  /** The required value is a comma-separated list that contains the worker's value. */
   ONE_OF,
-  /** It is a list of values, separated by commas, with this one among them. */
+  /** The worker's value is a comma-separated list that contains the required value. */
   CONTAINS,
-  /** Both are numbers, and it is not smaller. */
+  /** Both values are numbers, and the worker's is at least the required one. */
   AT_LEAST,
-  /** Both are numbers, and it is not larger. */
+  /** Both values are numbers, and the worker's is at most the required one. */
   AT_MOST,
   /**
    * Like {@link #AT_LEAST}, and the job uses this much of the attribute while it runs. All jobs of
@@ -39,7 +39,7 @@ public enum Comparison {
     };
   }
 
-  /** Whether a worker can meet a requirement with this value. */
+  /** Whether the required value is valid for this comparison, so that some worker could meet it. */
   boolean accepts(String wanted) {
     return switch (this) {
       case EQUALS, DIFFERS, ONE_OF -> true;

@@ -36,12 +36,15 @@ public record Readiness(
     this(null, "", false, runTime, attributes, 0, "");
   }
 
-  /** The same with a limit for such jobs. */
+  /** Returns a copy with a concurrency limit for the jobs that get the same attributes. */
   public Readiness withSlots(int limit) {
     return withSlots(limit, "");
   }
 
-  /** The same with a limit for all jobs of a variant, which may have several names. */
+  /**
+   * Returns a copy with a concurrency limit for all jobs of a variant, whichever of its names they
+   * use.
+   */
   public Readiness withSlots(int limit, String ofVariant) {
     return new Readiness(obstacle, code, isFault, runTime, attributes, limit, ofVariant);
   }
@@ -51,17 +54,20 @@ public record Readiness(
     return new Readiness(obstacle, ofObstacle, isFault, runTime, attributes, slots, variant);
   }
 
-  /** Whether the limit of slots holds for the jobs of both together. */
+  /** Whether the jobs of this readiness and the other one count against the same slot limit. */
   public boolean sharesSlotsWith(Readiness other) {
     return variant.isEmpty() ? attributes.equals(other.attributes) : variant.equals(other.variant);
   }
 
-  /** The worker cannot do the job now. */
+  /**
+   * Reports a fault that keeps the worker from running the job now, and that an operator should
+   * fix.
+   */
   public static Readiness unavailable(String obstacle) {
     return new Readiness(obstacle, "", true, null, Attributes.NONE, 0, "");
   }
 
-  /** This machine does not have what such jobs need, and nothing is wrong with that. */
+  /** Reports that this machine lacks what such jobs need, which is not a fault. */
   public static Readiness unequipped(String obstacle) {
     return new Readiness(obstacle, "", false, null, Attributes.NONE, 0, "");
   }

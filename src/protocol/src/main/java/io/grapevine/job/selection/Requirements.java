@@ -9,10 +9,9 @@ import java.util.List;
  * @param soft conditions that a worker should meet
  */
 public record Requirements(List<Requirement> hard, List<Requirement> soft) {
-  /** Most requirements of one job, hard and soft together. */
+  /** The maximum number of requirements of one job, hard and soft together. */
   public static final int COUNT_MAX = 16;
 
-  /** No requirements. */
   public static final Requirements NONE = new Requirements(List.of(), List.of());
 
   /**
@@ -34,7 +33,6 @@ public record Requirements(List<Requirement> hard, List<Requirement> soft) {
     return soft.isEmpty() ? 1 : (double) met / soft.size();
   }
 
-  /** Whether there are no requirements. */
   public boolean isEmpty() {
     return hard.isEmpty() && soft.isEmpty();
   }

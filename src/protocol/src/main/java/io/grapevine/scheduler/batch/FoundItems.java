@@ -16,16 +16,17 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Further items that wait for the {@link Frontier}, in the order of their parents: the items from
- * whose results they follow. Each is kept once for each group of parents, so it counts even if its
- * first parent waits for others of its own group. The length of all keys is limited, so endless
- * results cost no memory. The order in which results are added makes no difference.
+ * Buffers newly discovered items until the {@link Frontier} adds them. They are ordered by parent,
+ * the item in whose result they were found, so the order in which results arrive does not matter.
+ *
+ * <p>Duplicates are removed only within a group of parents, so that a slow group cannot delay an
+ * item that another group has found too. The total length of the keys is capped to bound memory.
  */
 public final class FoundItems {
-  /** Most characters of all keys. */
+  /** The maximum total length of all keys, in characters. */
   static final int LENGTH_MAX = 16 << 20;
 
-  /** What an item costs beside its key, as characters. */
+  /** The memory overhead of an item besides its key, counted in characters. */
   static final int OVERHEAD = 100;
 
   private final BatchPlan plan;
@@ -42,12 +43,11 @@ public final class FoundItems {
     }
   }
 
-  /** No items yet. */
   public FoundItems(BatchPlan plan) {
     this.plan = plan;
   }
 
-  /** Adds what follows from the results of a share. */
+  /** Adds the items that the plan discovers in the results of a share. */
   public void add(List<BatchItem> share, List<ItemResult> lines) {
     if (!plan.growth().isAllowed()) {
       return;
@@ -80,7 +80,10 @@ public final class FoundItems {
     others.dropped.drain(dropped::add);
   }
 
-  /** An alias that finds no room is forgotten, which at worst makes one item run twice. */
+  /**
+   * Stores an alias unless the size limit is reached. Dropping one at worst makes an item run
+   * twice.
+   */
   private void putAlias(int item, String alias) {
     if (aliasesLength < LENGTH_MAX && aliases.putIfAbsent(item, alias) == null) {
       aliasesLength += alias.length();

@@ -20,12 +20,13 @@ import java.util.Queue;
 import java.util.function.IntPredicate;
 
 /**
- * The items of a batch. They grow as its {@link BatchPlan} says, breadth first. The result of an
- * item is followed when all items of its group before it are over. So a group gives the same items
- * in the same order whichever worker is slow, and no group waits for another one.
+ * The items of a batch, which grow breadth first according to its {@link BatchPlan}, like a crawl
+ * frontier. An item's result is expanded only when all earlier items of its group have finished. So
+ * a group yields the same items in the same order whichever worker is slow, and no group waits for
+ * another.
  */
 public final class Frontier {
-  /** Deeper than any limit. */
+  /** The depth of a restored item until it is discovered again. It exceeds every depth limit. */
   private static final int DEPTH_UNKNOWN = Integer.MAX_VALUE - 1;
 
   private static final Bytes NO_ITEM = Bytes.wrap(new byte[0]);
@@ -88,8 +89,8 @@ public final class Frontier {
   }
 
   /**
-   * Adds the items that workers had before a restart. The numbers of items that were in no share
-   * yet stay without an item: such items are found again and get new ones.
+   * Restores the items that were sent to workers before a restart. Discovered items that were not
+   * in a share yet leave gaps in the numbering, and get new numbers when they are discovered again.
    *
    * @param sent payloads by number
    * @return the numbers without an item
@@ -127,7 +128,7 @@ public final class Frontier {
                 leftOut.add(isFull() ? LeftOut.MAX_ITEMS : reason, key);
               }
             });
-    // In the order of all items, since an item has its depth from an earlier one.
+    // Expand items in the order of their numbers, because each gets its depth from an earlier one.
     Queue<Integer> next = new PriorityQueue<>();
     unfollowed.values().forEach(group -> next.add(group.element()));
     while (!next.isEmpty()) {

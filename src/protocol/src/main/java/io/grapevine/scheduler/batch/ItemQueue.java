@@ -35,20 +35,21 @@ import java.util.stream.Collectors;
  * wait here, and follow one by one when items of the group are over.
  */
 public final class ItemQueue {
-  /** Most items of a share. */
+  /** The maximum number of items in a share. */
   static final int ITEMS_MAX = 256;
 
-  /** How long the items of a share take together. */
+  /** The target run time of a share. */
   static final Duration SHARE_TIME = Duration.ofMillis(250);
 
-  /** Shares do not shrink below this time, since each costs as much as a job. */
+  /** Shares do not shrink below this run time, since each has the overhead of a whole job. */
   private static final Duration SHARE_TIME_MIN = Duration.ofMillis(100);
 
-  /** Most bytes of a share; one item alone may have more. */
+  /** The maximum size of a share in bytes, which only a share of one item may exceed. */
   static final int BYTES_MAX = 1 << 20;
 
   /**
-   * A search ends after so many items, or a batch whose items all fail would take quadratic time.
+   * The maximum number of items that a search examines. Without it, a batch whose items all fail
+   * would take quadratic time.
    */
   private static final int LOOKS_MAX = 1_000;
 
@@ -65,13 +66,13 @@ public final class ItemQueue {
    */
   private final Map<String, NavigableSet<Integer>> waiting = new LinkedHashMap<>();
 
-  /** Groups of which an item has a pause because it came too early. */
+  /** The groups in which an item is pausing because a worker deferred it. */
   private final Set<String> pausing = new LinkedHashSet<>();
 
   /** Items that cannot run yet, by the time of their next attempt. */
   private final Queue<Pause> pauses = new PriorityQueue<>(Comparator.comparing(Pause::end));
 
-  /** Items that can run only while no other one does. */
+  /** The items that are suspected of crashing workers. Each runs only while no other item does. */
   private final NavigableSet<Integer> suspects = new TreeSet<>();
 
   private int size;
@@ -144,7 +145,10 @@ public final class ItemQueue {
     return size;
   }
 
-  /** Whether this is true for each item that can run now, of the first thousand. */
+  /**
+   * Whether the condition holds for all items that can run now. Only the first thousand are
+   * checked.
+   */
   public boolean allMatch(IntPredicate condition) {
     return ready.values().stream()
         .flatMap(Collection::stream)
@@ -166,8 +170,8 @@ public final class ItemQueue {
   }
 
   /**
-   * Removes the items of the next share; the first items of each group come first. Groups with
-   * unwanted items only keep their turn.
+   * Removes the items of the next share; the first items of each group come first. A group that has
+   * only unwanted items is skipped, but stays at the front.
    *
    * @param isUnwanted whether an item with this number is better left to another worker; such items
    *     are taken only if there are no others, and so are isolated ones
@@ -230,17 +234,17 @@ public final class ItemQueue {
     pauses.removeIf(pause -> items.contains(pause.item()));
   }
 
-  /** Returns the items of a share that are not settled. */
+  /** Requeues the given items, except those that are settled. */
   public void giveBack(List<BatchItem> share) {
     share.forEach(item -> add(item.number()));
   }
 
-  /** Returns an item that has failed, for an attempt at this instant or later. */
+  /** Requeues an item after a pause that lasts until {@code end}. */
   public void giveBack(BatchItem item, Instant end) {
     pauses.add(new Pause(item.number(), end));
   }
 
-  /** Returns an item that came too early for its group, and holds back the others of the group. */
+  /** Requeues a deferred item after a pause, and holds back the other items of its group. */
   public void giveBackWithGroup(BatchItem item, Instant end) {
     String group = group(item.number());
     if (group.isEmpty()) {
@@ -261,7 +265,7 @@ public final class ItemQueue {
     }
   }
 
-  /** An item is over, so that the next one can run that waits for its group. */
+  /** Notes that an item has finished, and releases the next item that is held back in its group. */
   public void over(BatchItem item) {
     String group = group(item.number());
     NavigableSet<Integer> others = waiting.getOrDefault(group, new TreeSet<>());

@@ -46,13 +46,15 @@ public final class ItemTally {
   private final BitSet settled = new BitSet();
 
   /**
-   * Items that run alone and last: those that held up their share, and those behind a lost one. The
-   * last lines may have been lost with the worker, so any of these may have ended it.
+   * Items that run last and in a share of their own: those that timed out in a larger share, and
+   * those that followed the running item when a worker was lost. The last result lines may have
+   * been lost too, so any of the latter may have crashed the worker.
    */
   private final BitSet isolated = new BitSet();
 
   /**
-   * Items whose share has replaced a worker itself. For them a loss is a failure like any other.
+   * Items whose share has already failed over by itself. For them, a lost worker uses up an attempt
+   * like any other failure.
    */
   private final BitSet restarted = new BitSet();
 
@@ -76,7 +78,7 @@ public final class ItemTally {
     attemptsMax = batch.options().delivery() == Delivery.AT_MOST_ONCE ? 1 : batch.maxAttempts();
   }
 
-  /** Adds the items up to this number, unless they are there. */
+  /** Extends the tally to cover the item numbers up to {@code items}. */
   public void grow(int items) {
     highest = Math.max(highest, items);
     if (attempts.length <= highest) {
@@ -85,7 +87,7 @@ public final class ItemTally {
     }
   }
 
-  /** No item has this number. */
+  /** Marks a number as a gap that belongs to no item. */
   public void skip(int number) {
     grow(number);
     settled.set(number);
@@ -98,8 +100,9 @@ public final class ItemTally {
   }
 
   /**
-   * Counts the results of a share. An item without a line was not begun. A share without any result
-   * counts as an attempt, so that items cannot circulate for ever, unless an item has to wait.
+   * Counts the results of a share. An item without a line was not begun. If the worker neither ran
+   * an item nor asked for a pause, every item is charged an attempt, so that items cannot circulate
+   * for ever.
    *
    * @return the final results
    */
@@ -112,7 +115,10 @@ public final class ItemTally {
     return last;
   }
 
-  /** Counts the lines of these items, and returns the final ones. The other items cost nothing. */
+  /**
+   * Counts the lines of these items, and returns the final ones. Items without a line use up no
+   * attempt.
+   */
   List<ItemResult> returned(List<BatchItem> items, List<ItemResult> lines) {
     List<ItemResult> last = new ArrayList<>();
     ShareResult.byItem(items, lines).values().forEach(line -> count(line, items, last));
@@ -196,7 +202,10 @@ public final class ItemTally {
     return Math.max(1, attemptsMax - attempts[item] - losses[item]);
   }
 
-  /** The share of this item was started so many times before the start whose end is counted. */
+  /**
+   * Charges an item for the starts of its share before the last one, which is counted with its
+   * result.
+   */
   void restarted(int item, int times) {
     attempts[item] += times;
     restarted.set(item);
@@ -212,12 +221,14 @@ public final class ItemTally {
     return attemptsMax == 1 || losses[item] > 0 || isolated.get(item) || alone.get(item);
   }
 
-  /** Whether the item may be what ends its workers, so that no other item may run beside it. */
+  /**
+   * Whether the item is suspected of crashing its workers, so that no other item may run beside it.
+   */
   public boolean isSuspect(int item) {
     return losses[item] >= Math.clamp(attemptsMax - 1L, 1, LOSSES_OF_SUSPECT);
   }
 
-  /** Whether the item may hang or end its worker, so that the others go first. */
+  /** Whether the item may hang or crash its worker, so that other items run first. */
   boolean isIsolated(int item) {
     return isolated.get(item);
   }

@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
- * The keys that a batch has left out, each by its first reason. When it is full, it takes only new
- * reasons.
+ * The keys that a batch has left out, each under the first reason given for it. At the size limit,
+ * only the first key of a new reason is still added.
  */
 final class LeftOutKeys {
   private static final int LENGTH_MAX = FoundItems.LENGTH_MAX / 2;
@@ -32,7 +32,7 @@ final class LeftOutKeys {
     }
   }
 
-  /** The batch has this key after all. */
+  /** Removes a key that has been added to the batch after all. */
   void remove(String key) {
     for (SequencedSet<String> keys : byReason.values()) {
       length -= keys.remove(key) ? key.length() + FoundItems.OVERHEAD : 0;

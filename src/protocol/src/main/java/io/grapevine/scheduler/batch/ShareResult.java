@@ -60,7 +60,10 @@ public record ShareResult(
     return new ShareResult(share, items, results, null, worker, null, at, null, 0, true);
   }
 
-  /** The lines that count: the first one of each of its own items. */
+  /**
+   * Maps each item of the share to its first result line. Duplicates and lines for other items are
+   * ignored.
+   */
   public static Map<Integer, ItemResult> byItem(List<BatchItem> share, List<ItemResult> lines) {
     Map<Integer, ItemResult> own = new LinkedHashMap<>();
     lines.forEach(line -> own.putIfAbsent(line.item(), line));
@@ -82,7 +85,7 @@ public record ShareResult(
   }
 
   /**
-   * The same without the contents of the results, which may be large.
+   * Returns a copy without the contents of the results, which may be large.
    *
    * @param keepsPayloads whether the items keep theirs; only a batch that grows needs them again
    */
@@ -97,7 +100,7 @@ public record ShareResult(
         share, kept, bare, failure, worker, end, endedAt, runTime, restarts, isPart);
   }
 
-  /** How many items the worker had time for. */
+  /** The number of items that the worker ran, whether they succeeded or failed. */
   public int done() {
     return (int)
         byItem(items, results).values().stream()

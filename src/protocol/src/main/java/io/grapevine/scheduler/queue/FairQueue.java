@@ -70,7 +70,7 @@ public final class FairQueue {
     return new Place(priority, band(priority).nextTurn(client), order++);
   }
 
-  /** A place before the jobs whose turn it is now. */
+  /** A place at the front of this priority, ahead of the turn that is being served. */
   Place presentPlace(Priority priority) {
     return new Place(priority, band(priority).turn - 1, order++);
   }

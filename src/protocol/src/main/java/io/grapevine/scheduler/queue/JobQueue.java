@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * its submission is written, which reserves its place. {@link #await} lets it wait for a slot. It
  * is active from its first award until {@link #over}.
  *
- * <p>A batch has room of its own. It waits as long as it has items that can run, and each of its
- * turns starts a share, which is a job.
+ * <p>A batch counts against a separate limit. It waits as long as it has items that can run, and
+ * each of its turns starts a share, which is a job.
  */
 public final class JobQueue {
   /** The account of resumed and released jobs, which count against no client's quota. */
@@ -45,7 +45,8 @@ public final class JobQueue {
   private final Map<Priority, Room> waiting = new EnumMap<>(Priority.class);
 
   /**
-   * One job, and its place. It counts as active, as waiting, or else as one that can start at once.
+   * A job and its place in the queue. {@code room} is the active or waiting count that it is
+   * charged to, or null for a batch and for a job that can start at once.
    */
   private record Entry(JobSpec job, FairQueue.Place place, String client, @Nullable Room room) {}
 
@@ -84,7 +85,10 @@ public final class JobQueue {
     put(new Entry(share, queue.presentPlace(share.options().priority()), RESUMED, active));
   }
 
-  /** Turns count for each kind, so jobs that no worker can do hold up no others of their client. */
+  /**
+   * Assigns a place. Turns are counted per client and kind, so jobs that no worker can run do not
+   * delay their client's other jobs.
+   */
   private FairQueue.Place newPlace(JobSpec job, String client) {
     return queue.newPlace(job.options().priority(), client + "\n" + Kind.of(job));
   }
@@ -125,7 +129,9 @@ public final class JobQueue {
     return queue;
   }
 
-  /** Whether the limits allow one more active job. Any job has room alone. */
+  /**
+   * Whether the limits allow this job to become active. They always do if no other job is active.
+   */
   public boolean mayStart(JobId job) {
     Entry entry = entries.get(job);
     return entry != null
@@ -209,7 +215,10 @@ public final class JobQueue {
       return jobs < jobsMax && bytes + size <= bytesMax;
     }
 
-    /** Any job has room alone, since no other one has to end for it. */
+    /**
+     * Like {@link #fits}, but a first job is always accepted, since an oversized one could
+     * otherwise never run.
+     */
     boolean hasRoom(int size, int jobsMax, long bytesMax) {
       return jobs == 0 || fits(size, jobsMax, bytesMax);
     }

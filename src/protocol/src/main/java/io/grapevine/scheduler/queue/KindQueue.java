@@ -30,7 +30,10 @@ public record KindQueue(
         pausing);
   }
 
-  /** Up to a usual limit: a power of two, or whole mebibytes. */
+  /**
+   * Rounds a size up to a typical payload limit: a power of two or whole mebibytes, whichever is
+   * smaller.
+   */
   private static int rounded(int kibibytes) {
     int powerOfTwo = Integer.highestOneBit(2 * Math.max(1, kibibytes) - 1);
     return Math.min(powerOfTwo, 1_024 * Math.ceilDiv(kibibytes, 1_024));

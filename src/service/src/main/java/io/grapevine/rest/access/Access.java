@@ -28,15 +28,18 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.web.authentication.preauth.PreAuthenticatedAuthenticationToken;
 
-/** The keys of this peer, if it needs any. */
+/** The API keys that this peer accepts. There are none if its API is open. */
 public final class Access {
-  /** The name of all clients where no key is needed. */
+  /** The name that all clients share if the API needs no key. */
   public static final String EVERYONE = "everyone";
 
-  /** The name of the key that the peer makes. */
+  /** The client name of the key that the peer generates for itself. */
   public static final String OWN_NAME = "admin";
 
-  /** The attribute of a request with the name of its client, for filters outside of security. */
+  /**
+   * The request attribute that holds the client's name, for filters outside the Spring Security
+   * chain.
+   */
   static final String CLIENT = Access.class.getName() + ".client";
 
   /** 32 characters, so each has 5 bits; no letters that look like digits. */
@@ -53,7 +56,8 @@ public final class Access {
   record HashedKey(String name, Digest digest, Right right) {}
 
   /**
-   * Reads the keys. The own key exists beside all others, so the command line always has one.
+   * Loads the keys. The peer's generated key is valid alongside the configured ones, so that the
+   * command line always has access.
    *
    * @param exposed whether other machines reach this peer
    * @param issuer whether clients can have tokens of an OIDC issuer
@@ -86,7 +90,7 @@ public final class Access {
     return areModelsOpen;
   }
 
-  /** The absolute path of the file with the own key. */
+  /** The absolute path of the file with the peer's generated key. */
   public Path keyFile() {
     return keyFile;
   }
@@ -100,8 +104,8 @@ public final class Access {
   }
 
   /**
-   * On whose share of memory and disk a request counts: that of its authenticated client, of the
-   * member that forwarded it, or else of its address. The client cannot choose this name.
+   * The account that a request's memory and disk use is charged to: the peer that forwarded it, its
+   * authenticated client, or else its IP address. The client cannot choose this name.
    */
   public static String shareOf(HttpServletRequest request) {
     if (isForwarded(request)) {
@@ -117,7 +121,7 @@ public final class Access {
     return ownKey;
   }
 
-  /** The most tokens of language models that a client may use in a day; null for any number. */
+  /** The client's daily quota of language model tokens; null if it is unlimited. */
   public @Nullable Long tokensPerDay(String client) {
     AccessProperties.Key key = configured.get(client);
     return key == null ? null : key.tokensPerDay();
@@ -144,9 +148,10 @@ public final class Access {
   }
 
   /**
-   * The configured key of an administrator, since requesters on one store have that in common: the
-   * one named {@code admin}, or else the first by name. Without any, it is the key in the key file,
-   * which a peer that needs no key makes only now.
+   * The key from which callback secrets are derived for clients without a configured key. A
+   * configured administrator key is preferred, since requesters that share a store have it in
+   * common: the one named {@code admin}, or else the first by name. The fallback is the key file,
+   * which a peer with an open API creates on first use.
    */
   private String rootKey() {
     return Stream.concat(Stream.of(OWN_NAME), configured.keySet().stream().sorted())
@@ -157,7 +162,7 @@ public final class Access {
         .orElseGet(() -> ownKey != null ? ownKey : readOrMake(keyFile));
   }
 
-  /** The key that this peer made; only if clients need keys. */
+  /** The peer's generated key. Must not be called if the API is open. */
   HashedKey own() {
     return keys.getLast();
   }
@@ -166,7 +171,7 @@ public final class Access {
     return keys;
   }
 
-  /** Finds the client of a key, in the same time for every wrong key. */
+  /** Authenticates a key with constant-time comparisons. Returns null if the key is unknown. */
   @Nullable Authentication find(String given) {
     byte[] digest = Digest.of(given.getBytes(UTF_8)).toBytes();
     HashedKey found = null;

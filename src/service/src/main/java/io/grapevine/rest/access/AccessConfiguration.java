@@ -32,7 +32,8 @@ class AccessConfiguration {
     InetAddress service = environment.getProperty("server.address", InetAddress.class);
     InetAddress management =
         environment.getProperty("management.server.address", InetAddress.class);
-    // No address means all of them; for the management port it means that of the service.
+    // Without an address, the service binds to all interfaces, and the management port to the
+    // service's address.
     boolean exposed =
         service == null
             || !service.isLoopbackAddress()
@@ -59,7 +60,9 @@ class AccessConfiguration {
         access, issuer.getIfAvailable(), converter.getIfAvailable(JwtAuthenticationConverter::new));
   }
 
-  /** Requests are measured once, and not again for each decision. */
+  /**
+   * Turns off Spring Security's observations, since each request is already measured as a whole.
+   */
   @Bean
   SecurityObservationSettings observedDecisions() {
     return SecurityObservationSettings.noObservations();
@@ -75,7 +78,8 @@ class AccessConfiguration {
       UnknownKeys unknownKeys) {
     AccessProblems problems = new AccessProblems(rules);
     http
-        // Browsers send no key by themselves, and ForeignRequestFilter refuses other sites.
+        // CSRF tokens are not needed: browsers never attach a key automatically, and
+        // ForeignRequestFilter rejects cross-site requests.
         .csrf(AbstractHttpConfigurer::disable)
         .logout(AbstractHttpConfigurer::disable)
         .requestCache(AbstractHttpConfigurer::disable)
@@ -94,7 +98,7 @@ class AccessConfiguration {
                     .access(
                         (caller, call) -> {
                           Right needed = rules.neededFor(call.getRequest());
-                          // The rule for jobs decides these, by the proofs that they have.
+                          // JobGate authorizes forwarded calls about a job.
                           boolean isForwarded =
                               Access.isForwarded(call.getRequest())
                                   && PeerHttp.jobOf(

@@ -62,7 +62,8 @@ final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHand
   }
 
   private static String advice(HttpServletRequest request, OAuth2AuthenticationException refused) {
-    // The cause is what the issuer's token lacks; the description has it.
+    // A cause means that an OIDC token failed validation, which the error description already
+    // explains.
     if (refused.getCause() != null) {
       return "";
     }

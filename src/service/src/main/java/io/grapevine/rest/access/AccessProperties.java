@@ -72,7 +72,7 @@ public record AccessProperties(
   public record Key(
       @Nullable String key, @DefaultValue("read") Right right, @Nullable Long tokensPerDay) {
 
-    /** Without the key. */
+    /** Omits the key, so that it cannot leak into logs. */
     @Override
     public String toString() {
       return "a key with the right " + right.authority();

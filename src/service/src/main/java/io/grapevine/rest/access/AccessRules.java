@@ -21,10 +21,16 @@ public final class AccessRules {
 
   private static final String CALLBACK_SECRET = "/api/v1/session/callback-secret";
 
-  /** A client that can make a tree can name any block of this peer in it. */
+  /**
+   * Uploads and fetches of trees. They need the right {@code run}, because a tree can refer to any
+   * block on this peer.
+   */
   private static final Pattern FOR_FILES = Pattern.compile("/api/v1/trees(/.*)?");
 
-  /** Actuator's endpoints without those that show settings or memory, which have keys. */
+  /**
+   * The harmless Actuator endpoints. Others, such as those for settings and heap dumps, could
+   * reveal keys.
+   */
   private static final Pattern OBSERVATION =
       Pattern.compile("/actuator(/(health|info|metrics|prometheus|sbom)(/.*)?)?");
 

@@ -11,7 +11,7 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * Slows down the guessing of keys, for each address of a client.
+ * Throttles brute-force guessing of keys, per client address.
  *
  * <p>To delay only the refusals would not help, since a guesser takes a late answer for a no. So a
  * key waits for its turn whether it is right or wrong: after a burst, an address has ten turns a
@@ -60,7 +60,10 @@ final class GuessLimit {
     accepted.putLast(new Use(source(address), key), true);
   }
 
-  /** One client has all addresses of loopback, or of an IPv6 network with a prefix of 64 bits. */
+  /**
+   * Maps an address to its rate limit bucket. All loopback addresses share one, as does each IPv6
+   * /64, since one client can use them all.
+   */
   private static String source(String address) {
     try {
       InetAddress ip = InetAddress.ofLiteral(address);

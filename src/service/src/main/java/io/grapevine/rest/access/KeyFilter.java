@@ -28,11 +28,11 @@ import org.springframework.security.oauth2.server.resource.web.DefaultBearerToke
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * Finds the client of a request. Only a header has a key: a browser would send a cookie to every
- * port of the host, and so to the servers of other users.
+ * Authenticates a request. Keys are accepted only in headers, because a browser would send a cookie
+ * to every port of the host, including other users' servers.
  */
 final class KeyFilter extends OncePerRequestFilter {
-  /** The client of all who use language models without a key. No key has such a name. */
+  /** The client name for local calls to language models without a key. No key has such a name. */
   private static final String LOCAL_CLIENT = "local:anonymous";
 
   private static final List<String> PROXY_HEADERS =
@@ -88,7 +88,8 @@ final class KeyFilter extends OncePerRequestFilter {
           request, response, ProblemException.temporary(ProblemType.STORAGE_UNAVAILABLE, detail));
       return;
     } catch (AuthenticationException refused) {
-      // Some clients of compatible APIs insist on a key, so their users give them any text.
+      // Some clients of compatible APIs insist on a key, so users enter a dummy. Treat it as no
+      // key.
       client = withoutKey(request);
       if (client == null) {
         refuse(key, refused, request, response);
@@ -142,7 +143,10 @@ final class KeyFilter extends OncePerRequestFilter {
                         : "This token has ended. Log in again."));
   }
 
-  /** A key is out of reach of guesses if it is as long as the one that the peer makes. */
+  /**
+   * Whether this is an API key that is shorter than a generated one, and so needs brute-force
+   * protection.
+   */
   private static boolean isGuessable(String key, @Nullable Authentication client) {
     return client instanceof KeyAuthentication && key.length() < Access.LENGTH;
   }
@@ -168,7 +172,10 @@ final class KeyFilter extends OncePerRequestFilter {
     problems.commence(request, response, cause);
   }
 
-  /** Returns false if it has answered the request instead. */
+  /**
+   * Waits as long as the {@link GuessLimit} requires. If that is too long, responds with 503 and
+   * returns false.
+   */
   private boolean awaitTurn(String key, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
     Optional<Duration> wait = guesses.book(request.getRemoteAddr(), Tokens.digest(key));
@@ -190,7 +197,10 @@ final class KeyFilter extends OncePerRequestFilter {
     return false;
   }
 
-  /** The right holds for this one call, so it reaches no job. */
+  /**
+   * Authenticates a local drop-in call without a key, if {@code open-models} allows it. Other calls
+   * get null, so this client cannot reach the jobs API.
+   */
   private @Nullable Authentication withoutKey(HttpServletRequest request) {
     return access.areModelsOpen()
             && CompatibleApis.isDropInCall(request)
@@ -199,7 +209,10 @@ final class KeyFilter extends OncePerRequestFilter {
         : null;
   }
 
-  /** A proxy on this machine brings clients from elsewhere. Its headers or its name show it. */
+  /**
+   * Whether the client is on this machine. A local reverse proxy also connects over loopback, so
+   * the host name and the proxy headers are checked too.
+   */
   private static boolean isFromThisMachine(HttpServletRequest request) {
     return !Access.isForwarded(request)
         && isLoopback(request.getRemoteAddr())

@@ -22,7 +22,7 @@ import org.springframework.security.web.authentication.preauth.PreAuthenticatedA
  * peer, at any other peer, or for any other job.
  */
 public record KeyProofs(PeerId requester, PeerId forwarder, JobId job) {
-  /** Most proofs of one call. */
+  /** The maximum number of proofs in one call. */
   public static final int COUNT_MAX = 16;
 
   /** The proof of the key that a client sent. This peer need not know the key. */
@@ -36,7 +36,7 @@ public record KeyProofs(PeerId requester, PeerId forwarder, JobId job) {
   }
 
   /**
-   * Proofs that an administrator vouches for a client, one for each such key of this peer.
+   * Creates proofs that vouch for a client, one with each administrator key of this peer.
    *
    * @param client its name; empty to act as the administrator
    */
@@ -49,9 +49,9 @@ public record KeyProofs(PeerId requester, PeerId forwarder, JobId job) {
   }
 
   /**
-   * The client of this peer that the proofs of a forwarded call show; empty if they fit none of its
-   * keys. If an administrator vouches for the client, the forwarder has checked the client's
-   * rights.
+   * Verifies the proofs of a forwarded call, and returns the local client that they identify; empty
+   * if they match no key. If an administrator vouches for the client, the forwarder has checked the
+   * client's rights.
    */
   public Optional<Authentication> check(Access access, HttpServletRequest call) {
     String client = Objects.requireNonNullElse(call.getHeader(PeerHttp.CLIENT), "");

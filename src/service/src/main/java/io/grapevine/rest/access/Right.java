@@ -23,7 +23,10 @@ public enum Right {
   /** Use the jobs of all clients, change this peer, and see its secrets. */
   ADMIN;
 
-  /** The rights among the scopes of a token, or the authorities that Spring makes of them. */
+  /**
+   * Maps the scopes of a token, with or without Spring's {@code SCOPE_} prefix, to the highest
+   * right among them and all that it includes.
+   */
   static List<GrantedAuthority> among(Collection<? extends GrantedAuthority> scopes) {
     return Arrays.stream(values())
         .filter(

@@ -51,7 +51,7 @@ final class SessionController {
 
   @PostMapping(path = TOKENS, produces = MediaType.APPLICATION_JSON_VALUE)
   PageToken logIn(Authentication client, HttpServletRequest request) {
-    // A token is short-lived already, and that of an OIDC issuer must not be prolonged.
+    // Return a token unchanged. Exchanging it for a new one would extend its lifetime.
     if (!(client instanceof KeyAuthentication holder) || holder.evidence == Evidence.TOKEN) {
       return new PageToken(access.isOpen() ? "" : bearer(request));
     }

@@ -55,12 +55,12 @@ public final class Tokens {
     return access.isOpen() ? null : forCommands;
   }
 
-  /** What follows the address of the page in a login link for the peer's own key; may be empty. */
+  /** The URL fragment of a login link for the peer's generated key; empty if the API is open. */
   public String ownLink() {
     return access.isOpen() ? "" : link(new KeyAuthentication(access.own(), Evidence.KEY, null));
   }
 
-  /** What follows the address of the page in a link that logs in once, within ten minutes. */
+  /** The URL fragment of a single-use login link that is valid for ten minutes. */
   String link(KeyAuthentication client) {
     return "#login=" + issue(LINK, client, LINK_LIFE);
   }
@@ -116,7 +116,7 @@ public final class Tokens {
     return store.find(id).filter(token -> clock.instant().isBefore(token.expiresAt()));
   }
 
-  /** Whether a text has the form of a token or link, and so is no key. */
+  /** Whether the text has the format of a token or link code, as opposed to a key. */
   static boolean isToken(String text) {
     return FORM.matcher(text).matches();
   }

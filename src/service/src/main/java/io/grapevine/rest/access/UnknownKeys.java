@@ -4,7 +4,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 
-/** The last chance for a call whose key this peer does not know: another peer may know it. */
+/** A fallback for calls with a key that this peer does not know, but another peer may. */
 @FunctionalInterface
 public interface UnknownKeys {
   /**

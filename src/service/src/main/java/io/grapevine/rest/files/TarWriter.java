@@ -10,7 +10,9 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 
-/** Writes a tree in the format of GNU tar. A zip file would lose links and the executable bit. */
+/**
+ * Writes a tree in the format of GNU tar. A zip file would lose symlinks and the executable bit.
+ */
 final class TarWriter {
   private static final int RECORD = 512;
   private static final int NAME_SIZE = 100;
@@ -51,7 +53,10 @@ final class TarWriter {
     out.write(new byte[2 * RECORD]);
   }
 
-  /** The time of an entry, between 1970 and 2242. */
+  /**
+   * The modification time in epoch seconds, clamped to the years 1970 to 2242 that a tar header can
+   * hold.
+   */
   static long seconds(Tree.Entry entry) {
     return Math.clamp(entry.modifiedNanos() / 1_000_000_000, 0, OCTAL_MAX);
   }
@@ -76,7 +81,7 @@ final class TarWriter {
             .put(157, target, 0, Math.min(target.length, NAME_SIZE))
             .put(257, ascii("ustar  "));
     if (size > OCTAL_MAX) {
-      // The highest bit says that the size is binary.
+      // A size of 8 GiB or more needs GNU's base-256 encoding, which the highest bit marks.
       header.putInt(124, Integer.MIN_VALUE).putLong(128, size);
     }
     int sum = 0;

@@ -46,8 +46,9 @@ import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * Trees as plain files. The id of a tree is the permission to read it. A command wrote its files,
- * so a browser saves them and never shows them.
+ * Uploads and downloads file trees. A tree's id acts as a capability: a client that knows it may
+ * read the tree. The files are untrusted output of commands, so they are always sent as
+ * attachments.
  */
 @RestController
 @RequestMapping("/api/v1/trees")
@@ -194,7 +195,10 @@ final class TreeController {
     return trees.find(id).orElseThrow(Trees::notFound);
   }
 
-  /** For the calls that keep a few chunks on the heap while their client is slow. */
+  /**
+   * Reserves memory for a transfer, which keeps a few chunks on the heap for as long as its client
+   * takes.
+   */
   private static ClientMemory.Body reserve(HttpServletRequest request) {
     return ClientMemory.OF_PROCESS.await(Access.shareOf(request), 2L * BlobId.BLOCK_SIZE);
   }

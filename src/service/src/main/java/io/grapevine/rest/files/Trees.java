@@ -48,12 +48,17 @@ public final class Trees {
     this.store = exchange.store();
   }
 
-  /** Empty also for a blob that is no tree, so that a client cannot test whether a file is here. */
+  /**
+   * Reads a tree, and repairs it if necessary. A blob that is not a tree looks like a missing one,
+   * so clients cannot probe for files.
+   */
   public Optional<Tree> find(BlobId id) {
     return read(id).or(() -> repair(id) ? read(id) : Optional.empty());
   }
 
-  /** Returns false if there is no peer to fetch the tree from. */
+  /**
+   * Fetches a tree again from the peer that it came from. Returns false if no such peer is known.
+   */
   private boolean repair(BlobId tree) {
     boolean hasSource = store.source(tree).isPresent();
     if (hasSource) {
@@ -62,7 +67,10 @@ public final class Trees {
     return hasSource;
   }
 
-  /** One at a time, since a tree can be large. */
+  /**
+   * Reads a tree and caches the latest one. Reads are serialized, since a tree can need much
+   * memory.
+   */
   private synchronized Optional<Tree> read(BlobId id) {
     Map.Entry<BlobId, Tree> known = last.get();
     try {
@@ -93,7 +101,10 @@ public final class Trees {
     }
   }
 
-  /** The bytes of a file, which are checked and read with no block on the heap. */
+  /**
+   * The bytes of a file, which are verified and streamed without loading a whole block onto the
+   * heap.
+   */
   public Bytes bytes(BlobId tree, BlobId file) throws IOException {
     return store.bytes(file, () -> repair(tree));
   }
@@ -166,7 +177,7 @@ public final class Trees {
                       sources,
                       (present, total) -> state = new Fetched(false, present, total));
                 } finally {
-                  // The blocks stay for an hour without a pin.
+                  // Unpinned blocks are still kept for an hour.
                   exchange.release(this);
                   fetches.remove(id);
                 }

@@ -73,7 +73,7 @@ public final class BatchController {
   /**
    * Submits a batch of a {@link BatchKind}, with the options in the query of the request.
    *
-   * @param parser makes the payload of the body, or throws a {@link ProblemException}
+   * @param parser converts the body into the payload, or throws a {@link ProblemException}
    */
   public ResponseEntity<BatchView> submit(
       HttpServletRequest request, byte[] body, WorkType type, Function<byte[], Content> parser) {
@@ -81,7 +81,6 @@ public final class BatchController {
     return submissions.submit(batch, request, views::batch, views::acceptedBatch);
   }
 
-  /** Shows a batch. */
   @GetMapping(PATH + "/{id}")
   public BatchView find(@PathVariable JobId id) {
     return views.batch(batch(id));

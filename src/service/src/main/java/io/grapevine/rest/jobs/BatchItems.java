@@ -25,7 +25,7 @@ import tools.jackson.databind.JsonNode;
  * @param content one item per line
  */
 record BatchItems(@Nullable String type, Content content) {
-  /** Most items of one request. */
+  /** The maximum number of items in one request. */
   private static final int COUNT_MAX = 100_000;
 
   /**

@@ -11,16 +11,16 @@ import java.util.Optional;
  * The service applies the rights of batches to them, and forwards them to the requester.
  */
 public interface BatchKind {
-  /** The member {@code kind} of such a batch. */
+  /** The value of {@code kind} in the JSON of such a batch. */
   String name();
 
-  /** Where it is submitted. As for all batches, {@code /{id}} and more may follow. */
+  /** The path to which such a batch is submitted. Calls about one batch append {@code /{id}}. */
   String path();
 
   /** Whether a batch with this payload is of this kind. */
   boolean describes(Content payload);
 
-  /** Tells a client what is left out for a reason, and what to do; empty for the usual text. */
+  /** Explains to the client why items were left out and what to do; empty for the default text. */
   default Optional<String> explain(String leftOutReason) {
     return Optional.empty();
   }

@@ -12,7 +12,10 @@ record BatchKinds(List<BatchKind> all) {
     return all.stream().filter(kind -> kind.describes(payload)).findFirst();
   }
 
-  /** The same call as one of ordinary batches, which every peer has. Other paths stay. */
+  /**
+   * Rewrites the path of a {@link BatchKind} to the generic batch path, which every peer serves.
+   * Other paths are unchanged.
+   */
   String asBatchPath(String path) {
     return all.stream()
         .filter(kind -> (path + "/").startsWith(kind.path() + "/"))

@@ -45,7 +45,10 @@ public final class BatchResultsController {
   private final Semaphore streams;
   private final Duration pause;
 
-  /** The size of a share is known only after it is read, so few are read at once. */
+  /**
+   * Limits concurrent reads, because memory can be reserved for a share only after it has been
+   * read.
+   */
   private final Semaphore reads = new Semaphore(2, true);
 
   BatchResultsController(BatchService batches, RestProperties properties) {
@@ -70,7 +73,8 @@ public final class BatchResultsController {
         batches
             .results(id, after == null ? 0 : after)
             .orElseThrow(() -> Parameters.batchNotFound(id.toString()));
-    // Nothing is written to such a client, so its stream would not notice that it has left.
+    // A HEAD response has no body, so following would never notice that the client has
+    // disconnected.
     boolean follows = follow && !request.getMethod().equals(HttpMethod.HEAD.name());
     if (!streams.tryAcquire()) {
       throw ProblemException.temporary(

@@ -55,8 +55,9 @@ public final class Callers {
   }
 
   /**
-   * The headers that tell a requester of the client. They contain neither its key nor a token. The
-   * token of an OIDC issuer is not a shared secret, so this peer's administrators vouch for it.
+   * Builds the headers that identify the client to the requester in a forwarded call. They contain
+   * neither its key nor a token. The token of an OIDC issuer is not a shared secret, so this peer's
+   * administrators vouch for it.
    */
   Map<String, String> headers(PeerId requester, JobId job, HttpServletRequest request) {
     KeyProofs proofs = new KeyProofs(requester, self, job);
@@ -78,7 +79,10 @@ public final class Callers {
     return headers;
   }
 
-  /** The client of a call about a job. Tells a forwarder in the response if its proof holds. */
+  /**
+   * Identifies the client of a call about a job. If the call was forwarded with a valid key proof,
+   * a response header confirms that.
+   */
   Caller of(JobId job, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
     if (!Access.isForwarded(request)) {
@@ -87,7 +91,7 @@ public final class Callers {
     PeerId forwarder = PeerId.parse(request.getHeader(PeerHttp.CALLER));
     String stated = Objects.requireNonNullElse(request.getHeader(PeerHttp.CLIENT), "");
     Set<Client> names = new HashSet<>();
-    // A call without a name is that of a stranger to the forwarder.
+    // The forwarder states a name only if it has authenticated the client itself.
     if (Client.isName(stated)) {
       if (access.isOpen()) {
         return Caller.ADMINISTRATOR;

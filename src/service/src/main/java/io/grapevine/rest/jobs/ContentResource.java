@@ -35,7 +35,7 @@ public final class ContentResource extends AbstractResource {
         return answer.body(this);
       }
     } catch (IllegalArgumentException invalid) {
-      // Spring would send all bytes with the status of an error.
+      // Respond with 416 below. Spring's own 416 response would contain the whole content.
     }
     return ResponseEntity.status(HttpStatus.REQUESTED_RANGE_NOT_SATISFIABLE)
         .header(HttpHeaders.CONTENT_RANGE, "bytes */" + bytes.size())

@@ -51,7 +51,7 @@ import tools.jackson.databind.json.JsonMapper;
 @Component
 final class EventStreams implements SmartLifecycle {
 
-  /** Pause that collects the changes of a busy peer, so that each job is sent once for several. */
+  /** The pause after sending changes, which coalesces several changes of a job into one event. */
   private static final Duration COALESCING = Duration.ofMillis(100);
 
   private final CoordinationService service;
@@ -64,7 +64,7 @@ final class EventStreams implements SmartLifecycle {
   private final Semaphore permits;
   private final int streamsPerClient;
 
-  /** Streams of each client that has any. */
+  /** The number of open streams per client. */
   private final Map<String, Integer> clients = new ConcurrentHashMap<>();
 
   private final Set<Stream> open = ConcurrentHashMap.newKeySet();
@@ -128,14 +128,16 @@ final class EventStreams implements SmartLifecycle {
       Function<Stream, Watch> watching,
       HttpServletResponse response) {
     if (request.getMethod().equals(HttpMethod.HEAD.name())) {
-      // Nothing is written to such a client, so its stream would not notice that it has left.
+      // A HEAD response has no body, so a stream would never notice that the client has
+      // disconnected.
       setHeaders(response);
       return;
     }
     if (!permits.tryAcquire()) {
       throw tooMany("This peer");
     }
-    // Several machines may use one key, and several clients may share an address.
+    // Count by both key and address, since machines may share a key and clients may share an
+    // address.
     String client =
         Access.isForwarded(request)
             ? String.valueOf(request.getHeader(PeerHttp.CALLER))
@@ -162,7 +164,7 @@ final class EventStreams implements SmartLifecycle {
     try (Watch _ = watching.apply(stream)) {
       stream.run(response);
     } catch (IOException clientGone) {
-      // There is no client to answer.
+      // The client has disconnected, which is a normal end of a stream.
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
     } finally {
@@ -191,7 +193,9 @@ final class EventStreams implements SmartLifecycle {
     isRunning = true;
   }
 
-  /** Ends all streams. Those for other peers had to last while this one finished its jobs. */
+  /**
+   * Closes the remaining streams. Forwarded ones were kept open while this peer finished its jobs.
+   */
   @Override
   public void stop() {
     isRunning = false;
@@ -237,7 +241,10 @@ final class EventStreams implements SmartLifecycle {
   private final class Changes extends Stream {
     private final JobQuery wanted;
 
-    /** The last change that the client has; negative if it has none of this process. */
+    /**
+     * The number of the last change that the client has received; negative if it has none from this
+     * process.
+     */
     private long sent;
 
     Changes(JobQuery wanted, long sent, HttpServletRequest request) {
@@ -268,7 +275,6 @@ final class EventStreams implements SmartLifecycle {
     }
   }
 
-  /** One stream. */
   private abstract class Stream {
     final boolean isForwarded;
     private final Semaphore wakeUps = new Semaphore(0);
@@ -279,7 +285,10 @@ final class EventStreams implements SmartLifecycle {
       this.isForwarded = Access.isForwarded(request);
     }
 
-    /** Sends what the client does not have yet; true if that was the end. */
+    /**
+     * Sends the events that the client has not received yet. Returns true if the stream is
+     * complete.
+     */
     abstract boolean sendNews(OutputStream out) throws IOException, InterruptedException;
 
     void wakeUp() {

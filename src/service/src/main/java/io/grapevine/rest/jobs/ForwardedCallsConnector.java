@@ -37,7 +37,10 @@ final class ForwardedCallsConnector
   private @Nullable Path socket;
   private @Nullable Connector connector;
 
-  /** Where the server listens now. While it does not, the port is 0, to which nothing connects. */
+  /**
+   * The address on which forwarded calls are accepted. Before the server listens, its port is 0, so
+   * connections fail.
+   */
   SocketAddress address() {
     if (socket != null) {
       return UnixDomainSocketAddress.of(socket);
@@ -67,7 +70,7 @@ final class ForwardedCallsConnector
     } else {
       bindTo(path, added);
     }
-    // A stream between peers carries one call.
+    // Disable keep-alive, since each stream between peers carries one call.
     added.setProperty("maxKeepAliveRequests", "1");
     added.getProtocolHandler().setExecutor(new VirtualThreadExecutor("grapevine-forwarded-"));
     factory.addAdditionalConnectors(added);
@@ -75,7 +78,10 @@ final class ForwardedCallsConnector
     connector = added;
   }
 
-  /** Null if the system has no Unix domain sockets, or the path is too long for one. */
+  /**
+   * Finds a path for a Unix domain socket. Returns null if the system has no such sockets, or the
+   * path is too long.
+   */
   private static @Nullable Path bindableSocket() throws IOException {
     Path directory = Files.createTempDirectory("grapevine-");
     directory.toFile().deleteOnExit(); // The web server deletes the socket.
@@ -100,12 +106,15 @@ final class ForwardedCallsConnector
         });
     connector.setProperty("unixDomainSocketPath", path.toString());
     connector.setProperty("unixDomainSocketPathPermissions", "rw-------");
-    // Tomcat expects user.name otherwise, which is "?" for a user that has only a number.
+    // Tomcat would otherwise expect user.name as the owner, which is "?" for a UID without a passwd
+    // entry.
     String owner = Files.getOwner(path.resolveSibling(".")).getName();
     connector.setProperty("unixDomainSocketParentOwner", owner);
   }
 
-  /** Its requests have the local port 0, by which the filters know a forwarded call. */
+  /**
+   * A connector whose requests report the local port 0, by which filters recognize forwarded calls.
+   */
   private static final class PortlessConnector extends Connector {
     PortlessConnector() {
       super(new Http11NioProtocol());

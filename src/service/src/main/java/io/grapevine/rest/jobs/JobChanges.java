@@ -19,7 +19,7 @@ import org.springframework.stereotype.Component;
  */
 @Component
 final class JobChanges {
-  /** Changes that are kept. */
+  /** The size of the ring buffer of changes. */
   static final int KEPT = 8_192;
 
   /** Marks this run of the peer, since the numbers begin again after a restart. */
@@ -28,7 +28,10 @@ final class JobChanges {
   private final JobId[] ring = new JobId[KEPT];
   private long count;
 
-  /** The change that stands for those of other requesters which this process has missed. */
+  /**
+   * The change number at which this process last missed changes of other requesters. Clients that
+   * are behind it must reload.
+   */
   private long gapEnd;
 
   private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();

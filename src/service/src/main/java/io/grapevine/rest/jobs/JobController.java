@@ -99,7 +99,9 @@ final class JobController {
     return pages.read(query, isFound, views::summary);
   }
 
-  /** Other clients get the outcome, which is public. */
+  /**
+   * Returns a job. A client without access to it gets only the broadcast outcome, which is public.
+   */
   @GetMapping("/{id}")
   JobView find(@PathVariable JobId id, Caller caller) {
     return journal

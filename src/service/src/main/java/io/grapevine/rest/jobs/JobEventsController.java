@@ -41,7 +41,10 @@ final class JobEventsController {
     this.streams = streams;
   }
 
-  /** One method for both forms, since a client that accepts anything would match two. */
+  /**
+   * Returns the history as JSON or as server-sent events. Two handler methods would be ambiguous
+   * for a client that accepts any type.
+   */
   @GetMapping(
       path = JobController.PATH + "/{id}/events",
       produces = {MediaType.APPLICATION_JSON_VALUE, MediaType.TEXT_EVENT_STREAM_VALUE})

@@ -21,11 +21,11 @@ import org.springframework.web.servlet.HandlerInterceptor;
 import org.springframework.web.servlet.HandlerMapping;
 
 /**
- * Stands before every call about one job or batch, so that no controller can forget the rule of
- * {@link Caller}. For a client that may not use a job, the job does not exist. If this peer's
+ * Intercepts every call about one job or batch, so that no controller can forget the access check
+ * of {@link Caller}. For a client that may not use a job, the job does not exist. If this peer's
  * journal has the job, this peer answers, even if another peer accepted the job, since peers may
- * share a database. Otherwise the requester does. So it does for the live streams of an unfinished
- * job, which are in its memory only.
+ * share a database. Otherwise the call is forwarded to the requester. So are calls for the live
+ * streams of an unfinished job, which exist only in the requester's memory.
  *
  * <p>A read with {@code Prefer: wait} is held here until the job has ended, so the controllers need
  * not know that preference.
@@ -34,10 +34,16 @@ public final class JobGate implements HandlerInterceptor {
   /** The attribute of the request that has the {@link Caller}. */
   public static final String CALLER = "grapevine.caller";
 
-  /** Reads that may wait at once. Each holds a connection. Further ones are answered at once. */
+  /**
+   * The maximum number of concurrent long polls, since each holds a connection. Further reads are
+   * answered without waiting.
+   */
   private static final int WAITS_MAX = 2_000;
 
-  /** The calls about an unfinished job that need more than the store has. */
+  /**
+   * The calls that only the requester of an unfinished job can answer, because the store lacks
+   * their data.
+   */
   private static final Pattern LIVE_CALLS =
       Pattern.compile(".*/(results|output|stdout|stderr|obstacles)");
 
@@ -74,7 +80,7 @@ public final class JobGate implements HandlerInterceptor {
     JobId id = JobId.parse(text).orElseThrow(() -> notFound(text, request));
     Caller caller = callers.of(id, request, response);
     request.setAttribute(CALLER, caller);
-    // That call falls back on the public outcome.
+    // GET /jobs/{id} can fall back on the public outcome.
     boolean hasFallback = request.getServletPath().equals(JobController.PATH + "/" + text);
     Job job = journal.find(id).orElse(null);
     if (job != null && caller.mayUse(job.spec())) {
@@ -100,7 +106,10 @@ public final class JobGate implements HandlerInterceptor {
     throw notFound(text, request);
   }
 
-  /** The output of a run is among its files, which stay at its requester after the end. */
+  /**
+   * The other requester on this store that must answer the call, if any. Even after a run has
+   * ended, its stdout and stderr are files that only its requester has.
+   */
   private Optional<PeerId> otherRequester(Job job, HttpServletRequest request) {
     return job.status().isFinal() && OUTPUT.matcher(request.getServletPath()).matches()
         ? Optional.of(job.requester()).filter(journal.shared()::isOther)

@@ -37,7 +37,10 @@ final class JobResultController {
       Set.of(
           "application/json", "text/plain", "image/png", "image/jpeg", "image/gif", "image/webp");
 
-  /** Largest content that is read twice, to find damage before the status is sent. */
+  /**
+   * Content up to this size is verified in a separate pass, to detect corruption before the status
+   * is sent.
+   */
   private static final long CHECKED_FIRST_MAX = 16 << 20;
 
   private final CoordinationService service;
@@ -84,8 +87,8 @@ final class JobResultController {
   }
 
   /**
-   * Fails for damaged bytes. The first response with a larger content breaks off before the damaged
-   * part, and later ones fail here.
+   * Throws if the bytes are corrupt. Content above {@link #CHECKED_FIRST_MAX} is not verified in
+   * advance: its first download breaks off at the damage, and later ones fail here.
    */
   private static void check(Bytes bytes) {
     try {
@@ -95,7 +98,7 @@ final class JobResultController {
     } catch (DamagedDataException damaged) {
       throw new UncheckedIOException(damaged);
     } catch (IOException _) {
-      // If this lasts, the response meets it again.
+      // If the error persists, it surfaces when the body is written.
     }
   }
 

@@ -41,11 +41,17 @@ import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.servlet.support.ServletUriComponentsBuilder;
 
-/** Repeats dead jobs, one or many. A retry is a new job, and the old one keeps its outcome. */
+/**
+ * Retries jobs that ended without success, singly or in bulk. A retry is a new job, and the old one
+ * keeps its outcome.
+ */
 @RestController
 @RequestMapping(path = JobController.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
 final class JobRetryController {
-  /** A client has cancelled its job on purpose, so a filter has to name that status. */
+  /**
+   * The statuses that a bulk retry matches by default. Cancelling is deliberate, so {@code
+   * CANCELLED} must be requested explicitly.
+   */
   private static final List<String> DEFAULT_STATUSES = List.of("FAILED", "EXPIRED", "REFUSED");
 
   private final CoordinationService service;
@@ -89,7 +95,10 @@ final class JobRetryController {
         .body(views.accepted(retry));
   }
 
-  /** Jobs that have a retry already do not match, so a repeated call goes on with the next ones. */
+  /**
+   * Retries the jobs that match a filter. Jobs that were already retried do not match, so repeating
+   * the call continues with the next ones.
+   */
   @PostMapping("/retry")
   @ResponseStatus(HttpStatus.ACCEPTED)
   Retries retryAll(
@@ -145,7 +154,7 @@ final class JobRetryController {
     if (job.batch() != null || job.isLive()) {
       throw notRetried("A batch or a live job cannot be retried. Submit the work again.");
     }
-    // Clients get the payload without its secrets, whether or not those are erased yet.
+    // This payload has its secrets removed, so a different digest shows that the original had some.
     Content payload =
         service.payload(job.id()).orElseThrow(() -> Parameters.jobNotFound(job.id().toString()));
     if (!payload.digest().equals(job.payload().digest())) {

@@ -13,12 +13,18 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds jobs that have all words of a text. */
+/** Matches the jobs that contain every word of a search text, ignoring case. */
 final class JobSearch implements Predicate<Job> {
-  /** Bytes at the beginning of a payload; the page takes the name of a job from these. */
+  /**
+   * The number of leading payload bytes that are searched. The web page derives a job's title from
+   * them.
+   */
   private static final int PAYLOAD_SEARCHED = 2_048;
 
-  /** Many clients write JSON with escapes for all letters outside of ASCII. */
+  /**
+   * Matches JSON escapes. They are decoded for the search, since many clients escape all non-ASCII
+   * characters.
+   */
   private static final Pattern ESCAPE = Pattern.compile("\\\\(?:u(\\p{XDigit}{4})|([\"/\\\\]))");
 
   private final CoordinationService service;

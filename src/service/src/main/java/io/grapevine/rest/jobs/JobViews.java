@@ -57,7 +57,10 @@ final class JobViews {
     return JobView.of(job, ResultView.summary(job), stored(job), null, names);
   }
 
-  /** The job without any read of the store, for a client that must hear that it was accepted. */
+  /**
+   * Renders a job without reading the store, so that a store failure cannot hide its acceptance
+   * from the client.
+   */
   JobView accepted(Job job) {
     return JobView.summary(job, names);
   }
@@ -77,7 +80,7 @@ final class JobViews {
     return new Circumstances(null, job.refusals(), null, retriedBy);
   }
 
-  /** The same, and what the scheduler knows of a job that waits in its queue. */
+  /** Like {@link #stored}, but asks the scheduler why the job waits if it is in the queue. */
   private Circumstances circumstances(Job job) {
     boolean mayWait = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
     return (mayWait ? service.waitReason(job.id()) : Optional.<WaitReason>empty())

@@ -20,19 +20,19 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
 /**
- * The body of a job that is not on the heap, in two parts.
+ * A job submission that was spooled to disk, split into its options and its payload.
  *
  * @param options the body with a small value in place of the payload
- * @param payload one JSON value in UTF-8, without a member that is there twice
+ * @param payload one JSON value in UTF-8, without duplicate keys
  */
 record LargeJob(Bytes options, Bytes payload) {
-  /** Far more than all options of full length. */
+  /** The maximum size of the body outside the payload, far more than valid options need. */
   private static final int OPTIONS_SIZE_MAX = 1 << 20;
 
-  /** Bytes of a name in a set, besides its characters. */
+  /** The estimated heap overhead of one member name in a set, in bytes. */
   private static final int NAME_BYTES = 100;
 
-  /** Names up to this weight need no reserved memory. */
+  /** Member names may use this many bytes of heap without a reservation. */
   private static final int NAMES_FREE = 256 << 10;
 
   private static final Bytes BYTE_ORDER_MARK = Bytes.wrap("\uFEFF".getBytes(UTF_8));
@@ -50,7 +50,7 @@ record LargeJob(Bytes options, Bytes payload) {
             : sent;
     long start = 0;
     long end = 0;
-    // In this character set, the places of characters are those of bytes.
+    // In ISO 8859-1, character offsets equal byte offsets.
     try (JsonParser parser = JsonText.parser(body, ISO_8859_1)) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
         throw JsonBody.malformed("The body is not a JSON object", null);
@@ -84,7 +84,10 @@ record LargeJob(Bytes options, Bytes payload) {
         payload.isLarge() ? payload : Bytes.wrap(payload.array()));
   }
 
-  /** The parser can find a member that is there twice, but has no limit for the names. */
+  /**
+   * Validates the payload, doubling the memory reservation until the check fits. Jackson's own
+   * detection of duplicate keys would use unbounded memory.
+   */
   private static void check(Bytes payload) {
     for (long room = NAMES_FREE; ; room *= 2) {
       try (var _ = HeapBudget.PARSING.reserve(room - NAMES_FREE)) {
@@ -95,7 +98,10 @@ record LargeJob(Bytes options, Bytes payload) {
     }
   }
 
-  /** False if the names need more memory. */
+  /**
+   * Checks syntax, depth and duplicate keys. Returns false if the member names need more than
+   * {@code room} bytes.
+   */
   private static boolean checkWithin(long room, Bytes payload) {
     Deque<Set<String>> open = new ArrayDeque<>();
     long used = 0;

@@ -43,14 +43,14 @@ public final class LiveResponses {
 
   private static final Bytes COMMENT = Bytes.wrap(": waiting\n\n".getBytes(UTF_8));
 
-  /** Lines of JSON have no comments, and clients fail at an empty line. */
+  /** The keep-alive for NDJSON, which has no comments and whose clients fail on an empty line. */
   private static final Bytes SPACE = Bytes.wrap(" ".getBytes(UTF_8));
 
   private final CoordinationService service;
   private final PeerNames names;
   private final Duration heartbeat;
 
-  /** Follows the response to one request, on its thread. */
+  /** Observes the response to one request. It is called on the request's thread. */
   public interface Listener {
     /**
      * Called several times a second until output comes.
@@ -62,12 +62,14 @@ public final class LiveResponses {
       return Optional.empty();
     }
 
-    /** Sees a piece of the output, or the whole result; false keeps it from the client. */
+    /**
+     * Inspects a chunk of output or the whole result. Returning false withholds it from the client.
+     */
     default boolean passes(Bytes piece) {
       return true;
     }
 
-    /** Sees the job when it is over. */
+    /** Called when the job has ended. */
     default void ended(Job job) {}
 
     /** The problem that the client gets in place of this one. */
@@ -129,7 +131,8 @@ public final class LiveResponses {
             Optional<MediaType> stream =
                 latest == null ? listener.waited(waited) : Optional.empty();
             if (stream.isPresent() && silence.compareTo(heartbeat) >= 0) {
-              // Proxies hang up on a silent response. Another worker can still take over.
+              // Send a keep-alive, since proxies close idle responses. It is not output, so the job
+              // can still fail over.
               begin(null, stream.get().toString(), response);
               write(stream.get().equals(MediaType.TEXT_EVENT_STREAM) ? COMMENT : SPACE, response);
               silence = Duration.ZERO;

@@ -37,10 +37,16 @@ final class RequesterForwarding implements UnknownKeys {
   /** Longest wait for the status and the headers of the requester's response. */
   private static final Duration RESPONSE_LIMIT = Duration.ofSeconds(20);
 
-  /** Calls with unknown keys that may wait for a requester at once. Strangers can send them. */
+  /**
+   * The maximum number of concurrent forwarded calls with unknown keys. It is low because they are
+   * unauthenticated.
+   */
   private static final int UNKNOWN_KEYS_MAX = 8;
 
-  /** Headers of the requester that the client gets: no cookies, no redirects. */
+  /**
+   * The response headers that are relayed to the client. Cookies and redirects are deliberately
+   * left out.
+   */
   private static final Set<String> ANSWER_HEADERS =
       Set.of(
           "accept-ranges",
@@ -157,7 +163,11 @@ final class RequesterForwarding implements UnknownKeys {
         ProblemType.OVERLOADED, "This peer forwards too many calls. Retry later.");
   }
 
-  /** A stranger gets no word of the requester, and does not learn whether there is one. */
+  /**
+   * Forwards a call whose key this peer does not know. The response is relayed only if the
+   * requester accepts the key, so an unauthenticated client does not even learn whether the
+   * requester exists.
+   */
   @Override
   public boolean forward(HttpServletRequest request, HttpServletResponse response)
       throws IOException {
@@ -180,8 +190,9 @@ final class RequesterForwarding implements UnknownKeys {
   }
 
   /**
-   * The other members that may have accepted a job. A machine can search for an identity that fits
-   * the ids of another one, to answer in its place. So no call is forwarded if several fit.
+   * The other members whose peer ids match the job id. An attacker could generate an identity that
+   * matches another peer's job ids and answer in its place, so no call is forwarded if several
+   * match.
    */
   private List<PeerId> origins(JobId id) {
     return id.mayBelongTo(names.self())
@@ -190,9 +201,10 @@ final class RequesterForwarding implements UnknownKeys {
   }
 
   /**
-   * Whether the client has all that it can get of a response that broke.
+   * Handles a failure while forwarding. Returns true if an event stream was under way and can
+   * simply end, or false if nothing was sent and the response has been reset.
    *
-   * @throws IOException if it has a part, and must not take that for the whole
+   * @throws IOException if part of another body was sent, so that the connection is aborted
    */
   private static boolean isOverAfter(IOException gone, HttpServletResponse response)
       throws IOException {
@@ -223,7 +235,10 @@ final class RequesterForwarding implements UnknownKeys {
     }
   }
 
-  /** Calls that wait leave a quarter of the permits to those that are answered at once. */
+  /**
+   * Whether a call may long-poll. A quarter of the permits is kept for calls that are answered at
+   * once.
+   */
   private static boolean canSpare(Semaphore permits, int all) {
     return permits.availablePermits() >= all / 4;
   }
@@ -252,7 +267,10 @@ final class RequesterForwarding implements UnknownKeys {
         RESPONSE_LIMIT.plus(wait.orElse(Duration.ZERO)));
   }
 
-  /** Decoded, as the other peer expects it. That peer may not know this kind of batch. */
+  /**
+   * The decoded path to forward. Batch paths are made generic, since the other peer may lack this
+   * kind of batch.
+   */
   private String path(HttpServletRequest request) {
     return kinds.asBatchPath(request.getServletPath());
   }

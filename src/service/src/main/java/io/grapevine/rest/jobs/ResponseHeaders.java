@@ -23,7 +23,10 @@ public final class ResponseHeaders {
     response.setHeader("X-Accel-Buffering", "no");
   }
 
-  /** The media type that a worker named; that of plain bytes if it is malformed or a wildcard. */
+  /**
+   * Parses a worker's media type, and falls back on {@code application/octet-stream} if it is
+   * malformed or a wildcard.
+   */
   static MediaType contentType(String text) {
     try {
       MediaType type = MediaType.parseMediaType(text);

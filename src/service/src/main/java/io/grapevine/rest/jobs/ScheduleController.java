@@ -52,7 +52,10 @@ final class ScheduleController {
   /** A payload has up to 128 KB, so a page of schedules is shorter than other pages. */
   private static final int LIMIT_MAX = 100;
 
-  /** Members that only answers have are ignored, so a client can put what it has read. */
+  /**
+   * The members that a request may have. Response-only members are ignored, so a client can PUT
+   * what it has read.
+   */
   private static final Set<String> MEMBERS =
       Arrays.stream(ScheduleView.class.getRecordComponents())
           .map(RecordComponent::getName)
@@ -123,7 +126,7 @@ final class ScheduleController {
     }
   }
 
-  /** Null if the member is absent or null. */
+  /** Reads a string member. Returns null if it is absent or null. */
   private static @Nullable String text(Map<String, String> members, String name) {
     String json = members.getOrDefault(name, "null");
     if (!json.startsWith("\"") && !json.equals("null")) {

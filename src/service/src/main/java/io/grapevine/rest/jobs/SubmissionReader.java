@@ -54,10 +54,16 @@ final class SubmissionReader {
   /** Longest text of one option; 32 labels or 64 workers of full length are shorter. */
   private static final int OPTION_LENGTH_MAX = 1 << 17;
 
-  /** The text of a batch, with up to two bytes for a character, and its lines twice. */
+  /**
+   * The heap needed to parse a batch, as a multiple of its size: two for the decoded text, and two
+   * for copies of its lines.
+   */
   private static final int BATCH_COPIES = 4;
 
-  /** The characters of a body that is read as a tree, its text, its values, and their bytes. */
+  /**
+   * The heap needed to parse a body into a tree, as a multiple of its size. It covers the character
+   * buffer, the text, the values and their encoded bytes.
+   */
   private static final int TREE_COPIES = 7;
 
   private static final Set<String> OPTIONS =
@@ -117,8 +123,8 @@ final class SubmissionReader {
   }
 
   /**
-   * Reads a job. Members that only answers have are ignored, so that a client can send a job again
-   * as it was shown.
+   * Reads a job. Response-only members are ignored, so that a client can send a job again as it was
+   * shown.
    *
    * @throws ProblemException if the body is not a job
    */
@@ -206,7 +212,8 @@ final class SubmissionReader {
   /**
    * Reads a batch of a {@link BatchKind}. Its options are in the query.
    *
-   * @param parser makes the payload of the body, within the memory for a tree of its values
+   * @param parser converts the body into the payload; enough memory is reserved for it to build a
+   *     JSON tree
    * @throws ProblemException if the body or an option is wrong
    */
   JobRequest batch(
@@ -223,7 +230,7 @@ final class SubmissionReader {
     return request(options(query, type.name()), items, client, key, SubmissionReader::invalidQuery);
   }
 
-  /** The memory for the values of a body, besides their characters, in bytes. */
+  /** Estimates the overhead of a body's parsed values in bytes, by counting their delimiters. */
   private static long treeSize(byte[] body) {
     return 100
         * IntStream.range(0, body.length).filter(at -> "\r\n,[{".indexOf(body[at]) >= 0).count();
@@ -234,7 +241,10 @@ final class SubmissionReader {
         body.length > Bytes.PIECE_MAX ? copies * (long) body.length + more : 0);
   }
 
-  /** The options in a query. */
+  /**
+   * Converts the query parameters of a batch into the JSON form of a job, so that the same schema
+   * validates them.
+   */
   private static ObjectNode options(HttpServletRequest query, @Nullable String type) {
     ObjectNode options = JsonBody.VALUES.createObjectNode().put("payload", true);
     Optional.ofNullable(query.getParameter("type"))
@@ -287,7 +297,10 @@ final class SubmissionReader {
     }
   }
 
-  /** Null means the same as to leave an option out, also within an option that is an object. */
+  /**
+   * Sets an option. A null value counts as absent, also inside {@code requirements} and {@code
+   * backoff}.
+   */
   private static void setOption(ObjectNode options, String name, JsonNode value) {
     if (List.of("requirements", "backoff").contains(name) && value instanceof ObjectNode members) {
       members.removeIf(JsonNode::isNull);
@@ -315,7 +328,10 @@ final class SubmissionReader {
     return new JobRequest(new WorkType(type.asString()), payload, read, client, idempotencyKey);
   }
 
-  /** Errors inside of the requirements have pointers as in a job, since those are JSON here too. */
+  /**
+   * Reports errors by query parameter. Errors inside {@code requirements} keep their JSON pointers,
+   * since that parameter is JSON.
+   */
   private static ProblemException invalidQuery(List<PayloadError> errors) {
     if (errors.stream().anyMatch(error -> error.pointer().startsWith("/requirements/"))) {
       return ValidationErrors.invalidJob("", errors);

@@ -64,9 +64,10 @@ public final class Submissions {
    * Submits a job or batch, and waits for its outcome if the client prefers that. The response is
    * 200 with the outcome, else 202.
    *
-   * @param call to the address of all jobs, or of all batches of a kind
-   * @param full makes the response
-   * @param bare does so without reading the journal: a client must hear of a job that is accepted
+   * @param call the HTTP request, from whose path the {@code Location} is built
+   * @param full renders the response
+   * @param bare renders it if the journal cannot be read, since the client must still learn that
+   *     the job was accepted
    * @throws ProblemException if the job is not accepted
    */
   public <V> ResponseEntity<V> submit(
@@ -102,13 +103,17 @@ public final class Submissions {
     return accepted(service.submit(admitted(request)), request);
   }
 
-  /** The same without the {@link SubmissionPolicy}, for a controller that has rules of its own. */
+  /**
+   * Like {@link #accept}, but skips the {@link SubmissionPolicy}, for a controller that has its own
+   * rules.
+   */
   public Job acceptWithoutPolicy(JobRequest request) {
     return accepted(service.submit(request), request);
   }
 
   /**
-   * The request as the policies of its work type admit it for the present client.
+   * Applies the policies of the request's work type for the authenticated client, and returns the
+   * resulting request.
    *
    * @throws ProblemException if the client may not submit it
    */

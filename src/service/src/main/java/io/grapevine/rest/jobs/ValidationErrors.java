@@ -10,9 +10,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Makes problems of the errors in a submission, which quote what the client sent. */
+/**
+ * Turns validation errors into problems. Their number and length are capped, since they quote the
+ * client's input.
+ */
 public final class ValidationErrors {
-  /** Most errors in one response. */
+  /** The maximum number of errors in one response. */
   static final int COUNT_MAX = 20;
 
   private static final int TEXT_LENGTH_MAX = 300;

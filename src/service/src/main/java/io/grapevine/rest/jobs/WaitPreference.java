@@ -20,7 +20,10 @@ final class WaitPreference {
 
   private static final Pattern WAIT = Pattern.compile("wait\\s*=\\s*\"?(\\d{1,9})\"?(\\s*;.*)?");
 
-  /** The calls that can wait for an outcome, besides submissions. Features add kinds of batch. */
+  /**
+   * The reads that support {@code Prefer: wait}. The last alternative matches batches, including
+   * the kinds that features add.
+   */
   private static final Pattern WAITING_READS =
       Pattern.compile("(GET|HEAD) /api/v1/(jobs/[^/]+(/result)?|[a-z]+/[0-9A-Fa-f-]{36})");
 
@@ -51,7 +54,7 @@ final class WaitPreference {
     return wait;
   }
 
-  /** A wait as the headers {@code Prefer} and {@code Preference-Applied} have it. */
+  /** Formats a wait for the headers {@code Prefer} and {@code Preference-Applied}. */
   static String format(Duration wait) {
     return "wait=" + wait.toSeconds();
   }

@@ -1,5 +1,5 @@
 /**
- * The front door for jobs and batches.
+ * The HTTP endpoints for jobs and batches.
  *
  * <p>{@code SubmissionReader} reads and checks submissions, {@code EventStreams} sends live events,
  * and {@code RequesterForwarding} forwards calls to the peer that has the job.

@@ -11,8 +11,8 @@ final class ClientNames {
   private ClientNames() {}
 
   /**
-   * The client that a text names. Any machine can claim any name, so its peer id is what counts
-   * from here on.
+   * Resolves a text to a client. A machine name is replaced by its peer id, because any machine
+   * could claim that name later.
    *
    * @throws IllegalArgumentException with what the text must be, if it names no single client
    */
@@ -20,7 +20,8 @@ final class ClientNames {
     int at = text.lastIndexOf('@');
     String machine = text.substring(at + 1);
     Optional<PeerId> id = at < 0 ? Optional.empty() : PeerId.ofText(machine);
-    // A subject may be an e-mail address, and a machine could name itself after the domain.
+    // An OIDC subject may be an e-mail address. Its domain is never read as a machine name, which
+    // any peer could claim.
     if (at < 0 || (id.isEmpty() && text.startsWith(Client.SUBJECT))) {
       return Client.local(name(text));
     }
@@ -35,7 +36,10 @@ final class ClientNames {
     return text;
   }
 
-  /** Machines that are off count too, so that another one cannot take their name meanwhile. */
+  /**
+   * Finds the one peer with this name. Offline peers count too, so that another peer cannot take
+   * over their name.
+   */
   private static PeerId onlyBearer(String machine, PeerNames names) {
     List<PeerId> bearers =
         names.peers().stream()

@@ -23,7 +23,9 @@ public record InvitationView(
             : null);
   }
 
-  /** Loopback, or a network that container engines use (172.16.0.0/12). */
+  /**
+   * Whether the address is on loopback, or in the range that container engines use (172.16.0.0/12).
+   */
   private static boolean isOfOneMachine(Multiaddr address) {
     return address
         .ip()

@@ -64,7 +64,7 @@ public record JobView(
           .collect(Collectors.toUnmodifiableSet());
 
   /**
-   * What the history of a job does not say.
+   * The facts about a job that cannot be derived from its history.
    *
    * @param waitsFor a sentence; absent if the job does not wait
    * @param refusals of the workers that do not take the job, or did not
@@ -86,7 +86,6 @@ public record JobView(
         names);
   }
 
-  /** The view of a job. */
   public static JobView of(
       Job job,
       @Nullable ResultView result,
@@ -122,7 +121,7 @@ public record JobView(
         false);
   }
 
-  /** The view of a job as its outcome told all peers. */
+  /** The view of a job of which only the broadcast outcome is known. */
   public static JobView of(LedgerEntry entry, PeerNames names) {
     Outcome outcome = entry.outcome();
     return new JobView(
@@ -152,7 +151,10 @@ public record JobView(
         true);
   }
 
-  /** Never negative, though the award and the submission may have times of different clocks. */
+  /**
+   * How long the job waited for its first award; null if it has none. It is clamped at zero, since
+   * the times may come from different clocks.
+   */
   private static @Nullable Duration waited(Job job) {
     if (job.attempts().isEmpty()) {
       return null;

@@ -71,7 +71,7 @@ public record OptionsView(
           "delay",
           "concurrencyKey");
 
-  /** For a job of which only the outcome is known. */
+  /** The empty options shown for a job of which only the outcome is known. */
   static final OptionsView UNKNOWN =
       new OptionsView(
           Map.of(), null, null, null, null, null, null, null, List.of(), null, List.of(), null,
@@ -140,7 +140,7 @@ public record OptionsView(
 
   private @Nullable Instant runAt(List<PayloadError> errors) {
     try {
-      // A plus sign in the query of a batch has become a space.
+      // An unencoded plus sign in a batch's query string arrives as a space.
       return runAt == null ? null : OffsetDateTime.parse(runAt.replace(' ', '+')).toInstant();
     } catch (DateTimeException noTime) {
       errors.add(

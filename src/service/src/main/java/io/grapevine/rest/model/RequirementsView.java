@@ -23,7 +23,7 @@ public record RequirementsView(@Nullable List<Item> hard, @Nullable List<Item> s
     }
 
     /**
-     * The same for the scheduler.
+     * Converts this item to its domain type.
      *
      * @throws IllegalArgumentException if no worker can meet the comparison with this value
      */

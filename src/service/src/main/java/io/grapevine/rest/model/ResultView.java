@@ -9,17 +9,17 @@ import org.jspecify.annotations.Nullable;
  * The result of a job. Its bytes are at {@code /api/v1/jobs/{id}/result}.
  *
  * @param mediaType absent in lists
- * @param digest absent in lists: the one in the receipt has a key
+ * @param digest absent in lists, which read only the receipt, whose digest is an HMAC
  * @param json absent in lists, if it is not JSON, if it is damaged, or if it is larger than {@link
  *     #JSON_SIZE_MAX}
  */
 public record ResultView(
     @Nullable String mediaType, long size, @Nullable String digest, @Nullable RawJson json) {
 
-  /** Largest JSON that is shown inside of a job, in bytes. */
+  /** The maximum size of a JSON result that is inlined in its job, in bytes. */
   public static final int JSON_SIZE_MAX = 64 * 1024;
 
-  /** The whole view. */
+  /** The full view, which inlines a small JSON result. */
   public static ResultView of(Content content) {
     return new ResultView(
         content.mediaType(),

@@ -5,7 +5,7 @@ import io.grapevine.job.Job;
 import io.grapevine.libp2p.peer.PeerId;
 import org.jspecify.annotations.Nullable;
 
-/** What several views share. */
+/** Helpers that several views use. */
 public final class Views {
 
   private Views() {}
@@ -15,7 +15,7 @@ public final class Views {
     return peer == null ? null : names.find(peer).orElse(null);
   }
 
-  /** The text of a failure, with the names of machines in place of the ends of their ids. */
+  /** Replaces the abbreviated peer ids in a failure text with machine names. */
   public static String withNames(PeerNames names, Job job, String detail) {
     String text = detail;
     for (Job.Attempt attempt : job.attempts()) {

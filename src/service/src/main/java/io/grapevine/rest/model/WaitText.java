@@ -24,10 +24,10 @@ import java.util.Objects;
 
 /** Says in a sentence what a job waits for. */
 public final class WaitText {
-  /** Most machines or work types that are named. */
+  /** The maximum number of machines or work types that a sentence lists. */
   private static final int NAMED_MAX = 8;
 
-  /** The end of a shorter pause is not worth naming. */
+  /** The end of a pause is shown only if it is at least this far away. */
   private static final Duration LONG_PAUSE = Duration.ofSeconds(10);
 
   private static final DateTimeFormatter TIME =
@@ -161,12 +161,14 @@ public final class WaitText {
     return text + (reason.waiting() > 1 ? ". %d such jobs wait.".formatted(reason.waiting()) : ".");
   }
 
-  /** Rounded up to a minute, so that it is never in the past. */
+  /**
+   * Formats the time at which a wait ends, rounded up to a minute so that it is never in the past.
+   */
   private String timeAfter(Duration wait) {
     return now.plus(wait).plusSeconds(59).format(wait.toDays() == 0 ? TIME : DAY_AND_TIME);
   }
 
-  /** As "a, b and c". */
+  /** Joins words as "a, b and c", and shortens a long list with "and N more". */
   private static String listed(List<String> words) {
     int first = Math.min(words.size(), NAMED_MAX) - 1;
     String last = words.size() > NAMED_MAX ? (words.size() - first) + " more" : words.getLast();

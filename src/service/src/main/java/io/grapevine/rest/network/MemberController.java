@@ -96,7 +96,10 @@ final class MemberController {
         members.isPrivate());
   }
 
-  /** A connected peer whose announcements cannot be read any more still names its agent. */
+  /**
+   * The version of each peer. The Identify agent takes precedence, since it is readable even if the
+   * peer's announcements are incompatible.
+   */
   private Map<PeerId, String> versions() {
     Map<PeerId, String> versions = new HashMap<>();
     for (KnownPeer known : service.workers()) {

@@ -16,7 +16,7 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Lets the owner take this machine back for a while. */
+/** Pauses and resumes this machine's worker, so that its owner can use the machine for a while. */
 @RestController
 @RequestMapping(path = "/api/v1/pause", produces = MediaType.APPLICATION_JSON_VALUE)
 final class PauseController {

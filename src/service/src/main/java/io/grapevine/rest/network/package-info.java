@@ -1,4 +1,6 @@
-/** The front door for operators: peers, members, work types, outcomes and findings. */
+/**
+ * The HTTP endpoints for operators: peers, members, work types, outcomes and diagnostic findings.
+ */
 @NullMarked
 package io.grapevine.rest.network;
 

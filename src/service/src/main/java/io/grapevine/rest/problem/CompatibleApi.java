@@ -7,7 +7,7 @@ package io.grapevine.rest.problem;
  */
 public interface CompatibleApi {
   /**
-   * Whether a path belongs to this API, even if no call has it.
+   * Whether a path belongs to this API, even if no endpoint is mapped to it.
    *
    * @param path below the context path
    */
@@ -27,10 +27,10 @@ public interface CompatibleApi {
   }
 
   /**
-   * Whether a call stands in for that of a local server: it shows no stored job, and it spools its
-   * body. Such a call may have a body of any size, takes its key also from {@code X-Api-Key},
-   * answers the pages of programs on the user's machine (CORS), and needs no key from this machine
-   * while {@code grapevine.access.open-models} holds.
+   * Whether this endpoint is a drop-in replacement for one of a local model server. It must expose
+   * no stored job and must spool its body. Such a call may have a body of any size, accepts its key
+   * in {@code X-Api-Key} too, allows CORS requests from local applications, and needs no key from
+   * this machine while {@code grapevine.access.open-models} is on.
    */
   default boolean isDropInCall(String path) {
     return false;

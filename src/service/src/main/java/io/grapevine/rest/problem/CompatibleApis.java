@@ -38,7 +38,10 @@ public final class CompatibleApis implements ServletContextInitializer {
     return of(request, request.getServletContext());
   }
 
-  /** The same for a request that Tomcat has refused before it chose a context. */
+  /**
+   * Finds the API in the given context, for requests that Tomcat rejected before mapping them to
+   * one.
+   */
   static Optional<CompatibleApi> of(HttpServletRequest request, ServletContext context) {
     String path = path(request);
     return context.getAttribute(ATTRIBUTE) instanceof CompatibleApis known
@@ -50,7 +53,8 @@ public final class CompatibleApis implements ServletContextInitializer {
     Object failed = request.getAttribute(RequestDispatcher.ERROR_REQUEST_URI);
     String decoded = request.getServletPath();
     if (failed == null && decoded != null && !decoded.isEmpty()) {
-      // In the URI, a letter of the path may be encoded, so that it looks like another API.
+      // Prefer the decoded path, since percent-encoding could make the raw URI look like another
+      // API.
       return decoded;
     }
     String path = String.valueOf(failed == null ? request.getRequestURI() : failed);

@@ -46,7 +46,7 @@ public record Problem(
   }
 
   /**
-   * The problem for clients that see this service below a path.
+   * Returns a copy whose type URI begins with the path at which the client sees this service.
    *
    * @param path such as {@code /work}; empty if the service is at the root
    */

@@ -87,7 +87,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
       case Spool.FullException _ ->
           ProblemException.temporary(
               ProblemType.STORAGE_UNAVAILABLE, detail + " Retry later or use another peer.");
-      // Its message is not for clients.
+      // The exception's own message is internal, so clients get a general sentence.
       case JournalException failed ->
           ProblemException.temporary(
               ProblemType.STORAGE_UNAVAILABLE, failed.trouble().sentence() + " Retry later.");
@@ -125,7 +125,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
     ServletWebRequest exchange = (ServletWebRequest) request;
     HttpServletResponse response = requireNonNull(exchange.getResponse());
     if (response.isCommitted()) {
-      return null; // The client has gone, or BrokenResponseResolver would have the error.
+      return null; // Only a client disconnect gets past BrokenResponseResolver.
     }
     headers.forEach((name, values) -> response.setHeader(name, String.join(", ", values)));
     try {

@@ -25,7 +25,7 @@ final class ProblemErrorController implements ErrorController {
             : 404;
     if (request.getAttribute(RequestDispatcher.ERROR_EXCEPTION) instanceof Throwable cause
         && NestedExceptionUtils.getMostSpecificCause(cause) instanceof BadRequestException) {
-      // Tomcat calls it an internal error if the chunks of a body are wrong.
+      // Tomcat reports malformed chunked encoding as a 500, although it is the client's error.
       status = 400;
     }
     ProblemWriter.write(request, response, Problem.ofStatus(status));

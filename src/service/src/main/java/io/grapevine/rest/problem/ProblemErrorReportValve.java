@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class ProblemErrorReportValve extends ErrorReportValve {
   private static final Log log = LogFactory.getLog(ProblemErrorReportValve.class);
 
-  /** The only application, which the request may not know yet. */
+  /** The host's only web application. A rejected request may not have been mapped to it yet. */
   private Optional<ServletContext> application() {
     return Arrays.stream(getContainer().findChildren())
         .filter(Context.class::isInstance)

@@ -38,7 +38,7 @@ public final class ProblemException extends RuntimeException {
     return new ProblemException(type, detail, List.of(), null);
   }
 
-  /** The problem of a request for which there is no memory, now or ever. */
+  /** Maps a lack of memory to 503 if it is temporary, and to 413 if the request can never fit. */
   public static ProblemException of(HeapBudget.NoMemoryException none) {
     String detail = String.valueOf(none.getMessage());
     return none.isTemporary()
@@ -46,7 +46,7 @@ public final class ProblemException extends RuntimeException {
         : of(ProblemType.CONTENT_TOO_LARGE, detail);
   }
 
-  /** A problem in one or more places. */
+  /** A problem with a list of validation errors. */
   public static ProblemException of(ProblemType type, String detail, List<ValidationError> errors) {
     return new ProblemException(type, detail, errors, null);
   }

@@ -175,12 +175,12 @@ public enum ProblemType {
     return status;
   }
 
-  /** The same for each problem of this type. */
+  /** The short summary that all problems of this type share. */
   public String title() {
     return title;
   }
 
-  /** What it means and what to do, for people. */
+  /** Explains to a person what the problem means and what to do. */
   public String description() {
     return description;
   }

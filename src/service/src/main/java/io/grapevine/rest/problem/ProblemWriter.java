@@ -45,7 +45,8 @@ public final class ProblemWriter {
   }
 
   /**
-   * Ends a stream whose status was already sent. What was sent before must end with a line.
+   * Appends a problem to a stream whose status was already sent. The output so far must end with a
+   * line break.
    *
    * @return false if a stream of this media type has no place for a problem
    * @throws IOException if the client is gone
@@ -71,7 +72,10 @@ public final class ProblemWriter {
     return api == null ? problem : api.error(problem);
   }
 
-  /** Answers in the form of an API, or with the problem itself if that is null. */
+  /**
+   * Writes the error in the format of a compatible API, or as an RFC 9457 problem if {@code api} is
+   * null.
+   */
   static void write(@Nullable CompatibleApi api, HttpServletResponse response, Problem problem)
       throws IOException {
     byte[] body = JSON.writeValueAsBytes(body(api, problem));

@@ -27,7 +27,7 @@ public record ValidationError(
     return new ValidationError(null, null, name, detail);
   }
 
-  /** Where it is, in words. */
+  /** Describes the location of the error, such as "Parameter limit". */
   String place() {
     if (parameter != null) {
       return "Parameter " + parameter;

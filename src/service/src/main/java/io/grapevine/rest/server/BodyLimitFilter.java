@@ -37,7 +37,7 @@ final class BodyLimitFilter extends OncePerRequestFilter {
     this.budget = budget;
   }
 
-  /** These bodies go to the disk as they come. */
+  /** Skips uncompressed file uploads, which are streamed to disk. */
   @Override
   protected boolean shouldNotFilter(HttpServletRequest request) {
     return request.getServletPath().equals("/api/v1/trees") && !isEncoded(request);
@@ -68,7 +68,10 @@ final class BodyLimitFilter extends OncePerRequestFilter {
     }
   }
 
-  /** A header without a body does no harm. */
+  /**
+   * Whether the body is compressed. A {@code Content-Encoding} on a request without a body is
+   * ignored.
+   */
   private static boolean isEncoded(HttpServletRequest request) {
     boolean hasBody =
         request.getContentLengthLong() > 0
@@ -90,7 +93,10 @@ final class BodyLimitFilter extends OncePerRequestFilter {
   private final class LimitedRequest extends HttpServletRequestWrapper implements AutoCloseable {
     private final boolean isSpooled;
 
-    /** Opened at the first byte, since the client is not authenticated before. */
+    /**
+     * The body's memory reservation. It is opened on the first read, because this filter runs
+     * before authentication.
+     */
     private ClientMemory.@Nullable Body memory;
 
     private long read;

@@ -5,8 +5,8 @@ import org.springframework.core.env.Environment;
 
 /**
  * How many connections a port holds at once. Tomcat's default of 8192 would need more than a
- * gigabyte of heap, so clients that retry against a slow peer could end it. Connections above the
- * limit wait in the backlog of the socket.
+ * gigabyte of heap, so clients that retry against a slow peer could make it run out of memory.
+ * Connections above the limit wait in the backlog of the socket.
  */
 final class ConnectionLimit {
   /** The heap that Tomcat's buffers take for one open request, as measured by a histogram. */
@@ -17,7 +17,10 @@ final class ConnectionLimit {
 
   private ConnectionLimit() {}
 
-  /** The setting of the operator, or else as many open requests as fit a quarter of the heap. */
+  /**
+   * Returns {@code server.tomcat.max-connections} if it is set, or else the number of open requests
+   * that fit in a quarter of the heap.
+   */
   static int of(Environment settings, long heapBytes) {
     return Binder.get(settings)
         .bind("server.tomcat.max-connections", Integer.class)

@@ -30,7 +30,8 @@ final class FeaturePages implements WebMvcConfigurer {
       registry
           .addResourceHandler("/page/" + feature.name() + "/**")
           .addResourceLocations(file(feature, ""))
-          // All files of a reproducible build have the same date.
+          // Last-Modified is useless, since a reproducible build gives every file the same fixed
+          // date.
           .setUseLastModified(false);
     }
   }

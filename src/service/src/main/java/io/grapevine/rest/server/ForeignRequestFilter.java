@@ -67,7 +67,7 @@ final class ForeignRequestFilter extends OncePerRequestFilter {
   }
 
   private @Nullable String objection(HttpServletRequest request) {
-    // The header itself, since proxies can change what the container makes of it.
+    // Read the raw header, since forwarding headers can change the server name that Tomcat reports.
     String host = request.getHeader(HttpHeaders.HOST);
     if (host != null && !isKnown(nameIn(host))) {
       return ("The request names the host %s, which this peer does not know as its own. Use the IP"
@@ -81,7 +81,10 @@ final class ForeignRequestFilter extends OncePerRequestFilter {
         : null;
   }
 
-  /** Names such as nas.lan are unknown, too: any device in that network can answer for them. */
+  /**
+   * Whether this host name is trusted. LAN names such as nas.lan are not by default, since any
+   * device on that network can answer for them.
+   */
   private boolean isKnown(String name) {
     return name.equals("localhost")
         || allowedHosts.contains(name)
@@ -109,14 +112,15 @@ final class ForeignRequestFilter extends OncePerRequestFilter {
       case "same-origin", "none" -> false;
       // Another port of the same host is the same site, and may belong to another user.
       case "cross-site", "same-site" -> !isLinkToPage(request);
-      // Old browsers, and all where there is no TLS, say no more than the origin.
+      // Old browsers send only Origin, as do all browsers to a remote host without TLS.
       case null, default -> origin != null && !isOwn(origin, host);
     };
   }
 
   /**
-   * A link that a person followed, such as the one in the documentation. The page is the same for
-   * everyone, and the site with the link cannot read it.
+   * Whether this is a top-level navigation to the page or Swagger UI, as when a user follows a link
+   * in the documentation. The page is the same for everyone, and the site with the link cannot read
+   * it.
    */
   private static boolean isLinkToPage(HttpServletRequest request) {
     String path = request.getRequestURI().substring(request.getContextPath().length());
@@ -144,7 +148,7 @@ final class ForeignRequestFilter extends OncePerRequestFilter {
     return authority.replaceFirst(":[0-9]*$", "").replaceFirst("\\.$", "").toLowerCase(Locale.ROOT);
   }
 
-  /** Found at the first use, since the system may ask a name server. */
+  /** Holds this machine's names. They are resolved lazily, since that may need a DNS query. */
   private static final class MachineNames {
     static final Set<String> ALL = find();
 

@@ -36,7 +36,7 @@ final class ForwardedPrefixFilter extends OncePerRequestFilter {
         PATH.matcher(prefix).matches() ? new Prefixed(request, prefix) : request, response);
   }
 
-  /** Each proxy appends its own part. */
+  /** Concatenates the header's values, since each proxy in a chain appends its own prefix. */
   private static String prefix(HttpServletRequest request) {
     return String.join(",", Collections.list(request.getHeaders(HEADER)))
         .replaceAll("/?\\s*(,\\s*|$)", "");

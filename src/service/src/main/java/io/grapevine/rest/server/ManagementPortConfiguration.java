@@ -32,7 +32,10 @@ class ManagementPortConfiguration {
     return factory -> ServerConfiguration.customize(factory, settings);
   }
 
-  /** After Spring Boot's own customizer, which listens on all addresses if none is set. */
+  /**
+   * Binds the management port to the service's address by default. This runs after Spring Boot's
+   * customizer, which would bind it to all interfaces.
+   */
   @Bean
   @Order(1)
   WebServerFactoryCustomizer<ConfigurableWebServerFactory> addressOfTheService(

@@ -8,11 +8,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Begins requests in the order of their arrival, each when the one before has a processor.
+ * Starts requests in arrival order, each only once the previous one is running on a carrier thread.
  *
- * <p>Java's scheduler empties one of its queues before it looks at the next. If a whole burst of
- * requests were in one, all other virtual threads would wait for it: the messages of workers, and
- * earlier requests that had to wait for a lock.
+ * <p>The virtual thread scheduler empties one of its queues before it looks at the next. If a whole
+ * burst of requests were in one, all other virtual threads would wait for it: the messages of
+ * workers, and earlier requests that had to wait for a lock.
  */
 final class OrderedExecutor implements Executor {
   private final Executor threads;
@@ -21,7 +21,7 @@ final class OrderedExecutor implements Executor {
   /** Requests that have not begun; at most one for each connection. */
   private final AtomicInteger waiting = new AtomicInteger();
 
-  /** Its one thread ends when it is idle. */
+  /** Starts the queued requests one by one, on a single thread that exits when idle. */
   private final Executor backlog =
       new ThreadPoolExecutor(
           0,

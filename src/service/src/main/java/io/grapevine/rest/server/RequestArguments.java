@@ -47,7 +47,8 @@ final class RequestArguments implements WebMvcConfigurer, HandlerMethodArgumentR
   }
 
   /**
-   * A repeated parameter fails to parse. Spring would use its first value and ignore the others.
+   * Registers a parser, and makes a repeated parameter fail to parse. By default, Spring would
+   * silently use its first value.
    */
   private static <T> void add(
       FormatterRegistry registry, Class<T> type, Function<String, T> parser) {
@@ -65,7 +66,10 @@ final class RequestArguments implements WebMvcConfigurer, HandlerMethodArgumentR
     return parameter.getParameterType() == Caller.class;
   }
 
-  /** Only calls about one job can be forwarded, and the gate has identified their callers. */
+  /**
+   * Returns the caller that {@link JobGate} identified. Calls that bypass the gate are never
+   * forwarded, so their caller is local.
+   */
   @Override
   public Caller resolveArgument(
       MethodParameter parameter,

@@ -18,9 +18,9 @@ import org.springframework.util.FastByteArrayOutputStream;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * Limits the memory of JSON responses whose clients read slowly. Such a response is complete before
- * its first byte is sent, so the objects that it was made of, which are several times as large, do
- * not wait for the client. All such responses together have a budget.
+ * Limits the memory that slow clients can hold with JSON responses. Each response is serialized
+ * completely before it is sent, so the much larger objects behind it can be garbage collected while
+ * the client reads. The buffers count against a shared budget.
  */
 final class ResponseLimitFilter extends OncePerRequestFilter {
 
@@ -50,8 +50,8 @@ final class ResponseLimitFilter extends OncePerRequestFilter {
   }
 
   /**
-   * Keeps JSON. Everything else passes through, and so does what has a known length, such as a
-   * result, or asks proxies not to buffer it, such as live output.
+   * Buffers JSON responses. Other types pass through, as do responses with a known length, such as
+   * results, and those that disable proxy buffering, such as live output.
    */
   private static final class BufferedJson extends HttpServletResponseWrapper {
     private final FastByteArrayOutputStream content = new FastByteArrayOutputStream();

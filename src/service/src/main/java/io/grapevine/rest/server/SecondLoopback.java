@@ -38,7 +38,8 @@ final class SecondLoopback implements WebServerFactoryCustomizer<TomcatServletWe
   }
 
   /**
-   * Waits for the first connector, since the system may choose the port.
+   * Adds the second connector once the first is listening, since an ephemeral port is not known
+   * earlier.
    *
    * @throws PortInUseException if another program has the port that the settings name
    */
@@ -71,7 +72,10 @@ final class SecondLoopback implements WebServerFactoryCustomizer<TomcatServletWe
     }
   }
 
-  /** A machine or a container may lack IPv6. No other user can listen there then. */
+  /**
+   * Whether this address can be bound. If a machine or container lacks IPv6, no other user can
+   * listen on it either.
+   */
   private static boolean exists(InetAddress address) {
     try (var _ = new ServerSocket(0, 1, address)) {
       return true;

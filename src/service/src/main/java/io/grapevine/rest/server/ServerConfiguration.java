@@ -40,15 +40,16 @@ import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 @EnableConfigurationProperties(RestProperties.class)
 class ServerConfiguration {
   /**
-   * For the page at {@code /}, which shows what strangers sent. The browser runs only the peer's
-   * own files, parses no HTML from strings, and shows the page in no frame.
+   * The Content Security Policy of the page at {@code /}, which displays untrusted data. The
+   * browser runs only the peer's own files, parses no HTML from strings, and shows the page in no
+   * frame.
    */
   private static final String POLICY =
       "default-src 'self'; img-src 'self' data:; object-src 'none'; base-uri 'none'; form-action"
           + " 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types"
           + " 'none'";
 
-  /** Before everything that makes links, also when the container dispatches an error. */
+  /** Runs first, also on error dispatches, so that every generated link has the proxy's prefix. */
   @Bean
   FilterRegistrationBean<ForwardedPrefixFilter> forwardedPrefixFilter() {
     return inOrder(0, new ForwardedPrefixFilter());
@@ -60,7 +61,8 @@ class ServerConfiguration {
   }
 
   /**
-   * Lets browsers show a page the answers of drop-in calls. The previous filter chooses the pages.
+   * Enables CORS for drop-in calls. It can allow all origins, because {@link ForeignRequestFilter}
+   * has already rejected foreign ones.
    */
   @Bean
   FilterRegistrationBean<CorsFilter> crossOriginFilter() {
@@ -72,7 +74,10 @@ class ServerConfiguration {
     return inOrder(6, new CorsFilter(request -> CompatibleApis.isDropInCall(request) ? all : null));
   }
 
-  /** Outside of the limit for bodies, which are not needed any more when the response is sent. */
+  /**
+   * Wraps the {@link BodyLimitFilter}, so that a request body's memory is released before the
+   * response is sent.
+   */
   @Bean
   FilterRegistrationBean<ResponseLimitFilter> responseLimitFilter() {
     return inOrder(7, new ResponseLimitFilter(ClientMemory.OF_PROCESS));
@@ -90,8 +95,8 @@ class ServerConfiguration {
   }
 
   /**
-   * Ignores which charsets a client accepts, since JSON has only one. Spring would notice that it
-   * cannot write another one when the job is submitted already.
+   * Ignores the charset in {@code Accept}, since JSON is always UTF-8. Spring would otherwise fail
+   * on another charset only after the job has been submitted.
    */
   @Bean
   WebMvcConfigurer acceptedTypes() {
@@ -164,7 +169,10 @@ class ServerConfiguration {
     }
   }
 
-  /** Without one, Spring Boot serves ./public or ./static, whose scripts could read the key. */
+  /**
+   * Creates an empty document root. Otherwise Spring Boot would serve ./public or ./static, whose
+   * scripts could steal the page's credentials.
+   */
   private static File emptyDirectory() {
     try {
       File directory = Files.createTempDirectory("grapevine-").toFile();
@@ -193,8 +201,8 @@ class ServerConfiguration {
   }
 
   /**
-   * Tags tell browsers whether a file changed. Its date does not, since it is the same in all
-   * builds.
+   * Adds ETags to the page's files. Their modification date cannot show a change, since it is the
+   * same in all builds.
    */
   @Bean
   FilterRegistrationBean<ShallowEtagHeaderFilter> pageTags() {

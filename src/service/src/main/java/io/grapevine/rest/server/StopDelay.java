@@ -56,7 +56,10 @@ final class StopDelay implements Filter, ApplicationListener<ContextClosedEvent>
     }
   }
 
-  /** Decides just before the headers are sent, since a client may wait for a job already. */
+  /**
+   * Adds {@code Connection: close} just before the response is committed, since the stop may begin
+   * while a request waits for its job.
+   */
   @Override
   public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
       throws IOException, ServletException {
@@ -81,7 +84,10 @@ final class StopDelay implements Filter, ApplicationListener<ContextClosedEvent>
     }
   }
 
-  /** Before the filters that may refuse a request. */
+  /**
+   * Runs before the filters that may reject a request, so that their responses close the connection
+   * too.
+   */
   @Override
   public int getOrder() {
     return HIGHEST_PRECEDENCE + 1;

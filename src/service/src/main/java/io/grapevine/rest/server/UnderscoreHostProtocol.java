@@ -26,7 +26,8 @@ public final class UnderscoreHostProtocol extends Http11NioProtocol {
           super.parseHost(host);
           return;
         }
-        // Tomcat checks the name with a letter instead of the underscore.
+        // Let Tomcat validate a copy with letters in place of the underscores, then restore the
+        // name.
         byte[] checked = text.replace('_', 'x').getBytes(ISO_8859_1);
         MessageBytes replaced = MessageBytes.newInstance();
         replaced.setBytes(checked, 0, checked.length);
