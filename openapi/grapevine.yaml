@@ -2511,7 +2511,7 @@ components:
             type: /problems/cannot-lend
             title: Machine cannot be lent
             status: 409
-            detail: This peer needs no key, so a command could use it. Remove grapevine.access.open.
+            detail: This peer's API is open to everyone, so a borrower's command could control it. Remove grapevine.access.open.
     ContentTooLarge:
       description: "Content too large: `content-too-large`."
       content:

@@ -615,7 +615,8 @@ class RunCommandIT {
     Ended ended = run("run", "--out", "*.csv", "sh", "-c", "echo new >a; rm old; touch .envrc");
 
     assertThat(ended.errors())
-        .contains("unasked: .envrc", "--out *.csv matched nothing", "changed: a; deleted: old");
+        .contains(
+            "automatically: .envrc", "--out *.csv matched nothing", "changed: a; deleted: old");
     assertThat(folder.resolve("old")).doesNotExist();
     Ended undone = run("undo", ended.errors().replaceAll("(?s).*run (\\d+) on .*", "$1"));
     assertThat(undone.exitCode()).as(undone.errors()).isZero();

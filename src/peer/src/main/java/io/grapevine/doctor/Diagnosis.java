@@ -71,8 +71,9 @@ record Diagnosis(Cause cause, String message, String advice) {
     return new Diagnosis(
         isFar(nearest) ? Cause.OTHER_SUBNET : Cause.SILENT,
         "Nothing answers at %s, where %s was last known.".formatted(tried, name),
-        ("If it is on and has that address, check that firewalls let TCP port %d through. If the"
-             + " two are in separate private networks, connect them by a VPN or a forwarded port.")
+        ("If it is on and has that address, check that firewalls allow TCP port %d, incoming there"
+             + " and outgoing here. If the two are in separate private networks, connect them by a"
+             + " VPN or a forwarded port.")
             .formatted(nearest.tcpPort().orElse(0)));
   }
 

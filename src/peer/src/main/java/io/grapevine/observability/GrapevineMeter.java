@@ -117,8 +117,7 @@ public enum GrapevineMeter {
   STREAMS_MALFORMED(COUNTER, "Streams that ended because of a malformed message", "protocol"),
   ANSWERS_DROPPED(
       COUNTER,
-      "Bids, refusals and rejections that could not be sent, and bids of peers that may not work"
-          + " for this one"),
+      "Bids and refusals that could not be sent, and bids of peers that may not work for this one"),
   GOSSIP_MESH_SIZE(GAUGE, "Peers in the meshes of all topics of the kind, together", "topic");
 
   private static final Duration[] BUCKETS =

@@ -63,11 +63,13 @@ final class Joining {
     }
     if (mustStop) {
       requireOtherInviter(invitation, commands.service().peer());
-      commands.service().stop();
     }
     // Only the question says that there is no sandbox, so -y does not agree to that.
     boolean withoutSandbox = mayRunHere && !HAS_SANDBOX && !arguments.has(ServiceOption.YES);
-    try {
+    try (var _ = mustStop ? commands.service().lockStart() : null) {
+      if (mustStop) {
+        commands.service().stop();
+      }
       store(invitation, mayRunHere, withoutSandbox, settings);
     } catch (CommandException failed) {
       if (wasService) {

@@ -20,6 +20,9 @@ final class BackgroundProcess implements ServiceManager {
   private static final String DETACH =
       "if command -v setsid >/dev/null; then exec setsid \"$@\"; else exec nohup \"$@\"; fi";
 
+  /** The environment variables that cron does not set as the user's shell does. */
+  private static final String LACKING_IN_CRON = "PATH|XDG_\\w+|CUDA_VISIBLE_DEVICES|DOCKER_HOST";
+
   private final Launch launch;
   private final Terminal terminal;
   private @Nullable Process process;
@@ -67,13 +70,18 @@ final class BackgroundProcess implements ServiceManager {
   }
 
   private String crontabLine() {
+    String variables =
+        launch.variables().entrySet().stream()
+            .filter(one -> one.getKey().matches(LACKING_IN_CRON))
+            .map(one -> one.getKey() + "=" + Installer.quoted(one.getValue()) + " ")
+            .collect(joining());
     String command =
         launch.command("start", "--background").stream()
             .map(Installer::quoted)
             .collect(joining(" "));
     // In a crontab, a plain percent sign ends the command.
     return "@reboot cd %s && %s"
-        .formatted(Installer.quoted(launch.folder()), command)
+        .formatted(Installer.quoted(launch.folder()), variables + command)
         .replace("%", "\\%");
   }
 

@@ -201,7 +201,9 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
 
   /** The addresses at which members were last known, the latest first, each with its peer id. */
   public List<Multiaddr> addresses() {
-    return state.addresses();
+    return state.addresses().stream()
+        .filter(address -> PeerId.at(address).filter(this::isMember).isPresent())
+        .toList();
   }
 
   /** Whether this peer knows that an administrator removed it. */
@@ -461,7 +463,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
       return;
     }
     List<Multiaddr> addresses =
-        MemberAddresses.with(state.addresses(), peer, MemberAddresses.current(host, peer));
+        MemberAddresses.with(addresses(), peer, MemberAddresses.current(host, peer));
     if (!Set.copyOf(addresses).equals(Set.copyOf(state.addresses()))
         || !own().equals(state.own())) {
       keep(state.withAddresses(addresses, own()));

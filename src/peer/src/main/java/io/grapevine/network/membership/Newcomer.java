@@ -1,6 +1,7 @@
 package io.grapevine.network.membership;
 
 import com.google.protobuf.ByteString;
+import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.host.DialException;
 import io.grapevine.libp2p.host.DialException.Reason;
 import io.grapevine.libp2p.host.Host;
@@ -69,9 +70,17 @@ public final class Newcomer {
     file.save(state.withAddresses(addresses.stream().distinct().toList(), List.of()));
   }
 
-  /** Whether an invitation is for the network that a file has already. */
+  /**
+   * Whether an invitation is for the network in a file. The key is no proof, since removed machines
+   * have it.
+   */
   public static boolean isForSameNetwork(Invitation invitation, MembershipFile file) {
-    return read(file).filter(known -> known.keys().contains(invitation.key())).isPresent();
+    Optional<Digest> invited =
+        Optional.ofNullable(invitation.ticket()).map(Invitation.Ticket::network);
+    return read(file)
+        .filter(known -> known.keys().contains(invitation.key()))
+        .filter(known -> Optional.ofNullable(known.list()).map(MemberList::id).equals(invited))
+        .isPresent();
   }
 
   private static Optional<NetworkState> read(MembershipFile file) {

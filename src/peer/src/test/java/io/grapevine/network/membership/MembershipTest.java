@@ -400,6 +400,16 @@ class MembershipTest {
   }
 
   @Test
+  void invitationWithOnlyTheKeyIsNotForTheSameNetwork() throws Exception {
+    Machine anna = founder();
+    Invitation real = anna.membership.invite();
+    Invitation forged = new Invitation(real.key(), real.inviter(), real.addresses(), null);
+
+    assertThat(Newcomer.isForSameNetwork(real, anna.file)).isTrue();
+    assertThat(Newcomer.isForSameNetwork(forged, anna.file)).isFalse();
+  }
+
+  @Test
   void peersOfTheSameProcessAreAdmittedAndNotDialledAtTheNextStart() throws Exception {
     Machine anna = founder();
     start("worker", KeyPair.generate(random), anna.file, anna.membership).connect(anna);

@@ -299,9 +299,7 @@ public final class RunRequest {
       if (command.isEmpty()) {
         throw new UsageException("An empty item leaves no command. Remove it from the list.");
       }
-      if (!isFileHere(command.getFirst())) {
-        MissingProgram.requireNoShellSyntax(command.getFirst());
-      }
+      MissingProgram.requireNoShellSyntax(command.getFirst());
       Optional<String> objection =
           CommandScript.objection(
               command, variablesOf(item, variables), arguments.has(RunOption.IMAGE));
@@ -316,12 +314,6 @@ public final class RunRequest {
                 + " expand the pattern there, as in: sh -c 'wc data/*.csv'");
       }
     }
-  }
-
-  private boolean isFileHere(String word) throws IOException {
-    return word.contains("/")
-        && project.pathNamedBy(word).isPresent()
-        && Files.exists(project.resolve(word));
   }
 
   /**

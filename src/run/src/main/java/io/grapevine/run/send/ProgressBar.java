@@ -58,7 +58,7 @@ public final class ProgressBar implements TransferProgress {
     String bar = "=".repeat(filled) + " ".repeat(WIDTH - filled);
     String line = subject + " [" + bar + "] " + Words.size(bytes) + " of " + Words.size(total);
     // The first bytes mostly measure the start-up, and would promise hours.
-    if (bytes <= total / 20) {
+    if (bytes == 0 || (bytes < total / 20 && seconds < 30)) {
       return line;
     }
     double rate = bytes / seconds;
