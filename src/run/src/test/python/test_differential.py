@@ -60,6 +60,8 @@ class Case(NamedTuple):
     script: str
     #: A pattern for the line with which Grapevine explains a difference. Without one, it must print nothing.
     explanation: str | None = None
+    #: For a script that needs the same worker for all calls. A worker yields its slot when other pools wait for one.
+    runs_alone: bool = False
 
 
 CASES = {
@@ -174,10 +176,13 @@ CASES = {
         config.RATE = 2
         show(config.rate), show(lambda: config.RATE)
     """),
-    "state_of_a_module": Case("""
+    "state_of_a_module": Case(
+        """
         import config
         show(config.count), show(config.count), print(config.calls)
-    """),
+        """,
+        runs_alone=True,
+    ),
     "module_that_the_initializer_changes": Case("""
         import config
         start(initializer=setattr, initargs=(config.rate, "unit", "km"))
@@ -276,11 +281,12 @@ class DifferentialTest(unittest.TestCase):
     maxDiff = None
 
     def test_script_does_the_same_as_under_loky_or_gets_an_explanation(self) -> None:
-        with ThreadPoolExecutor(3) as threads:
-            runs = {
-                name: [threads.submit(run, case.script, library) for library in ("loky", "grapevine")]
-                for name, case in CASES.items()
-            }
+        runs = {}
+        for alone in (False, True):
+            with ThreadPoolExecutor(1 if alone else 3) as threads:
+                for name, case in CASES.items():
+                    if case.runs_alone == alone:
+                        runs[name] = [threads.submit(run, case.script, it) for it in ("loky", "grapevine")]
         for name, case in CASES.items():
             with self.subTest(name):
                 (expected, errors), (outcome, said) = (it.result() for it in runs[name])

@@ -109,10 +109,6 @@ class Channel:
             data += piece
         return data
 
-    def fileno(self) -> int:
-        """The descriptor of the connection. A heartbeat makes it readable too, without bytes."""
-        return self._socket.fileno()
-
     def close(self) -> None:
         """Ends both directions at once. It may be repeated, and called from any thread."""
         with contextlib.suppress(OSError):

@@ -91,7 +91,7 @@ class Peer:
         """As `request`, with JSON in both directions."""
         body = None if value is None else json.dumps(value).encode()
         media_type = None if value is None else "application/json"
-        return json.loads(self.request(method, path, body, media_type, key, patience)[0])
+        return json.loads(self.request(method, path, body, media_type, key, patience))
 
     def request(
         self,
@@ -101,8 +101,8 @@ class Peer:
         media_type: str | None = None,
         key: str | None = None,
         patience: float = _PATIENCE_SECONDS,
-    ) -> tuple[bytes, http.client.HTTPMessage]:
-        """Returns the body and the headers of the answer. The request may arrive more than once.
+    ) -> bytes:
+        """Returns the body of the answer. The request may arrive more than once.
 
         Args:
             path: The part after `/api/v1/`.
@@ -149,9 +149,7 @@ class Peer:
             upgraded, connection.http.sock = connection.http.sock, None
         return Channel(upgraded, int(response.headers.get("Grapevine-Attempt", 0)))
 
-    def _request_once(
-        self, method: str, path: str, body: bytes | None, headers: dict[str, str]
-    ) -> tuple[bytes, http.client.HTTPMessage]:
+    def _request_once(self, method: str, path: str, body: bytes | None, headers: dict[str, str]) -> bytes:
         connection = self._take_connection()
         try:
             response, answer = connection.exchange(method, path, body, headers)
@@ -164,7 +162,7 @@ class Peer:
             connection.close()
         if response.status >= 300:
             raise self._refusal(response.status, answer)
-        return answer, response.headers
+        return answer
 
     def _take_connection(self) -> _Connection:
         endpoint = self._locate()

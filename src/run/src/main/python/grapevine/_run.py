@@ -138,8 +138,10 @@ class Run:
     def has_abandoned(self, attempt: int) -> bool:
         """Whether the peer has given this attempt up, and has turned to other machines."""
         attempts = self._job["attempts"]
+        # The peer records that an attempt has delivered a result just before it records the end of the job.
+        kept = (None, "SUCCEEDED", "FAILED_RESULT")
         return self.is_open and any(
-            it["number"] > attempt or (it["number"] == attempt and it["end"]) for it in attempts
+            it["number"] > attempt or (it["number"] == attempt and it["end"] not in kept) for it in attempts
         )
 
     def explain(self) -> str | None:
@@ -168,7 +170,7 @@ class Run:
         """Returns what the job has written to stderr since the last time. Prints of calls take another way."""
         data = b""
         with contextlib.suppress(GrapevineError):
-            data = self._peer.request("GET", f"{self._path}/stderr?offset={self._errors_read}", patience=0)[0]
+            data = self._peer.request("GET", f"{self._path}/stderr?offset={self._errors_read}", patience=0)
         self._errors_read += len(data)
         text = self._decoder.decode(data)
         self._errors_tail = (self._errors_tail + text)[-_TAIL_CHARACTERS:]

@@ -965,25 +965,40 @@ class RunCommandIT {
   }
 
   @Test
+  @Timeout(900)
   void pythonPackagePassesItsTests() throws Exception {
     assumeTrue(
         python("-c", "import cloudpickle").exitCode() == 0,
         "needs: pip install --target target/python cloudpickle joblib");
 
-    Ended tests = python("src/run/src/test/python/test_executor.py", "--verbose");
-
-    assertThat(tests.exitCode()).as(tests.errors()).isZero();
+    assertThatPythonTestsPass("test_executor.py");
   }
 
   @Test
+  @Timeout(900)
   void pythonScriptsDoTheSameAsUnderLoky() throws Exception {
     assumeTrue(
         python("-c", "import cloudpickle, joblib").exitCode() == 0,
         "needs: pip install --target target/python cloudpickle joblib");
 
-    Ended tests = python("src/run/src/test/python/test_differential.py");
+    assertThatPythonTestsPass("test_differential.py");
+  }
 
-    assertThat(tests.exitCode()).as(tests.errors()).isZero();
+  /**
+   * The summary of a build shows only the first line of a message. So that line has the names and
+   * tracebacks of the failed tests, or all output if Python ended before it could list them.
+   */
+  private void assertThatPythonTestsPass(String file) throws Exception {
+    Ended tests = python("src/run/src/test/python/" + file, "--verbose");
+    String log = tests.errors();
+    String failures =
+        log.substring(Math.max(0, log.indexOf("=".repeat(70))))
+            .lines()
+            .map(String::strip)
+            .filter(line -> !line.matches("[-=^~]*"))
+            .collect(Collectors.joining(" | "));
+
+    assertThat(tests.exitCode()).withFailMessage("%s%n%n%s", failures, log).isZero();
   }
 
   /** Its output goes to a file, since a pipe would fill. */

@@ -281,9 +281,9 @@ public abstract class Supervisor {
     return statuses("exit").findFirst();
   }
 
-  /** Whether a part of an output could not be written. */
+  /** Whether a part of an output could not be written. A killed copy is no sign of that. */
   public boolean hasLostOutput() throws IOException {
-    return statuses("copy").anyMatch(status -> status != 0);
+    return statuses("copy").anyMatch(status -> status != 0 && status != KILLED);
   }
 
   /** Whether both outputs have ended, and are written whole. */

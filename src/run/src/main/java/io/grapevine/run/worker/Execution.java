@@ -216,11 +216,13 @@ final class Execution {
     }
     long nanos = sinceStart() - supervisor.sinceEnd().toNanos();
     awaitLateWriters(job);
+    // The processes have ended already if a stop has killed them.
     boolean isOrderly =
-        slot.endProcesses(slot.isOutOfMemory() ? Duration.ZERO : machine.times().grace());
+        !slot.isEnded()
+            && slot.endProcesses(slot.isOutOfMemory() ? Duration.ZERO : machine.times().grace());
     machine.folders().disk().probe();
     requireRoom();
-    // A supervisor that was killed, as for lack of memory, cannot confirm its copies.
+    // A supervisor that was killed, by a stop or for lack of memory, cannot confirm its copies.
     if (isOrderly
         && !slot.isOutOfMemory()
         && supervisor.status().isPresent()

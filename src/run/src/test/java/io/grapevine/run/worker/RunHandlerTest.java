@@ -506,6 +506,28 @@ class RunHandlerTest {
         .containsEntry("stdout", "begun\n");
   }
 
+  /** The supervisor has reported the exit, and is killed before it can confirm the output. */
+  @Test
+  void commandThatExitsJustAsItIsKilledStillReturnsItsFiles() throws Exception {
+    Context job =
+        new Context(sh("echo 1 >log; (trap '' TERM; echo begun; sleep 999) & exec sleep " + nap));
+    Future<JsonNode> run = start(job);
+    lines(job, 1);
+    ProcessHandle command = awaitSleeper();
+    Path status = Folders.list(data.resolve("runs/attempts")).getFirst().toPath().resolve("status");
+    job.whenSignalIsRead =
+        () -> {
+          command.destroy();
+          await()
+              .atMost(Duration.ofMinutes(1))
+              .until(() -> Files.readString(status).contains("exit "));
+        };
+
+    job.signal = StopSignal.KILL;
+
+    assertThat(outputs(run.get())).containsEntry("files/log", "1\n");
+  }
+
   /** The grace is an hour, so only SIGTERM can have ended them. */
   @Test
   void backgroundChildEndsWithTheCommand() throws Exception {
@@ -1319,6 +1341,7 @@ class RunHandlerTest {
     final Map<String, ChannelHandler> channels = new ConcurrentHashMap<>();
     @Nullable JobId share;
     volatile @Nullable StopSignal signal;
+    volatile Runnable whenSignalIsRead = () -> {};
     volatile boolean isAskedToYield;
     volatile boolean isResumed;
     volatile boolean isSuspended;
@@ -1365,7 +1388,9 @@ class RunHandlerTest {
 
     @Override
     public Optional<StopSignal> signal() {
-      return Optional.ofNullable(signal);
+      Optional<StopSignal> read = Optional.ofNullable(signal);
+      read.ifPresent(_ -> whenSignalIsRead.run());
+      return read;
     }
 
     @Override
