@@ -24,6 +24,8 @@ tags:
     description: Submit thousands of items at once and stream their results.
   - name: crawls
     description: Fetch pages and those to which they link.
+  - name: runs
+    description: The commands that this peer's own user has started with `grapevine run`.
   - name: files
     description: The files and the standard streams of commands.
   - name: access
@@ -1778,11 +1780,94 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/runs:
+    x-feature: run
+    get:
+      operationId: listRuns
+      tags: [runs]
+      summary: List the runs
+      description: Those that `grapevine jobs` lists, the newest first. A sweep is one run, and so is a run with its retries.
+      security: [{key: [admin]}]
+      parameters:
+        - name: limit
+          in: query
+          description: Most items in the page.
+          schema: {type: integer, format: int32, default: 50, maximum: 100, minimum: 1}
+        - name: cursor
+          in: query
+          description: The nextCursor of the page before.
+          schema: {type: string, pattern: "^[0-9]{0,9}$"}
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/RunPage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/runs/{number}:
+    x-feature: run
+    get:
+      operationId: getRun
+      tags: [runs]
+      summary: Show a run with its items
+      security: [{key: [admin]}]
+      parameters:
+        - $ref: "#/components/parameters/RunNumber"
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/RunDetails"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/runs/{number}/items/{item}/log:
+    x-feature: run
+    get:
+      operationId: getItemLog
+      tags: [runs]
+      summary: Show the output of an item of a sweep
+      description: Reads the files in the sweep's folder `logs`, which are written when the item has ended.
+      security: [{key: [admin]}]
+      parameters:
+        - $ref: "#/components/parameters/RunNumber"
+        - name: item
+          in: path
+          required: true
+          description: The number of the item, from 1.
+          schema: {type: integer, format: int32}
+          example: 1
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ItemLog"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/runs/{number}/retry:
     x-feature: run
     post:
       operationId: retryRun
-      tags: [batches]
+      tags: [runs]
       summary: Run the failed items of a sweep again
       description: >-
         Does what `grapevine retry` does, for a run of this peer's own user. The items get the files as they are now, and
@@ -1791,12 +1876,7 @@ paths:
         if files are still being sent.
       security: [{key: [admin]}]
       parameters:
-        - name: number
-          in: path
-          required: true
-          description: The number of the run, as in the label `run`.
-          schema: {type: integer, format: int32}
-          example: 10
+        - $ref: "#/components/parameters/RunNumber"
         - name: batch
           in: query
           required: true
@@ -2122,6 +2202,13 @@ components:
       scheme: bearer
 
   parameters:
+    RunNumber:
+      name: number
+      in: path
+      required: true
+      description: The number of the run, as in the label `run`.
+      schema: {type: integer, format: int32}
+      example: 10
     Signal:
       name: signal
       in: query
@@ -3072,6 +3159,117 @@ components:
           description: The reason for each path, such as `a secret`. The path of a folder stands for all that is in it.
           additionalProperties: {type: string}
       required: [leftOut]
+
+    Run:
+      type: object
+      description: A run, as `grapevine jobs --json` prints it.
+      properties:
+        number: {type: integer, format: int32}
+        status:
+          type: string
+          description: It is open until it is over and its files are here. After an error, Grapevine could not run it.
+          enum: [open, succeeded, failed, cancelled, timed-out, error]
+        exitCode: {type: [integer, "null"], format: int32}
+        message:
+          type: string
+          description: Its report for people. While it is open, what it does or waits for.
+        command: {type: array, items: {type: string}}
+        folder:
+          type: string
+          description: Where it was started.
+        startedAt: {type: string, format: date-time}
+        job:
+          type: [string, "null"]
+          format: uuid
+          description: Id of its latest job or batch; null until there is one.
+        result:
+          type: [object, "null"]
+          description: If a single command has run, its exitCode, machine, seconds, outOfMemory and files.
+        sweep: {anyOf: [{$ref: "#/components/schemas/Sweep"}, {type: "null"}]}
+        title:
+          type: string
+          description: The command in one line.
+        state:
+          type: string
+          description: What it does or how it has ended, in one line.
+      required: [command, exitCode, folder, job, message, number, result, startedAt, state, status, sweep, title]
+
+    Sweep:
+      type: object
+      description: The totals of a sweep, with all its retries.
+      properties:
+        items: {type: integer, format: int32}
+        done: {type: integer, format: int32}
+        table:
+          type: string
+          description: Path of its table.csv.
+        machines:
+          type: [array, "null"]
+          description: With `--on all`, the name, peerId, status, exitCode, seconds and lastLine of each machine.
+          items: {type: object}
+        files:
+          type: [object, "null"]
+          description: Once it is over, the paths that were created, changed and deleted, and the conflicts.
+      required: [done, files, items, machines, table]
+
+    RunPage:
+      type: object
+      description: Runs, the newest first.
+      properties:
+        items: {type: array, items: {$ref: "#/components/schemas/Run"}}
+        nextCursor:
+          type: [string, "null"]
+          description: The cursor for the next page; null on the last one.
+      required: [items, nextCursor]
+
+    RunDetails:
+      type: object
+      properties:
+        run: {$ref: "#/components/schemas/Run"}
+        rows:
+          type: array
+          description: One for each item of a sweep; empty for other runs.
+          items: {$ref: "#/components/schemas/SweepRow"}
+      required: [rows, run]
+
+    SweepRow:
+      type: object
+      description: The latest try of an item.
+      properties:
+        number: {type: integer, format: int32}
+        values:
+          type: object
+          description: Its values by the names of their lists. A list without a name has the empty one.
+          additionalProperties: {type: string}
+        status: {type: string, enum: [open, done, failed, out of memory, not run, not lent]}
+        exitCode: {type: [integer, "null"], format: int32}
+        seconds: {type: [number, "null"], format: double}
+        machine: {type: [string, "null"]}
+        lastLine:
+          type: string
+          description: The last line of its output, or why it has no result.
+      required: [exitCode, lastLine, machine, number, seconds, status, values]
+
+    ItemLog:
+      type: object
+      description: The output of an item. A stream is null if it was empty, or if its file is gone.
+      properties:
+        stdout: {anyOf: [{$ref: "#/components/schemas/LogTail"}, {type: "null"}]}
+        stderr: {anyOf: [{$ref: "#/components/schemas/LogTail"}, {type: "null"}]}
+      required: [stderr, stdout]
+
+    LogTail:
+      type: object
+      properties:
+        path: {type: string}
+        size:
+          type: integer
+          format: int64
+          description: Bytes of the whole file.
+        text:
+          type: string
+          description: Its last 50 000 bytes, read as UTF-8.
+      required: [path, size, text]
 
     LendingTerms:
       type: object

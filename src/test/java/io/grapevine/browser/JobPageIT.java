@@ -81,8 +81,8 @@ class JobPageIT extends PageFixture {
     start("playground", 0, "requester", "--grapevine.network.open=true");
     browser.open(page("playground") + "#/add");
 
-    browser.see("java -jar target/grapevine.jar");
-    assertThat(browser.text()).doesNotContain("Make an invitation");
+    browser.see("grapevine invite --mine");
+    assertThat(browser.text()).doesNotContain("Invite a machine");
 
     peer("playground").close();
     PEERS.remove("playground");

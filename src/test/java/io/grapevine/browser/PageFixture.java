@@ -213,7 +213,7 @@ public abstract class PageFixture {
     }
   }
 
-  static void photograph(String name, int width, int height) {
+  protected static void photograph(String name, int width, int height) {
     if (Boolean.getBoolean("screenshots.renew")) {
       browser.photograph(Path.of("docs", "images", name + ".png"), width, height, false);
     }

@@ -85,6 +85,13 @@ class PageIT extends PageFixture {
     browser.see("Fail-over.");
     browser.see("Chosen ");
     browser.see("Good morning");
+    assertThat(browser.script("return document.querySelector('[data-tone=bad] time').dateTime"))
+        .isEqualTo(
+            browser.script(
+                """
+                return fetch('api/v1' + location.hash.slice(1))
+                  .then(answer => answer.json()).then(job => job.attempts[0].endedAt)
+                """));
     photograph("job", 1200, 980);
     restart(first);
   }
@@ -117,9 +124,11 @@ class PageIT extends PageFixture {
     browser.see("summarise episode-12.mp3");
     browser.see("on average");
     browser.see("Timeline");
-    photograph("machines", 1200, 725);
+    browser.see("Status Job Machine Labels Duration Submitted");
+    photograph("machines", 1200, 750);
     browser.click("summarise episode-12.mp3");
     browser.see("works on it");
+    browser.see("Only at garage-pc");
     gate.countDown();
     browser.see("Succeeded after");
   }
@@ -360,9 +369,10 @@ class PageIT extends PageFixture {
 
     browser.click("Add a machine");
     browser.see("Members");
-    browser.click("Make an invitation");
+    browser.click("Invite a machine of mine");
 
-    browser.see("| java -jar grapevine.jar join");
+    browser.see("&& grapevine join");
+    browser.see("when it asks: grapevine-");
     browser.see("Copy");
   }
 

@@ -7,23 +7,26 @@ import { every } from './live.js';
 import { remove } from './machine.js';
 import { action, age, copyable, heading, machine, problem } from './parts.js';
 
+const INSTALL = 'uv tool install grapevine_run-*.whl';
+
 export async function show({ element, signal, may }) {
   const invitation = h('div');
-  const members = h('div', { class: 'members' });
+  const members = h('div', { class: 'members scroll' });
   render(element, heading('Add a machine'));
   element.append(invitation, members);
 
-  const invite = async () => {
-    const { command, line, singleUse, warning } = await call('POST', 'network/invitations');
+  const invite = async mine => {
+    const { line, singleUse, warning } = await call('POST', 'network/invitations', { parameters: { mine } });
     render(invitation,
       warning && h('p', { class: 'note warn' }, warning),
-      h('p', null, 'Copy the jar to the new machine and run this there:'),
-      copyable(command),
-      h('details', null, h('summary', null, 'Only the line'), copyable(line)),
-      h('p', { class: 'quiet' }, singleUse
-        ? 'Keep it secret. It works for one machine, for a day, while this peer runs.'
-        : 'Keep it secret: each machine that has it can join.'),
-      singleUse && h('p', { class: 'actions' }, action('Invite another machine', invite, { class: 'button quiet' })));
+      h('p', null, 'Copy the wheel to the new machine, and run this there as a user other than root:'),
+      copyable(`${INSTALL} && grapevine join`),
+      h('p', null, 'Paste this invitation when it asks:'),
+      copyable(line),
+      h('p', { class: 'quiet' }, mine ? 'Keep it secret: its holder can run commands on your machines. It works once, for 15 minutes.'
+        : singleUse ? 'Keep it secret. It works for one machine, for a day, while this peer runs.'
+          : 'Keep it secret: each machine that has it can join.'),
+      singleUse && h('p', { class: 'actions' }, action('Invite another machine', () => render(invitation, offer()), { class: 'button quiet' })));
   };
   const read = async () => {
     try {
@@ -44,7 +47,11 @@ export async function show({ element, signal, may }) {
   const offer = () => (may('admin')
     ? [
       h('p', null, 'An invitation is one line. The new machine needs it once, and must reach this one.'),
-      h('p', { class: 'actions' }, action('Make an invitation', invite, { class: 'button' })),
+      h('p', null, 'Your own machines run each other’s commands, as after ', h('code', null, 'grapevine invite --mine'),
+        '. For any other machine, its owner decides whether it lends, and you are asked before it gets your files.'),
+      h('p', { class: 'actions' },
+        action('Invite a machine of mine', () => invite(true), { class: 'button' }),
+        action('Invite another person’s machine', () => invite(false), { class: 'button quiet' })),
     ]
     : h('p', { class: 'note warn' }, 'Your key does not let you invite machines. Ask for one with the right admin.'));
   every(5000, signal, read);
@@ -60,15 +67,16 @@ function elsewhere(administrators) {
 function firstSteps() {
   return [
     h('p', null, 'This network has no key, and so no invitations: it runs on one machine for trying things out, or is open to all.'),
-    h('p', null, 'To begin a network of your own machines, stop this peer. Build the jar and start it:'),
-    copyable('./mvnw -q package -Dmaven.test.skip=true && java -jar target/grapevine.jar'),
-    h('p', null, 'Then open the address that it prints, which has its key. Add a machine makes an invitation there.'),
+    h('p', null, 'To begin a network of your own machines, stop this peer. Build the wheel, install it, and make an invitation:'),
+    copyable('./mvnw -q package -Dmaven.test.skip=true && cd target'),
+    copyable(`${INSTALL} && grapevine invite --mine`),
+    h('p', null, 'Then install the wheel on the new machine too, and run ', h('code', null, 'grapevine join'), ' there.'),
     h('p', { class: 'quiet' }, 'If you set grapevine.network.open, start the new machine with it too, and with an address of this one in grapevine.network.bootstrap.'),
   ];
 }
 
 function table(members, mayRemove, changed) {
-  return h('table', { class: 'members' },
+  return h('table', null,
     h('thead', null, h('tr', null, ['Machine', 'State', 'Role', 'Last seen', ''].map(text => h('th', null, text)))),
     h('tbody', null, members.map(member => h('tr', { 'data-key': member.peerId },
       h('td', null, machine(member.peerId, member.name)),

@@ -73,7 +73,7 @@ async function route() {
 
 function drawNavigation(name) {
   const page = { machines: '', add: '' }[name] ?? name;
-  render(document.getElementById('nav'), PAGES.map(([path, text]) =>
+  render(document.getElementById('nav'), PAGES.filter(([, , right]) => !right || may(right)).map(([path, text]) =>
     h('a', { href: link(path), 'aria-current': path === page && 'page' }, text)));
 }
 
@@ -124,7 +124,8 @@ async function start() {
   await loadFeatures();
   for (const feature of features) {
     Object.entries(feature.views ?? {}).forEach(([name, view]) => VIEWS.set(name, view));
-    PAGES.push(...feature.pages ?? []);
+    Object.entries(feature.viewsOfOne ?? {}).forEach(([name, view]) => VIEWS_OF_ONE.set(name, view));
+    PAGES.splice(1, 0, ...feature.pages ?? []);
   }
   addEventListener('hashchange', route);
   if (location.hash.startsWith(LOGIN)) {

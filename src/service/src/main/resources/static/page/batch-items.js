@@ -24,7 +24,7 @@ export async function readItems(id, { failed, most = Infinity, signal }) {
 }
 
 /** The items in the response with the payload of a batch, as JSON texts. Its first line may have their common members. */
-export async function inputsOf(payload) {
+async function inputsOf(payload) {
   const lines = (await payload.text()).split('\n').filter(Boolean);
   if (!payload.headers.get('Content-Type')?.includes('header=common')) {
     return lines;

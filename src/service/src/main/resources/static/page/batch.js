@@ -8,7 +8,7 @@ import { h, render } from './dom.js';
 import { aboutKind, aboutType, answerText } from './features.js';
 import { count, milliseconds, peerName, plural, span } from './format.js';
 import { action, age, duration, errorText, heading, isOpen, labels, problem, status } from './parts.js';
-import { link } from './router.js';
+import { link, replace } from './router.js';
 import { recordRows, table } from './table.js';
 import { showShares } from './task-sources.js';
 
@@ -55,7 +55,10 @@ export async function show(view) {
   }
 
   render(parts.head, await readBatch());
-  if (await aboutType(batch.type).showBatch?.(view, batch)) {
+  const better = await aboutType(batch.type).redirect?.(batch, view);
+  signal.throwIfAborted();
+  if (better) {
+    replace(better);
     return;
   }
   element.append(...Object.values(parts));

@@ -5,7 +5,7 @@ import { h, render } from './dom.js';
 import { count } from './format.js';
 import { jobName } from './job-name.js';
 import { every } from './live.js';
-import { age, duration, heading, status } from './parts.js';
+import { age, columnHeads, duration, heading, status } from './parts.js';
 import { link } from './router.js';
 
 /** The stream of all jobs leaves batches out. */
@@ -38,7 +38,8 @@ export function showLatestBatches(element, signal) {
 }
 
 function rows(batches) {
-  return h('ul', { class: 'rows short' }, batches.map(batch => h('li', { 'data-key': batch.id },
+  const heads = columnHeads('Status', 'Batch', 'Items done', 'Progress', 'Duration', 'Submitted');
+  return [heads, h('ul', { class: 'rows short' }, batches.map(batch => h('li', { 'data-key': batch.id },
     h('a', { class: 'row', href: link('batches/' + batch.id) },
       status(batch.status),
       h('span', { class: 'type' }, jobName(batch.kind === 'batch' ? batch : { ...batch, type: batch.kind })),
@@ -46,7 +47,7 @@ function rows(batches) {
         batch.failed > 0 && h('span', { class: 'tries' }, ` ${count(batch.failed)} failed`)),
       h('span', { class: 'labels' }, progress(batch)),
       h('span', { class: 'took' }, duration(batch.submittedAt, batch.finishedAt)),
-      age(batch.submittedAt)))));
+      age(batch.submittedAt)))))];
 }
 
 export function progress({ items, succeeded, failed, running }) {

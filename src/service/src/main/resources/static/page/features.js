@@ -3,12 +3,15 @@
 // A feature has a module index.js, whose default export may have these members:
 //
 //   views     views by the first part of their address, each with a function show
-//   pages     entries of the navigation, as [address, text]
+//   viewsOfOne   the same for addresses that have an id as their second part
+//   pages     entries of the navigation, as [address, text] or [address, text, the right that it needs]
+//   showLatest(view)    fills the element of the view with a short list for the first page
+//   machineNote(view)   resolves to a function that returns a line for the card of a machine
 //   actions   a function of `may` that returns buttons for the first page and the form of a new job
 //   types     by the name of a work type, an object that may have:
 //     showForm(view, earlier)   replaces the form for a new job
-//     name(beginning)           the name of a job, from the first bytes of its payload
-//     panel(id, signal, may)    replaces the stored result; returns {element, update(job)}
+//     name(beginning)           the name of a job or a share, from the first bytes of its payload
+//     panel(view)               replaces the stored result, and folds the history away; returns {element, update(job)}
 //     input(payload)            replaces the view of the payload
 //     advice(job)               a note below the summary of a job
 //     right                     the right that a new job needs, if that is not "submit"
@@ -17,7 +20,7 @@
 //     livePayload(payload)      adapts the payload of a live job; the form then suggests to run it live
 //     isDerived(requirement)    whether the peer adds this requirement from the payload
 //     fallbackName(job)         the name of a job whose payload is not known
-//     showBatch(view, batch)    may replace the view of a batch; resolves to whether it has
+//     redirect(job, view)       may resolve to the address of a view that replaces that of a job or batch
 //     columns(result)           the columns of a result in the table of a batch
 //   batchKinds   by the kind of a batch, an object that may have:
 //     title, item               what the batch and one of its items are called

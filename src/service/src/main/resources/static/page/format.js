@@ -64,8 +64,11 @@ export const plural = (number, noun) => `${count(number)} ${noun}${number === 1 
 /** CONNECTION_LOST as "connection lost". */
 export const words = constant => constant.toLowerCase().replaceAll('_', ' ');
 
-/** A name of a peer for people: its own, or the end of its id, which is what differs. */
-export const peerName = (name, id) => name || (id ? '…' + id.slice(-8) : '');
+/** The names of all machines by their peer ids, for answers that have only the id. network.js fills it. */
+export const knownNames = new Map();
+
+/** The name of a peer for people. A machine that is still joining has none yet. */
+export const peerName = (name, id) => name || knownNames.get(id) || (id ? 'unnamed machine' : '');
 
 /** Makes JSON.parse keep the digits of long numbers, in browsers that tell them. */
 export const exactly = (_, value, context) => (typeof value === 'number' && context?.source.length > 15 ? JSON.rawJSON(context.source) : value);

@@ -1,16 +1,16 @@
 // The machines, what they do now, and what needs attention.
 
 import { showActivity } from './activity.js';
-import { get, now } from './api.js';
+import { call, get, now } from './api.js';
 import { showLatestBatches } from './batches.js';
 import { h, render } from './dom.js';
-import { featureActions } from './features.js';
-import { count, elapsed, milliseconds, plural, span } from './format.js';
+import { featureActions, features } from './features.js';
+import { clock, count, elapsed, milliseconds, plural, span } from './format.js';
 import { jobName } from './job-name.js';
-import { emptyJobs, jobRow } from './jobs.js';
+import { emptyJobs, jobHeads, jobRow } from './jobs.js';
 import { every, live, paced } from './live.js';
 import { network } from './network.js';
-import { DEAD, duration, heading, machine, WAITING } from './parts.js';
+import { action, DEAD, duration, heading, machine, WAITING } from './parts.js';
 import { link } from './router.js';
 import { showRecentWork } from './task-sources.js';
 
@@ -20,6 +20,8 @@ const COUNTED = [['waiting', { status: WAITING }], ['scheduled', { status: 'SCHE
 const LATEST = 6;
 const SHOWN_PER_MACHINE = 3;
 const OFF_MAX = 24;
+const PAUSE_HOURS = 2;
+const NOTES_PAUSE = 5000;
 const EXAMINATION_PAUSE = 120000;
 /** While something needs attention, so that it disappears soon after it was corrected. */
 const REEXAMINATION_PAUSE = 15000;
@@ -29,17 +31,17 @@ let examined = { at: 0, findings: [] };
 
 export async function show(view) {
   const { element, signal, may } = view;
-  const parts = Object.fromEntries(['findings', 'figures', 'machines', 'timeline', 'activity', 'batches', 'latest'].map(name => [name, h('div')]));
+  const parts = Object.fromEntries(['findings', 'figures', 'machines', 'timeline', 'activity', 'features', 'batches', 'latest'].map(name => [name, h('div')]));
   render(element, heading('Machines',
     may('admin') && h('a', { class: 'button quiet', href: link('add') }, 'Add a machine'),
     featureActions(may),
     may('submit') && h('a', { class: 'button', href: link('new') }, 'New job')));
   element.append(...Object.values(parts));
 
-  const seen = { running: [], latest: [], totals: null, counted: null };
+  const seen = { running: [], latest: [], totals: null, counted: null, notes: [] };
   const draw = () => {
     render(parts.figures, figures(seen));
-    render(parts.machines, machines(seen.running, may));
+    render(parts.machines, machines(seen, may));
     render(parts.latest, seen.isRead && latest(seen.latest, may));
   };
   const readJobs = paced(async () => {
@@ -63,9 +65,13 @@ export async function show(view) {
       // As above.
     }
   }, 3000, signal);
+  const readNotes = async () => {
+    seen.notes = await Promise.all(features.map(one => one.machineNote?.(view))).catch(() => seen.notes);
+    draw();
+  };
   // An examination takes seconds and dials other machines.
   const examine = async () => {
-    const isInOrder = examined.findings.every(one => one.severity === 'OK');
+    const isInOrder = examined.findings.every(one => !TONES[one.severity]);
     const pause = isInOrder ? EXAMINATION_PAUSE : REEXAMINATION_PAUSE;
     if (now() - examined.at >= pause) {
       examined = { at: now(), findings: examined.findings };
@@ -79,20 +85,23 @@ export async function show(view) {
   live.addEventListener('job', readTotals, { signal });
   network.addEventListener('change', () => (seen.isRead ? draw() : readJobs()), { signal });
   every(REEXAMINATION_PAUSE, signal, examine);
+  every(NOTES_PAUSE, signal, readNotes);
   showRecentWork(parts.timeline, view.parameters.period, signal);
   showActivity(parts.activity, signal);
   showLatestBatches(parts.batches, signal);
+  features.forEach(one => one.showLatest?.({ ...view, element: parts.features.appendChild(h('div')) }));
   readJobs();
   readTotals();
+  readNotes();
   examine();
   draw();
 }
 
-const TONES = { ERROR: 'bad', WARNING: 'warn', OK: 'plain' };
+const TONES = { ERROR: 'bad', WARNING: 'warn' };
 
-/** Those with advice, which also what is in order may have. The cards show machines that are off or relayed. */
+/** Only what needs attention. grapevine doctor also has hints about what is in order. */
 function findings(all) {
-  const shown = all.filter(one => one.advice && !(one.severity === 'OK' && /^(peer |bootstrap)/.test(one.subject)));
+  const shown = all.filter(one => one.advice && TONES[one.severity]);
   return shown.length > 0 && h('ul', { class: 'findings', 'aria-label': 'Findings' }, shown.map(one =>
     h('li', { class: `note ${TONES[one.severity]}` },
       h('strong', null, one.subject), ' ', one.message, h('span', { class: 'advice' }, one.advice))));
@@ -114,31 +123,40 @@ function figure(value, text, href) {
   return h('li', null, h('a', { href }, h('strong', null, value || '–'), ' ', h('span', null, text)));
 }
 
-function machines(running, may) {
+function machines(seen, may) {
   const all = network.machines;
   if (!network.isRead) {
     return null;
   }
   return [
-    h('ul', { class: 'machines', 'aria-label': 'Machines' }, all.map(one => card(one, running)), network.off.slice(0, OFF_MAX).map(offCard)),
+    h('ul', { class: 'machines', 'aria-label': 'Machines' }, all.map(one => card(one, seen, may)), network.off.slice(0, OFF_MAX).map(offCard)),
     all.every(one => one.self) && !network.off.length && h('div', { class: 'empty' },
       h('p', null, 'This is the only machine. Add others, and each job goes to a free one.'),
       may('admin') && h('a', { class: 'button', href: link('add') }, 'Add a machine')),
   ];
 }
 
-function card(one, running) {
+function card(one, { running, notes }, may) {
   const jobs = running.filter(job => job.worker === one.peerId);
   return h('li', { class: 'card', 'data-key': one.peerId },
     h('h2', null, machine(one.peerId, one.name), one.self && h('span', { class: 'tag' }, 'this one')),
     h('p', { class: 'hardware' }, hardware(one.attributes).map(([, text]) => text).filter(Boolean).join(' · ')),
     one.load ? load(one, jobs.length) : h('p', { class: 'quiet' }, 'Accepts jobs, does no work itself'),
     !one.self && one.reach && one.reach.way !== 'DIRECT' && h('p', { class: 'quiet', title: one.reach.detail }, reached(one.reach)),
+    notes.map(note => note?.(one)).filter(Boolean).map(text => h('p', { class: 'hint' }, text)),
+    one.self && one.load && may('admin') && h('p', { class: 'hint' }, pauseButton(network.pauses.get(one.peerId))),
     h('ul', { class: 'doing' },
       jobs.slice(0, SHOWN_PER_MACHINE).map(job => h('li', null,
         h('a', { href: link('jobs/' + job.id) }, jobName(job)), ' ', duration(job.attempts.at(-1)?.startedAt ?? job.submittedAt))),
       jobs.length > SHOWN_PER_MACHINE && h('li', null,
         h('a', { href: link('jobs', { status: 'RUNNING', worker: one.peerId }) }, `${count(jobs.length - SHOWN_PER_MACHINE)} more`))));
+}
+
+function pauseButton(isPaused) {
+  return action(isPaused ? 'End the pause' : `Pause for ${PAUSE_HOURS} hours`, async () => {
+    await (isPaused ? call('DELETE', 'pause') : call('PUT', 'pause', { parameters: { seconds: PAUSE_HOURS * 3600 } }));
+    await network.read();
+  }, { class: 'link' });
 }
 
 const SYSTEMS = [[/^linux/, 'Linux'], [/^mac/, 'macOS'], [/^windows/, 'Windows']];
@@ -172,14 +190,15 @@ function offCard(one) {
  *
  * @param known jobs that run there: a machine announces its load only now and then
  */
-export function load({ load: of, workTypes }, known = 0) {
+export function load({ peerId, load: of, workTypes }, known = 0) {
   const running = Math.min(of.slots, Math.max(of.running, known));
   const marks = of.slots <= 16
     ? Array.from({ length: of.slots }, (_, place) => h('i', { class: place < running && 'busy' }))
     : h('i', { class: 'bar', style: { '--share': running / of.slots } });
-  const isOnDuty = workTypes.length > 0;
+  const pauseEnd = network.pauses.get(peerId);
+  const isOnDuty = !pauseEnd && workTypes.length > 0;
   const state = [
-    !isOnDuty && 'Off duty',
+    !isOnDuty && (pauseEnd ? `Paused until ${clock(pauseEnd)}` : 'Off duty'),
     running ? `${count(running)} of ${plural(of.slots, 'slot')} busy` : isOnDuty && 'Idle',
   ];
   return [
@@ -201,6 +220,7 @@ function latest(jobs, may) {
   }
   return [
     h('div', { class: 'heading' }, h('h2', null, 'Latest jobs'), h('a', { href: link('jobs') }, 'All jobs')),
+    jobHeads(),
     h('ul', { class: 'rows short' }, jobs.map(job => h('li', { 'data-key': job.id }, jobRow(job)))),
   ];
 }

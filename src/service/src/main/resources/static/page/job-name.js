@@ -34,6 +34,21 @@ export function jobName(job) {
   return [job.type, ' ', h('span', { class: 'job-name', 'data-unread': isUnread && job.id, 'data-type': job.type }, nameOf(job) || '…' + job.id.slice(-6))];
 }
 
+/** By the id of a job on a timeline, its type and what to call once its name is read. */
+const wanted = new Map();
+
+/** The name for a bar, if a feature names the jobs of its type. It is empty until it has been read and "redraw" is called. */
+export function barName(job, redraw) {
+  if (!aboutType(job.type).name) {
+    return '';
+  }
+  if (!names.has(job.id)) {
+    wanted.set(job.id, { type: job.type, redraw });
+    readSoon();
+  }
+  return nameOf(job);
+}
+
 function excerpt(payload, type) {
   const beginning = payload.slice(0, BEGINNING);
   const member = TELLING.map(name => new RegExp(String.raw`"${name}"\s*:\s*("(?:[^"\\]|\\[^u]|\\u.{4})+)`).exec(beginning)).find(Boolean);
@@ -45,6 +60,7 @@ let isReading = false;
 
 const readSoon = paced(async () => {
   const unread = new Map([...document.querySelectorAll('[data-unread]')].map(one => [one.dataset.unread, one.dataset.type]));
+  wanted.forEach(({ type }, id) => unread.set(id, type));
   if (unread.size && !isReading) {
     isReading = true;
     await Promise.all([...unread].slice(0, READ_AT_ONCE).map(read));
@@ -56,6 +72,8 @@ const readSoon = paced(async () => {
 async function read([id, type]) {
   const name = await getText(`jobs/${encodeURIComponent(id)}/payload`, null, BEGINNING).then(text => excerpt(text, type)).catch(() => '');
   names.set(id, name);
+  wanted.get(id)?.redraw();
+  wanted.delete(id);
   if (names.size > REMEMBERED_MAX) {
     names.delete(names.keys().next().value);
   }

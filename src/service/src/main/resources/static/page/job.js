@@ -7,9 +7,10 @@ import { aboutType } from './features.js';
 import { clock, milliseconds, span, words } from './format.js';
 import { nameOf } from './job-name.js';
 import { every, paced } from './live.js';
+import { network } from './network.js';
 import { action, age, duration, errorText, facts, heading, isOpen, labels, machine, problem, status, STATUS_TEXT } from './parts.js';
 import { curlButton, optionsOf, requestBody } from './request.js';
-import { link } from './router.js';
+import { link, replace } from './router.js';
 import { checkedJson } from './schema-form.js';
 import { attemptBars, waitBars } from './task-layout.js';
 import { TaskStream } from './task-stream.js';
@@ -20,7 +21,8 @@ const RETRY = 1500;
 /** What a job waits for changes without an entry in its history. */
 const RECHECK = 3000;
 
-export async function show({ element, id, signal, may }) {
+/** With "isPart", the job is shown inside another view, which has the heading and the status. */
+export async function show({ element, id, signal, may, isPart }) {
   const path = 'jobs/' + encodeURIComponent(id);
   const events = [];
   const top = h('div');
@@ -34,7 +36,8 @@ export async function show({ element, id, signal, may }) {
   let about = {};
   let panel = null;
   stream.element.hidden = true;
-  element.append(top, stream.element, h('div', { class: 'columns' }, story, h('div', { class: 'side' }, result, input, options)));
+  const columns = h('div', { class: 'columns' }, story, h('div', { class: 'side' }, result, input, options));
+  element.append(top, stream.element, columns);
 
   const body = () => {
     about.requireRepeatable?.(payload);
@@ -48,6 +51,7 @@ export async function show({ element, id, signal, may }) {
   };
 
   const draw = () => {
+    top.hidden = Boolean(isPart);
     render(top,
       heading([job.type, nameOf(job, payload)].filter(Boolean).join(': '), may('submit') && [
         payload !== '' && may(about.right ?? 'submit') && [
@@ -67,6 +71,11 @@ export async function show({ element, id, signal, may }) {
 
   const readJob = async () => {
     const next = await get(path, {}, signal);
+    const better = !job && !isPart && await aboutType(next.type).redirect?.(next, { signal, may });
+    if (better && !signal.aborted) {
+      replace(better);
+    }
+    signal.throwIfAborted();
     // Answers may overtake each other.
     if (job?.finishedAt && isOpen(next)) {
       return;
@@ -77,8 +86,8 @@ export async function show({ element, id, signal, may }) {
     job = next;
     about = job.outcomeOnly ? {} : aboutType(job.type);
     if (about.panel && !panel) {
-      panel = about.panel(id, signal, may);
-      top.after(panel.element);
+      panel = about.panel({ id, signal, may, isPart });
+      top.after(panel.element, h('details', { class: 'history' }, h('summary', null, 'The job and its steps'), stream.element, columns));
     }
     draw();
     await Promise.all([
@@ -88,6 +97,7 @@ export async function show({ element, id, signal, may }) {
   };
   const refresh = paced(() => readJob().catch(() => {}), 150, signal);
   every(RECHECK, signal, () => job && isOpen(job) && refresh());
+  network.whenRead().then(() => job && draw());
 
   async function readInput() {
     payload = checkedJson(await getText(path + '/payload', signal));
@@ -126,7 +136,7 @@ export async function show({ element, id, signal, may }) {
     await read();
   } catch (failure) {
     if (!job) {
-      render(top, heading('Job'), problem(failure));
+      render(top, !isPart && heading('Job'), problem(failure));
     }
     retry(failure);
   }

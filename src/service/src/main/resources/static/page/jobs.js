@@ -7,7 +7,7 @@ import { queryOf, searchField, timeFilter } from './job-filters.js';
 import { jobName } from './job-name.js';
 import { live, paced } from './live.js';
 import { network } from './network.js';
-import { action, age, choice, DEAD, duration, heading, problem, status, STATUS_TEXT, STATUSES, WAITING } from './parts.js';
+import { action, age, choice, columnHeads, DEAD, duration, heading, problem, status, STATUS_TEXT, STATUSES, WAITING } from './parts.js';
 import { link, replace } from './router.js';
 import { Selection } from './selection.js';
 import { VirtualList } from './virtual-list.js';
@@ -20,6 +20,8 @@ const STATUS_CHOICES = [[WAITING, 'Waiting for a worker'], [DEAD, 'Dead'], ...ST
 
 /** What was read for the latest filters, so that the way back leads to the same place in a long list. */
 let remembered = { filters: '', items: [], cursor: null };
+
+export const jobHeads = () => columnHeads('Status', 'Job', 'Machine', 'Labels', 'Duration', 'Submitted');
 
 export function jobRow(job) {
   const worker = peerName(job.workerName, job.worker);
@@ -108,7 +110,7 @@ function showList(view) {
     }
   });
   selection.element.hidden = !view.may('submit');
-  view.element.replaceChildren(selection.element, note, list.element);
+  view.element.replaceChildren(selection.element, note, jobHeads(), list.element);
 
   function draw() {
     remembered = { filters: key, items, cursor };

@@ -4,7 +4,7 @@ import { call, get } from './api.js';
 import { h, render } from './dom.js';
 import { count, milliseconds, peerName, span } from './format.js';
 import { hardware, load, reached } from './home.js';
-import { jobRow } from './jobs.js';
+import { jobHeads, jobRow } from './jobs.js';
 import { live, paced } from './live.js';
 import { network } from './network.js';
 import { action, age, facts, heading } from './parts.js';
@@ -37,6 +37,7 @@ export async function show({ element, id, signal, may }) {
       ]),
       seen.jobs.length > 0 && [
         h('div', { class: 'heading' }, h('h2', null, 'Its latest jobs from here'), h('a', { href: link('jobs', { worker: id }) }, 'All')),
+        jobHeads(),
         h('ul', { class: 'rows short' }, seen.jobs.map(job => h('li', { 'data-key': job.id }, jobRow(job)))),
       ],
       known && !known.self && may('admin') && seen.isMember && h('p', { class: 'actions' },

@@ -1,13 +1,15 @@
 // The machines and the work types that this peer knows, for all views.
 
 import { get } from './api.js';
-import { peerName } from './format.js';
+import { knownNames, peerName } from './format.js';
 import { every, live, paced } from './live.js';
 
 class Network extends EventTarget {
   machines = [];
   /** Members that are off, the one that was seen last first. */
   off = [];
+  /** By peer id, when the pause of a machine ends. */
+  pauses = new Map();
   types = [];
   isRead = false;
   #started = false;
@@ -19,17 +21,19 @@ class Network extends EventTarget {
     }
     this.#started = true;
     const { signal } = new AbortController();
-    const read = paced(() => this.#read(), 1500, signal);
+    const read = paced(() => this.read(), 1500, signal);
     read();
     every(5000, signal, read);
     live.addEventListener('reload', read);
     live.addEventListener('job', read);
   }
 
-  async #read() {
+  async read() {
     try {
       const [machines, members, types] = await Promise.all([
         get('workers', { limit: 1000 }), get('network/members'), get('work-types')]);
+      [...members.items, ...machines.items].filter(one => one.name).forEach(one => knownNames.set(one.peerId, one.name));
+      this.pauses = new Map(members.items.map(one => [one.peerId, one.pausedUntil]));
       this.machines = machines.items.sort((one, other) =>
         other.self - one.self || peerName(one.name, one.peerId).localeCompare(peerName(other.name, other.peerId), 'en', { numeric: true }));
       const on = new Set(this.machines.map(one => one.peerId));

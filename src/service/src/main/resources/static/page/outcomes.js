@@ -5,7 +5,7 @@ import { h, render } from './dom.js';
 import { bytes, count, milliseconds, peerName, span, words } from './format.js';
 import { every, live, paced } from './live.js';
 import { network } from './network.js';
-import { age, choice, heading, OUTCOMES, problem, status, STATUS_TEXT } from './parts.js';
+import { age, choice, columnHeads, heading, OUTCOMES, problem, status, STATUS_TEXT } from './parts.js';
 import { link, replace } from './router.js';
 import { VirtualList } from './virtual-list.js';
 
@@ -32,7 +32,7 @@ export function show({ element, parameters: filters, signal }) {
     (filters.requester || filters.since) && h('a', { href: link('outcomes') }, 'Show all'));
   network.addEventListener('change', drawChoices, { signal });
   drawChoices();
-  element.append(totals, choices, note, list.element);
+  element.append(totals, choices, note, columnHeads('Status', 'Type', 'Machine', 'Details', 'Duration', 'Received'), list.element);
 
   /** Reads the page behind a cursor, or the first one again. */
   async function read(from) {

@@ -81,6 +81,13 @@ export function heading(title, ...actions) {
   return h('div', { class: 'heading' }, h('h1', { tabindex: -1 }, title), h('div', { class: 'actions' }, actions));
 }
 
+const COLUMNS = ['state', 'type', 'where', 'labels', 'took', 'when'];
+
+/** The heads of the six columns in a list of rows. Screen readers read each row as one link, and need none. */
+export function columnHeads(...titles) {
+  return h('div', { class: 'row heads', 'aria-hidden': 'true' }, titles.map((title, place) => h('span', { class: COLUMNS[place] }, title)));
+}
+
 /** A filter that changes the address. */
 export function choice(label, value, options, change) {
   return h('label', { class: 'filter' }, h('span', null, label),

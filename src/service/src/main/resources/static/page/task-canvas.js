@@ -114,10 +114,17 @@ function paintBar(pen, { bar, x, y, width, height }, { colourOf, labelOf }, colo
     paintCross(pen, x + inner - cross / 2, y + height / 2, Math.min(3.5, cross / 4), ink);
   }
   const label = height >= LABEL_HEIGHT_MIN && width > 4 * LABEL_PADDING && labelOf(bar);
-  if (label && pen.measureText(label).width <= inner - cross - 2 * LABEL_PADDING) {
+  if (label) {
     pen.fillStyle = ink;
-    pen.fillText(label, x + LABEL_PADDING, y + height / 2 + 1);
+    pen.fillText(fitted(pen, label, inner - cross - 2 * LABEL_PADDING), x + LABEL_PADDING, y + height / 2 + 1);
   }
+}
+
+/** As many whole words of a text as fit into a width. */
+function fitted(pen, text, width) {
+  const all = text.split(' ');
+  const beginnings = all.map((_, dropped) => (dropped ? all.slice(0, -dropped).join(' ') + ' …' : text));
+  return beginnings.find(one => pen.measureText(one).width <= width) ?? '';
 }
 
 function paintCross(pen, x, y, arm, ink) {

@@ -4,6 +4,7 @@
 import { now } from './api.js';
 import { announce, h, render } from './dom.js';
 import { clock, count, peerName, span, words } from './format.js';
+import { barName } from './job-name.js';
 import { every, paced } from './live.js';
 import { machine } from './parts.js';
 import { link } from './router.js';
@@ -30,6 +31,7 @@ export class TaskStream {
   #zoomButtons = h('span', { class: 'zoom' });
   #details = h('p', { class: 'details' });
   #options;
+  #redraw;
   #bars = [];
   #lanes = [];
   #placed = [];
@@ -61,11 +63,11 @@ export class TaskStream {
       h('div', { class: 'key' }, this.#legend, this.#zoomButtons),
       h('div', { class: 'plot' }, this.#names, h('div', null, this.#canvas)),
       this.#details);
-    const redraw = paced(() => this.#draw(), 30, signal);
-    const sizes = new ResizeObserver(redraw);
+    this.#redraw = paced(() => this.#draw(), 30, signal);
+    const sizes = new ResizeObserver(this.#redraw);
     sizes.observe(this.#canvas.parentElement);
     signal.addEventListener('abort', () => sizes.disconnect());
-    matchMedia('(prefers-color-scheme: dark)').addEventListener('change', redraw, { signal });
+    matchMedia('(prefers-color-scheme: dark)').addEventListener('change', this.#redraw, { signal });
     every(FRAME_PAUSE, signal, () => this.#isMoving() && this.#draw());
   }
 
@@ -124,8 +126,12 @@ export class TaskStream {
       selected: this.#selected,
       brush: this.#brush,
       colourOf: bar => this.#colourOf(bar),
-      labelOf: bar => (isByType && bar.outcome !== 'failed' ? this.#options.targetOf(bar.job)[0] : endOf(bar)),
+      labelOf: bar => this.#nameOf(bar) || (isByType && bar.outcome !== 'failed' ? this.#options.targetOf(bar.job)[0] : endOf(bar)),
     });
+  }
+
+  #nameOf({ job }) {
+    return !this.#options.isOneJob && barName(job, this.#redraw);
   }
 
   #colourOf({ job: { type }, outcome }) {
@@ -159,7 +165,7 @@ export class TaskStream {
     const [name, path] = this.#options.targetOf(bar.job);
     const where = other => peerName(other.machineName, other.machine);
     return [
-      !this.#options.isOneJob && [h('a', { href: link(path) }, name), ' on '],
+      !this.#options.isOneJob && [h('a', { href: link(path) }, this.#nameOf(bar) || name), ' on '],
       `${where(bar)}: ${endOf(bar)} ${bar.end === Infinity || !bar.attempt ? 'for' : 'after'} `,
       `${span((bar.end === Infinity ? now() : bar.end) - bar.start)}, from ${clock(bar.start)}.`,
       bar.previous && ` It took over from ${where(bar.previous)}.`,

@@ -158,7 +158,8 @@ function attempt(job, event, isSent) {
     ? [who, made?.startedAt ? ' works on it' : ' was chosen and is being dialled']
     : [who, ` ${END_TEXT[made.end] ?? words(made.end)}`];
   const progress = made?.progress;
-  return step(job, event, title, {
+  // The title of an attempt that is over tells its end, so it has the time of the end.
+  return step(job, { ...event, at: made?.endedAt ?? event.at }, title, {
     tone,
     numbers: isSent ? '3, 4' : event.step,
     body: [

@@ -11,8 +11,8 @@ final class RunAccess implements AccessRule {
     if (path.equals("/api/v1/lending") || path.equals(WorkspaceController.PATH)) {
       return Optional.of(Right.ADMIN); // The terms name paths of the owner.
     }
-    if (path.startsWith(RetryController.RUNS)) {
-      return Optional.of(Right.ADMIN); // It sends files of the owner, and writes to them.
+    if (path.startsWith(RunsController.RUNS)) {
+      return Optional.of(Right.ADMIN); // These calls read and write files of the owner.
     }
     boolean isInput = method.equals("POST") && path.matches("/api/v1/jobs/[^/]+/stdin");
     boolean isChannel = path.matches("/api/v1/jobs/[^/]+/channel");

@@ -14,7 +14,7 @@ import org.springframework.context.annotation.Import;
   FileRulesController.class,
   RequestWatches.class,
   LendingController.class,
-  RetryController.class,
+  RunsController.class,
   WorkspaceController.class,
   RunAccess.class,
   RunPolicy.class

@@ -260,7 +260,7 @@ final class Follower implements Closeable {
       return;
     }
     contactCheckedAt = System.nanoTime();
-    String now = JobsCommand.absence(call, run);
+    String now = JobsCommand.absence(call.jobs(), run);
     if (!now.equals(absence) && !now.isEmpty()) {
       output.endLine();
       status.clear();

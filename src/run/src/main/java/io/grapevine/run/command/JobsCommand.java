@@ -7,6 +7,7 @@ import io.grapevine.cli.launcher.Installer;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobStatus;
 import io.grapevine.run.job.Machines;
+import io.grapevine.run.job.RunJobs;
 import io.grapevine.run.request.RunOption;
 import io.grapevine.run.request.RunRequest;
 import io.grapevine.run.store.Run;
@@ -56,15 +57,18 @@ record JobsCommand(Call call) {
     String started =
         DateTimeFormatter.ofPattern("MM-dd HH:mm", Locale.ROOT)
             .format(run.definition().startedAt().atZone(zone.toZoneId()));
-    List<String> words = run.arguments().operands();
-    String command =
-        words.equals(RunRequest.SHELL)
-            ? "(shell)"
-            : String.join(" ", words.stream().map(Installer::quoted).toList());
     Run.Ending ending = run.ending();
-    String state = ending == null ? state(call, run) : summary(run, ending);
-    call.terminal().out().println(row("" + run.number(), started, command, state));
+    String state = ending == null ? state(call.jobs(), run) : summary(run, ending);
+    call.terminal().out().println(row("" + run.number(), started, title(run), state));
     RunJson.print(call.terminal().json(), run, state);
+  }
+
+  /** The command in one line. */
+  static String title(Run run) {
+    List<String> words = run.arguments().operands();
+    return words.equals(RunRequest.SHELL)
+        ? "(shell)"
+        : String.join(" ", words.stream().map(Installer::quoted).toList());
   }
 
   private static String row(String number, String started, String command, String state) {
@@ -74,7 +78,7 @@ record JobsCommand(Call call) {
   }
 
   /** The line of the report that says the most. */
-  private static String summary(Run run, Run.Ending ending) {
+  static String summary(Run run, Run.Ending ending) {
     List<String> lines = ending.report().lines().toList();
     if (ending.report().startsWith(run.toString())) {
       return lines.getFirst().substring(run.toString().length()).replaceFirst("^:? (is )?", "");
@@ -84,13 +88,13 @@ record JobsCommand(Call call) {
   }
 
   /** What an open run does now, to follow "run 7". */
-  static String state(Call call, Run run) {
+  static String state(RunJobs jobs, Run run) {
     Run.Progress progress = run.progress();
-    boolean isOver = call.jobs().isOver(run.job());
+    boolean isOver = jobs.isOver(run.job());
     String now =
         isOver
             ? "is over"
-            : Stream.of(absence(call, run), progress.state())
+            : Stream.of(absence(jobs, run), progress.state())
                 .filter(it -> !it.isEmpty())
                 .findFirst()
                 .orElse("starts");
@@ -105,10 +109,9 @@ record JobsCommand(Call call) {
    * Says that the machine of a running command is away, to follow "run 7"; else empty. The job
    * itself does not show this, since it stays with that machine until another one has room.
    */
-  static String absence(Call call, Run run) {
-    Machines machines = call.machines();
-    return call.jobs()
-        .find(run.job())
+  static String absence(RunJobs jobs, Run run) {
+    Machines machines = jobs.machines();
+    return jobs.find(run.job())
         .filter(job -> job.status() == JobStatus.RUNNING)
         .map(Job::worker)
         .filter(worker -> !machines.isConnected(worker))

@@ -22,7 +22,7 @@ record LogsCommand(Call call) {
               ? Follower.watch(call, run, Follower.Role.READER, output.terminal())
               : print(run, output.terminal());
     }
-    RunJson.print(call.terminal().json(), run, JobsCommand.state(call, run));
+    RunJson.print(call.terminal().json(), run, JobsCommand.state(call.jobs(), run));
     return code;
   }
 
@@ -44,7 +44,8 @@ record LogsCommand(Call call) {
       code = log.isIncomplete() ? Run.FAILED : code;
     }
     Run.Ending ending = run.ending();
-    call.status().say(ending != null ? ending.report() : run + " " + JobsCommand.state(call, run));
+    call.status()
+        .say(ending != null ? ending.report() : run + " " + JobsCommand.state(call.jobs(), run));
     return code;
   }
 }

@@ -2,39 +2,72 @@ package io.grapevine.run.command;
 
 import io.grapevine.cli.client.JsonLines;
 import io.grapevine.cli.commands.Command;
+import io.grapevine.run.job.RunJobs;
 import io.grapevine.run.request.Items;
 import io.grapevine.run.store.Run;
 import java.time.temporal.ChronoUnit;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
-/** Prints a run as the line of the type {@code run}, which is the same for all commands. */
-final class RunJson {
-  private RunJson() {}
+/**
+ * A run as the HTTP API returns it, and as all commands print it with {@code --json}.
+ *
+ * @param title the command in one line, as {@code grapevine jobs} shows it
+ * @param state what the run does or how it has ended, as {@code grapevine jobs} shows it
+ */
+public record RunJson(
+    int number,
+    String status,
+    @Nullable Integer exitCode,
+    String message,
+    List<String> command,
+    String folder,
+    String startedAt,
+    @Nullable String job,
+    @Nullable JsonNode result,
+    @Nullable Sweep sweep,
+    String title,
+    String state) {
+
+  /** The totals of a sweep, with all its retries. */
+  public record Sweep(
+      int items, int done, String table, @Nullable JsonNode machines, @Nullable JsonNode files) {}
 
   /**
    * @param state what the run does now, for people; used only while it is open
    */
   static void print(JsonLines json, Run run, String state) {
-    if (!json.isOn()) {
-      return;
+    if (json.isOn()) {
+      JsonLines.Line line = json.line("run");
+      JsonMapper.shared().valueToTree(of(run, state)).forEachEntry(line::with);
+      line.print();
     }
+  }
+
+  /** The run as it is now. */
+  public static RunJson of(Run run, RunJobs jobs) {
+    return of(run, run.isClosed() ? "" : JobsCommand.state(jobs, run));
+  }
+
+  private static RunJson of(Run run, String state) {
     Run.Ending ending = run.ending();
     JsonNode facts = ending == null || ending.facts().isEmpty() ? null : ending.facts();
-    json.line("run")
-        .with("number", run.number())
-        .with("status", status(run, ending))
-        .with("exitCode", ending == null ? null : ending.exitCode())
-        .with("message", ending == null ? state : ending.report())
-        .with("command", run.arguments().operands())
-        .with("folder", run.definition().folder())
-        .with("startedAt", run.definition().startedAt().truncatedTo(ChronoUnit.SECONDS))
-        .with("job", run.job())
-        .with("result", run.items().isSweep() ? null : facts)
-        .with("sweep", run.items().isSweep() ? sweep(run, facts) : null)
-        .print();
+    return new RunJson(
+        run.number(),
+        status(run, ending),
+        ending == null ? null : ending.exitCode(),
+        ending == null ? state : ending.report(),
+        run.arguments().operands(),
+        run.definition().folder().toString(),
+        run.definition().startedAt().truncatedTo(ChronoUnit.SECONDS).toString(),
+        Objects.toString(run.job(), null),
+        run.items().isSweep() ? null : facts,
+        run.items().isSweep() ? sweep(run, facts) : null,
+        JobsCommand.title(run),
+        ending == null ? state : JobsCommand.summary(run, ending));
   }
 
   /** Tells Grapevine's own exit codes from the same numbers of the command. */
@@ -54,13 +87,12 @@ final class RunJson {
     };
   }
 
-  private static Map<String, @Nullable Object> sweep(Run run, @Nullable JsonNode facts) {
-    Map<String, @Nullable Object> sweep = new LinkedHashMap<>();
-    sweep.put("items", run.items().count());
-    sweep.put("done", run.items().count() - run.unfinished().size());
-    sweep.put("table", run.resultFolder().resolve(Items.TABLE));
-    sweep.put("machines", run.isOnAll() ? new EveryMachine(run).toJson() : null);
-    sweep.put("files", facts == null ? null : facts.get("files"));
-    return sweep;
+  private static Sweep sweep(Run run, @Nullable JsonNode facts) {
+    return new Sweep(
+        run.items().count(),
+        run.items().count() - run.unfinished().size(),
+        run.resultFolder().resolve(Items.TABLE).toString(),
+        run.isOnAll() ? JsonMapper.shared().valueToTree(new EveryMachine(run).toJson()) : null,
+        facts == null ? null : facts.get("files"));
   }
 }

@@ -196,7 +196,7 @@ final class Submitter implements Upload.Observer {
     }
     String number = Integer.toString(run.number());
     if (run.items().isSweep()) {
-      // All retries have this label too, and by it the page joins their batches into one table.
+      // All retries have this label too, and by it the page finds the run of an earlier batch.
       options.labels(
           Map.of(
               "run",

@@ -1,5 +1,6 @@
 package io.grapevine.run.receive;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 
 import io.grapevine.files.Blobs;
@@ -21,6 +22,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The output of a sweep's items: {@code run-10/logs/ITEM.out} and {@code ITEM.err}. A stream that
@@ -39,6 +42,26 @@ public record ItemLogs(Path folder, User user) {
 
   public Path file(String item, StandardStream stream) {
     return folder.resolve(item + (stream == StandardStream.STDOUT ? ".out" : ".err"));
+  }
+
+  /** The end of a log, with the path and the size of the whole file. */
+  public record Tail(String path, long size, String text) {}
+
+  /** Reads the end of a log; empty if the file is missing or cannot be read. */
+  public Optional<Tail> tail(String item, StandardStream stream, int bytesMax) {
+    Path file = file(item, stream);
+    // The results of another run can have put a symlink here, which leads to the user's files.
+    if (Stream.of(file, folder, folder.resolveSibling("")).anyMatch(Files::isSymbolicLink)) {
+      return Optional.empty();
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      long size = Files.size(file);
+      in.skipNBytes(size - bytesMax);
+      String text = new String(in.readNBytes(bytesMax), UTF_8);
+      return Optional.of(new Tail(file.toString(), size, text));
+    } catch (IOException unreadable) {
+      return Optional.empty();
+    }
   }
 
   /**

@@ -245,7 +245,7 @@ public final class RunSources {
       names.add(shown(source.place()) + " (" + Words.size(source.listing().size()) + ")");
     }
     return (files == 0
-            ? "nothing new to send"
+            ? "no new changes here"
             : "sent " + Words.count(files, "file") + ", " + Words.size(bytes))
         + (names.isEmpty() ? "" : "; with " + Words.some(names));
   }

@@ -91,6 +91,13 @@ class RunAccessTest extends RestTest {
         .isEqualTo(200);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"runs", "runs/1", "runs/1/items/1/log"})
+  void rightRunDoesNotSeeTheRunsOfTheOwner(String path) throws Exception {
+    assertThat(get("/api/v1/" + path, "Authorization", "Bearer " + RUNNER).statusCode())
+        .isEqualTo(403);
+  }
+
   @Test
   void rightRunDoesNotRetryWithTheFilesOfTheOwner() throws Exception {
     String path = "/api/v1/runs/1/retry?batch=01890a5d-ac96-774b-bcce-b302099a8057";

@@ -48,7 +48,7 @@ class UploadTest implements Upload.Observer {
   void firstLineCountsOnlyFilesWithNewContent() throws Exception {
     sh("echo x >a; echo y >b; git init -q; git add .; git commit -qm one");
     assertThat(firstLine()).isEqualTo("sent 2 files, 4 B");
-    assertThat(firstLine()).isEqualTo("nothing new to send");
+    assertThat(firstLine()).isEqualTo("no new changes here");
 
     sh("echo more >>a; touch b");
 

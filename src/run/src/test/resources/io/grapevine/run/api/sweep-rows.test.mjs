@@ -2,18 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { plotOf, scoreOf, sorted, SweepRows } from './sweep-rows.mjs';
+import { plotOf, scoreOf, sorted, sweepOf as tableOf } from './sweep-rows.mjs';
 
-const done = (item, lastLine) => ({ item, result: { exitCode: 0, seconds: 1, lastLine }, workerName: 'box' });
-const failed = (item, lastLine) => ({ item, failure: { code: 'FAILED_RESULT' }, result: { exitCode: 1, lastLine } });
-
-/** A sweep with one batch, whose items have these values and last lines. */
-function sweepOf(values, lines = []) {
-  const sweep = new SweepRows();
-  sweep.addBatch('first', values.map((one, at) => ({ number: at + 1, values: typeof one === 'string' ? { x: one } : one })));
-  lines.forEach((line, at) => sweep.addResult('first', done(at + 1, line)));
-  return sweep;
-}
+/** A sweep whose items have these values. Those with a last line are done. */
+const sweepOf = (values, lines = []) => tableOf(values.map((one, at) => (
+  { number: at + 1, values: typeof one === 'string' ? { x: one } : one, status: at in lines ? 'done' : 'open', lastLine: lines[at] })));
 
 const order = (sweep, id, isDescending) =>
   sorted(sweep.rows, sweep.columns.find(column => column.id === id), isDescending).map(row => row.number);
@@ -26,18 +19,10 @@ test('score is the number with which a line ends', () => {
   }
 });
 
-test('retry replaces only its own rows, and late lines of the first try do not count', () => {
-  const sweep = sweepOf(['a', 'b', 'c'], ['1']);
-  sweep.addResult('first', failed(3, 'exit 7'));
-  sweep.endBatch('first');
-  assert.deepEqual(sweep.rows.map(row => [row.status, row.score]), [['done', 1], ['not run', null], ['failed', null]]);
+test('failed item has a name and no score', () => {
+  const [row] = tableOf([{ number: 1, values: { '': 'a.wav', rate: '1' }, status: 'failed', lastLine: 'exit 7' }]).rows;
 
-  sweep.addBatch('second', [{ number: 2, values: { x: 'b' } }, { number: 3, values: { x: 'c' } }]);
-  sweep.addResult('second', done(2, '3'));
-  sweep.addResult('first', failed(3, 'exit 7'));
-  sweep.endBatch('first');
-
-  assert.deepEqual(sweep.rows.map(row => [row.status, row.score]), [['done', 1], ['open', null], ['done', 3]]);
+  assert.deepEqual([row.name, row.score], ['a.wav, rate=1', null]);
 });
 
 test('sorting puts numbers first and empty cells last in both directions', () => {
@@ -49,14 +34,10 @@ test('sorting puts numbers first and empty cells last in both directions', () =>
 });
 
 test('hostile items and results give plain, short cells', () => {
-  const sweep = sweepOf([JSON.parse('{"__proto__": "a\\u202eb", "y": {}}'), {}]);
-  sweep.addBatch('odd', [null, { number: 'x' }]);
-  sweep.addResult('first', { item: 1, result: { exitCode: {}, seconds: '1', machine: [], lastLine: '\x1b[31mred\n' + 'x'.repeat(1e6) } });
-  sweep.addResult('first', { item: 2, result: 'text' });
-  sweep.addResult('first', done(99, ''));
+  const sweep = sweepOf([JSON.parse('{"__proto__": "a\\u202eb", "y": {}}')], ['\x1b[31mred\n' + 'x'.repeat(1e6)]);
 
   assert.deepEqual(sweep.rows.map(row => sweep.columns.map(column => column.text(row))),
-    [['1', 'a?b', '', 'failed', '', '', 'red ' + 'x'.repeat(191)], ['2', '', '', 'failed', '', '', '']]);
+    [['1', 'a?b', '', 'done', '', '', 'red ' + 'x'.repeat(191)]]);
 });
 
 test('plot needs a score, and has an axis for the items that are still open', () => {

@@ -13,7 +13,7 @@ public record InvitationView(
     boolean isLocal = invitation.addresses().stream().allMatch(InvitationView::isOfOneMachine);
     return new InvitationView(
         line,
-        "echo %s | java -jar grapevine.jar join".formatted(line),
+        "echo %s | grapevine join".formatted(line),
         invitation.ticket() != null,
         isLocal
             ? "Other machines may not reach this peer. The line has only addresses that belong to"

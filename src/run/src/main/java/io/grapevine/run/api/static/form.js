@@ -70,7 +70,7 @@ export function lendingAdvice() {
   const self = network.machines.find(one => one.self);
   return self && !network.machines.some(one => one.workTypes.includes(RUN)) && [
     h('p', { class: 'note warn' }, 'No machine is lent, or those that are lent are off. A command waits until one is there. On the machine that is to do the work, run:'),
-    copyable(`grapevine lend --to ${self.peerId}`),
+    copyable(`grapevine lend --to ${lineOf([self.name ?? self.peerId])}`),
   ];
 }
 

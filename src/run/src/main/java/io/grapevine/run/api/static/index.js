@@ -4,24 +4,38 @@ import { h } from '../dom.js';
 import { link } from '../router.js';
 import { lineOf } from './command-line.js';
 import { lendingAdvice, RUN, showRunForm } from './form.js';
+import { lendingNote } from './lending.js';
 import { runInput, runResult } from './result.js';
-import { showSweep } from './sweep.js';
+import * as run from './run.js';
+import * as runs from './runs.js';
+import { itemName } from './sweep-rows.js';
 
 export default {
+  views: { runs },
+  viewsOfOne: { runs: run },
+  pages: [['runs', 'Runs', 'admin']],
+  showLatest: runs.showLatest,
+  machineNote: lendingNote,
   actions: may => may('run') && h('a', { class: 'button quiet', href: link('new', { type: RUN }) }, 'Run a command'),
   types: {
     [RUN]: {
       right: 'run',
       showForm: showRunForm,
-      showBatch: showSweep,
+      redirect: run.addressOf,
       panel: runResult,
       input: runInput,
       advice: job => job.status === 'SOLICITING' && lendingAdvice(),
-      name: commandOf,
+      name: beginning => itemOf(beginning) ?? commandOf(beginning),
       requireRepeatable,
     },
   },
 };
+
+/** The first item in the payload of a share, which has a line for each item; null for other payloads. */
+function itemOf(beginning) {
+  const values = /^\{"item":\d.*"values":(\{(?:"(?:[^"\\]|\\.)*"[:,]?)*\})/.exec(beginning);
+  return values && itemName(JSON.parse(values[1])) + (beginning.trim().includes('\n') ? ' …' : '');
+}
 
 /** The whole words of a command, whose payload may be cut off. */
 function commandOf(beginning) {

@@ -15,8 +15,8 @@ const LISTED_MAX = 200;
 const FILES = 'files/';
 const DELETED = 'deleted/';
 
-/** The section, and what brings it up to date with each state of the job. */
-export function runResult(id, signal, may) {
+/** The section, and what brings it up to date with each state of the job. As a part of a run, it leaves the exit code to the report. */
+export function runResult({ id, signal, may, isPart }) {
   const path = 'jobs/' + encodeURIComponent(id);
   const streams = [stream('stdout', 'Output'), stream('stderr', 'Standard error')];
   const ending = h('div');
@@ -72,7 +72,7 @@ export function runResult(id, signal, may) {
     update(next) {
       job = next;
       element.hidden &&= job.status !== 'RUNNING' && !job.result?.json;
-      render(ending, job.result?.json && exitNote(job.result.json));
+      render(ending, !isPart && job.result?.json && exitNote(job.result.json));
       refresh();
     },
   };
@@ -139,7 +139,7 @@ function stream(name, title) {
 }
 
 /** Without colours, and with only the last state of a line that a progress bar has written again. */
-function asInTerminal(text) {
+export function asInTerminal(text) {
   return text.replace(/\x1b\[[0-9;?]*[ -/]*[@-~]/g, '').split('\n').map(line => line.split('\r').findLast(Boolean) ?? '').join('\n');
 }
 

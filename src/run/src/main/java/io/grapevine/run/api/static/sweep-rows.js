@@ -12,7 +12,7 @@ const LAST_NUMBER = new RegExp(String.raw`(?:^|[\s=:])(${NUMBER}) ?%?$`, 'i');
 const COLLATOR = new Intl.Collator('en', { numeric: true });
 
 /** The statuses of table.csv, in the order in which they are sorted. */
-export const STATUSES = ['failed', 'out of memory', 'not run', 'open', 'done'];
+export const STATUSES = ['failed', 'out of memory', 'not run', 'not lent', 'open', 'done'];
 
 /** A text without colours, and without characters that control a terminal or the direction of writing. */
 function clean(text) {
@@ -27,78 +27,41 @@ const numberIn = (pattern, text) => finite(Number(pattern.exec(text.trim())?.[1]
 /** The number with which a line ends, as in "0.93", "loss=1e-3" and "accuracy: 93 %"; otherwise null. */
 export const scoreOf = line => numberIn(LAST_NUMBER, line);
 
-/** The rows of one sweep. A retry is a further batch, whose items replace the rows with the same numbers. */
-export class SweepRows {
-  #rows = new Map();
+/** The table for the rows that the peer returns. "names" are those of the lists; a list without a name has the empty one. */
+export function sweepOf(items) {
+  const names = Object.keys(items[0].values).slice(0, PARAMETERS_MAX);
+  const rows = items.map(item => ({
+    ...item,
+    name: itemName(item.values),
+    values: names.map(name => clean(item.values[name])),
+    machine: clean(item.machine),
+    seconds: finite(item.seconds),
+    lastLine: clean(item.lastLine),
+    score: item.status === 'done' ? scoreOf(clean(item.lastLine)) : null,
+  }));
+  return { names, rows, columns: columnsOf(names) };
+}
 
-  /** By the id of a batch, the numbers that its items have in the sweep. */
-  #numbers = new Map();
-
-  /** The names of the lists; that of a list without a name is empty. */
-  names = [];
-
-  get rows() {
-    return [...this.#rows.values()];
-  }
-
-  /** Adds a batch with the member "item" of each payload. Batches must be added in the order of their submission. */
-  addBatch(batch, items) {
-    this.#numbers.set(batch, items.map(item => item?.number));
-    for (const item of items.filter(one => Number.isInteger(one?.number))) {
-      const values = new Map(Object.entries(item.values ?? {}));
-      if (this.#rows.size === 0) {
-        this.names = [...values.keys()].slice(0, PARAMETERS_MAX);
-      }
-      this.#rows.set(item.number, {
-        number: item.number, batch, values: this.names.map(name => clean(values.get(name))),
-        status: 'open', exitCode: null, machine: '', seconds: null, lastLine: '', score: null,
-      });
-    }
-  }
-
-  /** Records a line of a batch's results, unless a later batch has its item. A line may come more than once. */
-  addResult(batch, { item, result, failure, workerName }) {
-    const row = this.#rows.get(this.#numbers.get(batch)?.[item - 1]);
-    if (row?.batch !== batch) {
-      return;
-    }
-    row.status = statusOf(result, failure);
-    row.exitCode = finite(result?.exitCode);
-    row.machine = clean(workerName ?? result?.machine);
-    row.seconds = finite(result?.seconds);
-    row.lastLine = clean(result ? result.lastLine : failure?.detail);
-    row.score = row.status === 'done' ? scoreOf(row.lastLine) : null;
-  }
-
-  /** Notes that a batch is over and all its lines are read. */
-  endBatch(batch) {
-    this.rows.filter(row => row.batch === batch && row.status === 'open').forEach(row => { row.status = 'not run'; });
-  }
-
-  /** Each has a title, the text of a row's cell, and the key by which rows are sorted. */
-  get columns() {
-    const numberOrText = text => numberIn(ONLY_NUMBER, text) ?? text;
-    return [
-      { id: 'number', title: '#', text: row => String(row.number), key: row => row.number },
-      ...this.names.map((name, place) => (
-        { id: 'value' + place, title: titleOf(name), text: row => row.values[place], key: row => numberOrText(row.values[place]) })),
-      { id: 'status', title: 'Status', key: row => STATUSES.indexOf(row.status),
-        text: row => (row.status === 'failed' && row.exitCode ? `failed (${row.exitCode})` : row.status) },
-      { id: 'machine', title: 'Machine', text: row => row.machine, key: row => row.machine },
-      { id: 'seconds', title: 'Seconds', text: row => row.seconds?.toFixed(1) ?? '', key: row => row.seconds ?? '' },
-      { id: 'lastLine', title: 'Last line', text: row => row.lastLine, key: row => row.score ?? row.lastLine },
-    ];
-  }
+/** Each has a title, the text of a row's cell, and the key by which rows are sorted. */
+function columnsOf(names) {
+  const numberOrText = text => numberIn(ONLY_NUMBER, text) ?? text;
+  return [
+    { id: 'number', title: '#', text: row => String(row.number), key: row => row.number },
+    ...names.map((name, place) => (
+      { id: 'value' + place, title: titleOf(name), text: row => row.values[place], key: row => numberOrText(row.values[place]) })),
+    { id: 'status', title: 'Status', text: statusOf, key: row => STATUSES.indexOf(row.status) },
+    { id: 'machine', title: 'Machine', text: row => row.machine, key: row => row.machine },
+    { id: 'seconds', title: 'Seconds', text: row => row.seconds?.toFixed(1) ?? '', key: row => row.seconds ?? '' },
+    { id: 'lastLine', title: 'Last line', text: row => row.lastLine, key: row => row.score ?? row.lastLine },
+  ];
 }
 
 export const titleOf = name => clean(name) || 'item';
 
-function statusOf(result, failure) {
-  if (!result) {
-    return failure?.code === 'CANCELLED' ? 'not run' : 'failed';
-  }
-  return result.exitCode === 0 ? 'done' : result.outOfMemory === true ? 'out of memory' : 'failed';
-}
+/** Such as "a.wav" or "rate=0.1, seed=5". */
+export const itemName = values => clean(Object.entries(values).map(([name, value]) => (name ? `${name}=${value}` : value)).join(', '));
+
+export const statusOf = row => (row.status === 'failed' && row.exitCode ? `failed (${row.exitCode})` : row.status);
 
 /** In both directions, numbers come before texts and empty cells come last, so the best score is always on top. */
 export function sorted(rows, column, isDescending) {

@@ -9,9 +9,10 @@ import { sorted, STATUSES } from './sweep-rows.js';
 const PAGE_ROWS = 100;
 
 /** The job statuses whose marks the rows borrow. */
-const MARKS = { done: 'SUCCEEDED', failed: 'FAILED', 'out of memory': 'FAILED', 'not run': 'CANCELLED', open: 'QUEUED' };
+const MARKS = { done: 'SUCCEEDED', failed: 'FAILED', 'out of memory': 'FAILED', 'not run': 'CANCELLED', 'not lent': 'CANCELLED', open: 'QUEUED' };
 
-export function sweepTable() {
+/** @param showLog is called with the number of the item that the user has clicked */
+export function sweepTable(showLog) {
   const element = h('section');
   const view = { column: 'number', isDescending: false, status: '', page: 0 };
   let sweep = null;
@@ -54,7 +55,7 @@ export function sweepTable() {
       h('div', { class: 'result items sortable', tabindex: 0, role: 'group', 'aria-label': 'Items' },
         h('table', null,
           h('thead', null, h('tr', null, columns.map(header))),
-          h('tbody', null, shown.map(row => h('tr', null, columns.map(column => cell(column, row))))))));
+          h('tbody', null, shown.map(row => h('tr', { onclick: () => showLog(row.number) }, columns.map(column => cell(column, row))))))));
     return range;
   }
 
@@ -63,8 +64,10 @@ export function sweepTable() {
 
 const direction = isDescending => (isDescending ? 'descending' : 'ascending');
 
+/** The button is for the keyboard. Its click goes up to the row. */
 function cell({ id, text }, row) {
   return h('td', { 'data-column': id }, id === 'status'
-    ? h('div', { class: 'status', 'data-status': MARKS[row.status] }, text(row))
+    ? h('div', { class: 'status', 'data-status': MARKS[row.status] },
+      row.status !== 'open' ? h('button', { type: 'button', class: 'link', title: 'Show the log' }, text(row)) : text(row))
     : h('bdi', null, text(row)));
 }
