@@ -1,4 +1,4 @@
-# Builds and publishes the release of a tag. The logic is in .ci/release, and CONTRIBUTING.md lists the credentials.
+# Builds and publishes the release of a tag. The logic is in .ci/release, and docs/develop/releasing.md lists the credentials.
 # Actions are pinned by commit, since their owners can move a tag.
 name: release
 
@@ -17,6 +17,8 @@ jobs:
       contents: write
     env:
       IMAGE: ${{ vars.IMAGE }}
+      REPOSITORY_URL: ${{ github.server_url }}/${{ github.repository }}
+      SITE_URL: ${{ vars.SITE_URL }}
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:

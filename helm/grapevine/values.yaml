@@ -1,8 +1,8 @@
 # A release has requesters, which accept and keep jobs, and pools of workers, which do them.
-# docs/operate/kubernetes.md says when one requester is enough, and when to use PostgreSQL.
+# docs/guides/kubernetes.md says when one requester is enough, and when to use PostgreSQL.
 
 image:
-  # No registry has the image. docs/operate/kubernetes.md says how to build and push it.
+  # No registry has the image. docs/guides/kubernetes.md says how to build and push it.
   repository: grapevine
   # Default: the chart's appVersion.
   tag: ""
@@ -79,7 +79,7 @@ poolDefaults:
       # The pool gets one worker for so many jobs or items of batches.
       jobsPerReplica: 10
 
-# Settings of all peers as YAML, see docs/operate/configuration.md. The requester and each pool can have a configuration
+# Settings of all peers as YAML, see docs/reference/settings.md. The requester and each pool can have a configuration
 # of their own, which is merged over this one. A change restarts the pods that it concerns.
 # Where the chart has a value for a setting, such as commands, models or storage.url, use that value.
 configuration: {}

@@ -10,7 +10,7 @@
     <relativePath/>
   </parent>
 
-  <!-- This is no module of the build, so only this benchmark downloads the other libraries: docs/use/spring-boot-comparison.md -->
+  <!-- This is no module of the build, so only this benchmark downloads the other libraries: docs/develop/benchmarks.md -->
   <groupId>io.grapevine</groupId>
   <artifactId>library-benchmark</artifactId>
   <version>0.1.0-SNAPSHOT</version>

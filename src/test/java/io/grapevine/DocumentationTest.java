@@ -31,7 +31,7 @@ class DocumentationTest {
 
   /** A test class in code style, with the name of a method or without. */
   private static final Pattern TEST =
-      Pattern.compile("`([A-Z]\\w+(?:Test|IT|Suite|Contract))(?:\\.(\\w+))?`");
+      Pattern.compile("`([A-Z][a-z]\\w*(?:Test|IT|Suite|Contract))(?:\\.(\\w+))?`");
 
   private static final Pattern CODE = Pattern.compile("(?s)```.*?```|`[^`\n]*`");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ +(.+)$");
@@ -53,7 +53,7 @@ class DocumentationTest {
 
   @Test
   void classesAndPackagesOfTheArchitecturePageExist() throws IOException {
-    String page = Files.readString(Path.of("docs/architecture.md"));
+    String page = Files.readString(Path.of("docs/explanation/architecture.md"));
     Set<String> known = new HashSet<>(Set.of("io.grapevine"));
     for (Path file : Sources.matching(".*/java/io/grapevine/.*[.]java")) {
       known.add(file.getFileName().toString().replace(".java", ""));

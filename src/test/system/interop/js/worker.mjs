@@ -1,5 +1,5 @@
 /*
- * A whole worker for the work type shout, written from docs/protocol.md. It joins the peer whose address is the only argument, and answers texts in capitals.
+ * A whole worker for the work type shout, written from docs/reference/wire-protocol.md. It joins the peer whose address is the only argument, and answers texts in capitals.
  * It prints its peer id once it is connected, and ends when stdin ends.
  */
 import { createHash, createHmac, randomBytes } from 'node:crypto'

@@ -406,10 +406,12 @@ class HelmChartTest {
   }
 
   @Test
-  void valuesOnTheKubernetesPageRender(@TempDir Path folder) throws IOException {
+  void valuesOnTheKubernetesPagesRender(@TempDir Path folder) throws IOException {
     List<String> examples =
         Pattern.compile("(?s)```yaml\n(.*?)```")
-            .matcher(read(Path.of("docs/operate/kubernetes.md")))
+            .matcher(
+                read(Path.of("docs/guides/kubernetes.md"))
+                    + read(Path.of("docs/reference/helm-chart.md")))
             .results()
             .map(block -> block.group(1))
             .toList();

@@ -77,7 +77,10 @@ class JsOutcomeIT {
     }
   }
 
-  /** The worker is written from docs/protocol.md, so this shows that the page is enough. */
+  /**
+   * The worker is written from docs/reference/wire-protocol.md, so this shows that the page is
+   * enough.
+   */
   @Test
   void workerInJavaScriptRunsOneJobAfterAnother() throws Exception {
     Optional<String> missing = PeerKind.JS.missing();

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Builds the example of docs/use/spring-boot.md with Maven against the starter, and runs it. Two
+ * Builds the example in docs/examples/spring-boot with Maven against the starter, and runs it. Two
  * variants lay the files of src/test/resources/applications over it.
  */
 @Tag("slow")

@@ -174,7 +174,7 @@ class JobEndIT {
         python("import standardwebhooks").start().waitFor() == 0,
         "needs: pip install --target target/python standardwebhooks");
     int port = Ports.reserve();
-    String program = DocumentedCode.firstBlock(Path.of("docs/use/callbacks.md"), "python");
+    String program = DocumentedCode.firstBlock(Path.of("docs/guides/callbacks.md"), "python");
     Path printed = data.resolve("printed");
     ProcessBuilder receiver = python(program.replace("9001", Integer.toString(port)));
     receiver.environment().put("SECRET", secret("first", "ann"));

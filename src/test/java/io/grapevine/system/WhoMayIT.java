@@ -66,7 +66,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class WhoMayIT {
-  private static final Path PAGE = Path.of("docs/operate/security.md");
+  private static final Path PAGE = Path.of("docs/reference/access.md");
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String JOBS = "/api/v1/jobs";
   private static final String BATCHES = "/api/v1/batches";

@@ -58,7 +58,7 @@ public final class DocumentedCode {
   }
 
   /**
-   * Makes a jar of the work type in {@code docs/use/java-work-types.md}, as the page says.
+   * Makes a jar of the work type in {@code docs/guides/java-work-types.md}, as the page says.
    *
    * @param directory an empty one, which the jar stays in
    */
@@ -66,7 +66,7 @@ public final class DocumentedCode {
     Path classes = Files.createDirectories(directory.resolve("out"));
     Path services = Files.createDirectories(classes.resolve("META-INF/services"));
     Files.writeString(services.resolve("io.grapevine.work.WorkHandler"), "Shout\n");
-    compile("Shout", firstBlock(Path.of("docs/use/java-work-types.md")), classes, classPath());
+    compile("Shout", firstBlock(Path.of("docs/guides/java-work-types.md")), classes, classPath());
     Path jar = directory.resolve("shout.jar");
     int exit =
         java.util.spi.ToolProvider.findFirst("jar")

@@ -16,9 +16,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One directory of a {@link Tree} with all that is below it, and its encoding (docs/protocol.md).
- * It is immutable and does not know its own path, so trees share the directories that they have in
- * common.
+ * One directory of a {@link Tree} with all that is below it, and its encoding
+ * (docs/reference/wire-protocol.md). It is immutable and does not know its own path, so trees share
+ * the directories that they have in common.
  *
  * <p>A directory is one block. A large one is a list of pages, which end at names that are chosen
  * by their hash. So a change in a directory of 100 000 files writes one page and the list.

@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Prints the tables of docs/operate/sizing.md. The options are {@code peers=30,300,3000}, {@code
+ * Prints the traffic and times of large networks. The options are {@code peers=30,300,3000}, {@code
  * loads=lone,trickle,burst,bursts} and {@code seed=1}.
  */
 public final class ScaleSimulation {

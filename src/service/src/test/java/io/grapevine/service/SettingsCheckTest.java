@@ -77,11 +77,11 @@ public class SettingsCheckTest {
     "grapevine.worker, grapevine has name",
     "grapevine.storage.pasword, password",
     "grapevine.http.endpoints.resize.timout, has url",
-    "grapevine.worker.processors.max, configuration.md",
-    "grapevine.job.max-timeout, configuration.md",
-    "grapevin.worker.processors, configuration.md",
-    "grapevine.network.listen.port, configuration.md",
-    "grapevine.jobs.queue.max, configuration.md",
+    "grapevine.worker.processors.max, settings.md",
+    "grapevine.job.max-timeout, settings.md",
+    "grapevin.worker.processors, settings.md",
+    "grapevine.network.listen.port, settings.md",
+    "grapevine.jobs.queue.max, settings.md",
   })
   void unknownPropertyIsRefusedWithoutItsValue(String given, String advice) {
     assertThat(mistakes(given + "=secret"))
@@ -256,6 +256,6 @@ public class SettingsCheckTest {
                 "--worker.processors=2", "--server.port=1", "--debug"));
 
     assertThat(mistakes(environment))
-        .isEqualTo("There is no setting worker.processors. See docs/operate/configuration.md.");
+        .isEqualTo("There is no setting worker.processors. See docs/reference/settings.md.");
   }
 }

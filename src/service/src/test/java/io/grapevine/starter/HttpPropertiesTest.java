@@ -14,7 +14,7 @@ import org.springframework.boot.actuate.endpoint.SanitizableData;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.StandardEnvironment;
 
-/** What {@code docs/use/work-types.md} says about names. */
+/** What {@code docs/reference/work-types.md} says about names. */
 class HttpPropertiesTest {
   private static final String ENDPOINTS = "grapevine.http.endpoints";
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a command prints with {@code --json}: one JSON object on each line, in UTF-8, whose first
  * member is its {@code type}. The types and their members are a contract, which {@code
- * docs/use/json.md} describes.
+ * docs/reference/json.md} describes.
  *
  * <p>A command always prints both its text and its lines, and need not ask which is wanted: the
  * {@link Terminal} discards one of the two.

@@ -423,7 +423,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
           isPrivate()
               ? "This network has no list of members: its key comes from"
                   + " grapevine.network.key-file. To remove a machine, change the key on all"
-                  + " others, as docs/operate/network-key.md describes."
+                  + " others, as docs/guides/network-key.md describes."
               : "This peer has no private network: it is for trials, listens on loopback only, or"
                   + " is open to all. To begin a network, stop it and start it"
                   + " without grapevine.network.listen and grapevine.network.open.");

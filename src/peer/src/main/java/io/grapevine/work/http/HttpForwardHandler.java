@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Posts the payload to an HTTP endpoint and returns its response, so that a work type can be
- * written in any language. The only time limit is the job's own. {@code docs/use/work-types.md} has
- * the contract: the headers that the endpoint gets and the meaning of each status.
+ * written in any language. The only time limit is the job's own. The contract, with the headers and
+ * the meaning of each status, is in {@code docs/reference/work-types.md}.
  */
 public final class HttpForwardHandler implements ReadinessReporter {
   private final HttpEndpoint endpoint;

@@ -46,14 +46,15 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The test vectors beside {@code docs/protocol.md} are one echo job, made by the production codecs.
- * A change of the wire format changes the file, so the page cannot drift unnoticed.
+ * The test vectors beside {@code docs/reference/wire-protocol.md} are one echo job, made by the
+ * production codecs. A change of the wire format changes the file, so the page cannot drift
+ * unnoticed.
  */
 class ProtocolVectorsTest {
-  private static final Path FILE = Path.of("docs/protocol-vectors.json");
+  private static final Path FILE = Path.of("docs/reference/protocol-vectors.json");
   private static final String RENEW =
-      "The wire format has changed. Check docs/protocol.md, then renew the vectors with:"
-          + " ./mvnw test -Dtest=ProtocolVectorsTest -Ddocs.renew=true";
+      "The wire format has changed. Check docs/reference/wire-protocol.md, then renew the vectors"
+          + " with: ./mvnw test -Dtest=ProtocolVectorsTest -Ddocs.renew=true";
   private static final HexFormat HEX = HexFormat.of();
   private static final JsonMapper JSON = JsonMapper.shared();
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The server in {@code docs/use/work-types.md} does what the page says. */
+/** The server in {@code docs/reference/work-types.md} does what the page says. */
 @EnabledIf("hasPython")
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -44,7 +44,7 @@ class PythonExampleTest {
   void serve(@TempDir Path directory) throws Exception {
     Path program = directory.resolve("work.py");
     Files.writeString(
-        program, DocumentedCode.firstBlock(Path.of("docs/use/work-types.md"), "python"));
+        program, DocumentedCode.firstBlock(Path.of("docs/reference/work-types.md"), "python"));
     server =
         new ProcessBuilder("python3", program.toString(), "0")
             .redirectError(ProcessBuilder.Redirect.DISCARD)

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ParameterizedClass
 @EnumSource(SandboxLevel.class)
 class SandboxContractTest {
-  private static final Path DOCUMENTATION = Path.of("docs/operate/lending.md");
+  private static final Path DOCUMENTATION = Path.of("docs/reference/sandbox.md");
   private static final String PYTHON = "/usr/bin/python3";
   private static final String OUTLIVES = "outlive its run by forking in a loop";
 

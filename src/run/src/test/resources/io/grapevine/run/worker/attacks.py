@@ -1,4 +1,4 @@
-"""The attacks of SandboxContractTest, one for each row of "What stays open" in docs/operate/lending.md.
+"""The attacks of SandboxContractTest, one for each row of "What stays open" in docs/reference/sandbox.md.
 
 victim DIRECTORY   plays the owner, outside of the sandbox: prints its targets, and keeps them until its input ends
 attack TARGETS     prints "row=yes" if all attempts of a row succeed, and "row=no" if none does

@@ -266,7 +266,7 @@ public final class SettingsCheck implements BindHandler {
             .map(name -> name.getLastElement(ConfigurationPropertyName.Form.DASHED))
             .toList();
     return siblings.isEmpty()
-        ? "See docs/operate/configuration.md."
+        ? "See docs/reference/settings.md."
         : "%s has %s.".formatted(unknown.getParent(), String.join(", ", siblings));
   }
 
