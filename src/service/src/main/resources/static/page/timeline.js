@@ -39,7 +39,7 @@ const OF_ATTEMPTS = ['ATTEMPT_STARTED', 'PAYLOAD_SENT', 'PROGRESS_REPORTED', 'AT
 /** The events as steps, the oldest first. Answers that follow each other are one step, and so is all that an attempt reports. */
 export function steps(job, received) {
   const all = received.filter(Boolean);
-  const events = chronological(all.filter(event => !OF_ATTEMPTS.includes(event.kind)));
+  const events = chronological(all.filter(event => !OF_ATTEMPTS.includes(event.kind)).map(event => withShownTime(job, event)));
   const shown = [];
   events.forEach((event, index) => {
     if (event.kind === 'SUBMITTED') {
@@ -83,6 +83,12 @@ export function protocol(events) {
     return h('li', { class: !isTaken && 'untaken' }, h('span', { class: 'step-number' }, place + 1), name,
       !isTaken && h('span', { class: 'unseen' }, ', not taken'));
   }));
+}
+
+/** The step of an attempt that is over tells how it has ended, so it has the time of that end. */
+function withShownTime(job, event) {
+  const end = event.kind === 'AWARDED' && job.attempts?.find(one => one.number === event.attempt)?.endedAt;
+  return end ? { ...event, at: end } : event;
 }
 
 /** Offers and answers arrive with the award that considered them. This moves them back to their time, but behind the submission. */
@@ -158,8 +164,7 @@ function attempt(job, event, isSent) {
     ? [who, made?.startedAt ? ' works on it' : ' was chosen and is being dialled']
     : [who, ` ${END_TEXT[made.end] ?? words(made.end)}`];
   const progress = made?.progress;
-  // The title of an attempt that is over tells its end, so it has the time of the end.
-  return step(job, { ...event, at: made?.endedAt ?? event.at }, title, {
+  return step(job, event, title, {
     tone,
     numbers: isSent ? '3, 4' : event.step,
     body: [
@@ -188,7 +193,7 @@ function why(job, [chosen, ...others]) {
     return '';
   }
   if (!others.length) {
-    return 'Chosen as the only machine that had answered.';
+    return 'Chosen as the first machine to answer.';
   }
   const free = others.filter(bid => bid.verdict === 'OUTBID');
   if (!free.length) {

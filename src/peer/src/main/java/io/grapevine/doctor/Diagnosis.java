@@ -51,9 +51,8 @@ record Diagnosis(Cause cause, String message, String advice) {
       case REFUSED ->
           new Diagnosis(
               Cause.STOPPED,
-              "No peer of %s listens at %s, or a firewall rejects it."
-                  .formatted(name, text(address)),
-              "Start the peer there. If it runs: " + firewall(name, address));
+              "The connection to %s at %s was refused.".formatted(name, text(address)),
+              "Start the peer there. If it runs, check that no firewall rejects that port.");
       case NO_ROUTE -> noRoute(name, addresses);
       case SILENT -> silent(name, address, addresses);
     };
@@ -67,13 +66,18 @@ record Diagnosis(Cause cause, String message, String advice) {
               .formatted(text(nearest)),
           firewall(name, nearest));
     }
+    if (!hasLink(
+        link -> isUp(link) && link.inetAddresses().anyMatch(ip -> !ip.isLoopbackAddress()))) {
+      return new Diagnosis(
+          Cause.NO_ROUTE, "This machine has no network connection.", "Check its cable or Wi-Fi.");
+    }
     String tried = all.stream().map(Diagnosis::text).distinct().collect(joining(" or "));
     return new Diagnosis(
         isFar(nearest) ? Cause.OTHER_SUBNET : Cause.SILENT,
         "Nothing answers at %s, where %s was last known.".formatted(tried, name),
-        ("If it is on and has that address, check that firewalls allow TCP port %d, incoming there"
-             + " and outgoing here. If the two are in separate private networks, connect them by a"
-             + " VPN or a forwarded port.")
+        ("If it is on and has not moved, check that firewalls allow TCP port %d, incoming there and"
+             + " outgoing here. If the two are in separate private networks, connect them by a VPN"
+             + " or a forwarded port.")
             .formatted(nearest.tcpPort().orElse(0)));
   }
 
@@ -125,6 +129,14 @@ record Diagnosis(Cause cause, String message, String advice) {
     try {
       return NetworkInterface.networkInterfaces().anyMatch(wanted);
     } catch (SocketException none) {
+      return false;
+    }
+  }
+
+  private static boolean isUp(NetworkInterface link) {
+    try {
+      return link.isUp();
+    } catch (SocketException gone) {
       return false;
     }
   }

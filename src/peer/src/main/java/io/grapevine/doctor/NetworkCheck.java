@@ -21,7 +21,6 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -175,17 +174,21 @@ public record NetworkCheck(
     String message = why.message();
     if (!former.isEmpty()) {
       message +=
-          " The address of this machine has changed: it was "
-              + Diagnosis.text(former.getFirst())
-              + ".";
+          " %s itself is no longer at %s."
+              .formatted(names.own(), Diagnosis.text(former.getFirst()));
     }
     message +=
         peer.flatMap(names::lastSeen)
-            .map(at -> " Last seen at " + at.truncatedTo(ChronoUnit.SECONDS) + ".")
+            .map(at -> " %s was last seen on %tF at %<tR.".formatted(name, at.toEpochMilli()))
             .orElse("");
     Severity severity =
         isCutOff || why.cause() == Cause.FIREWALL ? Severity.WARNING : Severity.NOTE;
-    String advice = why.advice() + " " + adviceOnNewAddress(peer);
+    String advice =
+        switch (why.cause()) {
+          case SILENT, OTHER_SUBNET -> adviceOnNewAddress(peer) + " " + why.advice();
+          case OPEN, STOPPED, FIREWALL -> why.advice() + " " + adviceOnNewAddress(peer);
+          case NO_ROUTE -> why.advice();
+        };
     return Optional.of(new Finding(hasMet ? severity : Severity.ERROR, subject, message, advice));
   }
 

@@ -138,7 +138,7 @@ class NetworkCheckTest {
 
     assertThat(laptop.examine())
         .noneMatch(finding -> finding.subject().contains("stolen"))
-        .anyMatch(finding -> finding.message().contains("Last seen at 1970"))
+        .anyMatch(finding -> finding.message().contains("nas was last seen on 19"))
         // Another process may have been given the port.
         .allMatch(one -> !isFault(one) || one.message().contains("Something else"));
   }

@@ -75,7 +75,9 @@ final class Joining {
       if (wasService) {
         var _ = commands.ensureRunning(List.of());
       }
-      throw failed;
+      throw isMember
+          ? new CommandException(failed.getMessage() + " Its membership and lending are unchanged.")
+          : failed;
     }
     terminal.json().line("joined").with("inviter", invitation.inviter()).print();
     if (isBackground) {
@@ -188,8 +190,8 @@ final class Joining {
   /** Asks before the invitation is used, so that a user who did not expect this can still stop. */
   private static boolean ask(Terminal terminal) throws CommandException {
     terminal.say(
-        "This line comes from invite --mine: your runs and files will go to the inviter's machines"
-            + " without further questions. If these are not yours, press Ctrl+C.");
+        "This invitation comes from invite --mine: your runs and files will go to the inviter's"
+            + " machines without further questions. If these are not yours, press Ctrl+C.");
     String question =
         HAS_SANDBOX
             ? "May your machines run commands here?"

@@ -224,8 +224,7 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
     }
     if (wrong > 0) {
       throw new CommandException(
-          "Found %s. The lines with an arrow say what to do."
-              .formatted(Words.count(wrong, "problem")));
+          "Found %s, marked ERROR or WARNING above.".formatted(Words.count(wrong, "problem")));
     }
   }
 }

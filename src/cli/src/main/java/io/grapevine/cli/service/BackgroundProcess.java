@@ -80,7 +80,7 @@ final class BackgroundProcess implements ServiceManager {
             .map(Installer::quoted)
             .collect(joining(" "));
     // In a crontab, a plain percent sign ends the command.
-    return "@reboot cd %s && %s"
+    return "@reboot cd %s && %s >/dev/null"
         .formatted(Installer.quoted(launch.folder()), variables + command)
         .replace("%", "\\%");
   }

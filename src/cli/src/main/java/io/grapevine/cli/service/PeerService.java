@@ -220,7 +220,7 @@ public final class PeerService {
     nameVariables(KeptSettings::isOwn, "kept from your environment for later starts: ");
     nameVariables(
         KeptSettings::isForeign,
-        "ignored in your environment, since it may be meant for another application: ");
+        "ignoring environment variables that may belong to another application:  ");
     Started started = startWithBest(managers(settings));
     if (!awaitAnswer(started.manager()::hasEnded)) {
       String reason = log.failureAfter(logged);

@@ -139,7 +139,9 @@ public record Obstacles(
       } else if (id.equals(self) || connected.contains(id)) {
         machine = reachable(id, name, said, reason);
       } else {
-        machine = new Machine(name, "is off", Kind.OFF);
+        // A machine that has just joined announces its name only once its peer has started.
+        machine =
+            new Machine(names.find(id).isEmpty() ? "a new machine" : name, "is off", Kind.OFF);
       }
       // Few machines lend to themselves, so that is not worth a word.
       if (isNamed ? isAllowed : !id.equals(self) || machine.kind() != Kind.NOT_LENT) {
@@ -214,8 +216,8 @@ public record Obstacles(
     List<String> off =
         machines.values().stream().filter(it -> it.kind == Kind.OFF).map(Machine::name).toList();
     String unasked =
-        "%s %s off, and could not be asked. To wait, add -d or --on %s"
-            .formatted(Words.some(off), off.size() == 1 ? "is" : "are", off.getFirst());
+        "%s %s off, and could not be asked. To wait, add -d or --on NAME"
+            .formatted(Words.some(off), off.size() == 1 ? "is" : "are");
     return new Obstacles(asked.text + "\n" + unasked, asked.remedy, true, machines);
   }
 }

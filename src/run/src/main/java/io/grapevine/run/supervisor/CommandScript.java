@@ -34,8 +34,11 @@ public final class CommandScript {
 
   /** The shell's own message would name a line of this script, as in "11: exec: x: not found". */
   private static final String REQUIRE_PROGRAM =
-      ";[ -e \"$1\" ] || command -v -- \"$1\" >/dev/null || { printf 'grapevine: %s: not found\\n"
-          + "' \"$1\" >&2; exit 127; }";
+      """
+      ;case $1 in */*) [ ! -e "$1" ] || { [ -f "$1" ] && [ -x "$1" ]; } || \
+      { printf 'grapevine: %s: Permission denied\\n' "$1" >&2; exit 126; } ;; esac; \
+      command -v -- "$1" >/dev/null || { printf 'grapevine: %s: not found\\n' "$1" >&2; exit 127; }\
+      """;
 
   private final List<String> command;
   private final Map<String, String> variables;
