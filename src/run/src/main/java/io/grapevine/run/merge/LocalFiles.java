@@ -113,6 +113,11 @@ final class LocalFiles implements MergePlan.Here {
   }
 
   @Override
+  public boolean isHidden(String path) {
+    return UNKNOWN.equals(stamp(path));
+  }
+
+  @Override
   public boolean foldsCase() {
     return traits.foldsCase();
   }

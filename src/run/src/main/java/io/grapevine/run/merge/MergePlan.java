@@ -9,6 +9,8 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.OpenFolder;
 import io.grapevine.run.merge.Conflict.Reason;
+import java.io.UncheckedIOException;
+import java.nio.file.AccessDeniedException;
 import java.text.Normalizer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -67,6 +69,13 @@ final class MergePlan {
 
     /** Whether a path is a file that has further names, maybe outside the directory. */
     default boolean isHardLink(String path) {
+      return false;
+    }
+
+    /**
+     * Whether the user may not enter the directory of a path, so that every name there seems taken.
+     */
+    default boolean isHidden(String path) {
       return false;
     }
 
@@ -507,8 +516,9 @@ final class MergePlan {
     String name = FileNames.possibleOn(here.system(), FileNames.name(path));
     String target = here.system() == OperatingSystem.WINDOWS ? theirs.target() : null;
     Entry wanted = target == null ? theirs : textFile(path, FileNames.toBytes(target));
-    for (int number = movedParent == null ? 1 : 0; ; number++) {
-      String copy = FileNames.join(folder, copyName(name, number));
+    String place = nearestOpenFolder(folder, name);
+    for (int number = movedParent != null && place.equals(folder) ? 0 : 1; ; number++) {
+      String copy = FileNames.join(place, copyName(name, number));
       Local local = here.at(copy);
       if (!changes.containsKey(copy)
           && (!local.isPresent() || local.holds(wanted))
@@ -521,6 +531,16 @@ final class MergePlan {
         return copy;
       }
     }
+  }
+
+  /** The directory itself, or the nearest one above it in which a free name can be found. */
+  private String nearestOpenFolder(String folder, String name) {
+    if (!here.isHidden(FileNames.join(folder, name))) {
+      return folder;
+    } else if (folder.isEmpty()) {
+      throw new UncheckedIOException(new AccessDeniedException("The project's folder"));
+    }
+    return nearestOpenFolder(FileNames.parent(folder), name);
   }
 
   private static Entry textFile(String path, byte[] text) {

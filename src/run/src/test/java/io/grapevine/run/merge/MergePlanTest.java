@@ -107,6 +107,13 @@ class MergePlanTest {
     assertThat(plan(sent, there, sent).accepted()).isEmpty();
   }
 
+  @Test
+  void copyOfAConflictLeavesADirectoryThatCannotBeEntered() {
+    Tree sent = tree("locked/a=1");
+
+    assertThat(steps(plan(sent, tree("locked/a=2"), sent))).containsExactly("+a.run-7");
+  }
+
   private static List<String> steps(MergePlan plan) {
     return plan.steps().stream().map(it -> (it.after() == null ? "-" : "+") + it.path()).toList();
   }
@@ -119,7 +126,15 @@ class MergePlanTest {
     MergePlan.Here disk =
         new MergePlan.Here() {
           @Override
+          public boolean isHidden(String path) {
+            return path.startsWith("locked/");
+          }
+
+          @Override
           public Local at(String path) {
+            if (isHidden(path)) {
+              return new Local(true, false, null);
+            }
             return here.entries().stream()
                 .filter(entry -> entry.path().equalsIgnoreCase(path))
                 .map(entry -> Local.of(entry.at(path)))
