@@ -3371,7 +3371,7 @@ components:
               kind:
                 type: string
                 description: The first four go away by themselves. PASSING is for a machine that is paused, for example.
-                enum: [BUSY, SILENT, OFF, PASSING, NOT_TRUSTED, NOT_LENT, NO_PROGRAM, ONLY_CONTAINERS, OTHER_SYSTEM, TOO_SMALL]
+                enum: [BUSY, SILENT, OFFLINE, PASSING, NOT_TRUSTED, NOT_LENT, NO_PROGRAM, ONLY_CONTAINERS, OTHER_SYSTEM, TOO_SMALL]
             required: [name, state, kind]
       required: [text, remedy, lacksProgram, machines]
 

@@ -46,7 +46,7 @@ public record Obstacles(
     BUSY,
     /** The machine is connected, and has not answered. */
     SILENT,
-    OFF,
+    OFFLINE,
     /** Another one that goes away by itself, as when the machine is paused. */
     PASSING,
     NOT_TRUSTED,
@@ -141,7 +141,7 @@ public record Obstacles(
       } else {
         // A machine that has just joined announces its name only once its peer has started.
         machine =
-            new Machine(names.find(id).isEmpty() ? "a new machine" : name, "is off", Kind.OFF);
+            new Machine(names.find(id).isEmpty() ? "a new machine" : name, "is off", Kind.OFFLINE);
       }
       // Few machines lend to themselves, so that is not worth a word.
       if (isNamed ? isAllowed : !id.equals(self) || machine.kind() != Kind.NOT_LENT) {
@@ -182,7 +182,7 @@ public record Obstacles(
       text = "there is no other machine";
       remedy = "Add one with grapevine invite, or use this one: " + lend;
     } else if (!Collections.disjoint(
-        kinds, EnumSet.of(Kind.BUSY, Kind.SILENT, Kind.OFF, Kind.PASSING))) {
+        kinds, EnumSet.of(Kind.BUSY, Kind.SILENT, Kind.OFFLINE, Kind.PASSING))) {
       remedy = "";
     } else if (!untrusted.isEmpty()) {
       remedy = TRUST + untrusted;
@@ -208,13 +208,16 @@ public record Obstacles(
    */
   public Obstacles givingUpOnMissingProgram() {
     Map<String, Machine> on = new LinkedHashMap<>(machines);
-    on.values().removeIf(it -> it.kind == Kind.OFF);
+    on.values().removeIf(it -> it.kind == Kind.OFFLINE);
     Obstacles asked = of(on, "", "");
     if (on.size() == machines.size() || !asked.lacksProgram) {
       return this;
     }
     List<String> off =
-        machines.values().stream().filter(it -> it.kind == Kind.OFF).map(Machine::name).toList();
+        machines.values().stream()
+            .filter(it -> it.kind == Kind.OFFLINE)
+            .map(Machine::name)
+            .toList();
     String unasked =
         "%s %s off, and could not be asked. To wait, add -d or --on NAME"
             .formatted(Words.some(off), off.size() == 1 ? "is" : "are");

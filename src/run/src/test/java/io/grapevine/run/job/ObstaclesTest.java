@@ -13,7 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ObstaclesTest {
-  private static final Machine OFF = new Machine("attic", "is off", Kind.OFF);
+  private static final Machine OFF = new Machine("attic", "is off", Kind.OFFLINE);
 
   @Test
   void eachMachineHasItsReason() {
