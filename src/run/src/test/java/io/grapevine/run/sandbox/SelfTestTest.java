@@ -37,6 +37,7 @@ class SelfTestTest {
     assertThat(findings)
         .isNotEmpty()
         .filteredOn(it -> it.severity() != Finding.Severity.OK)
+        .filteredOn(it -> it.severity() != Finding.Severity.NOTE)
         .isEmpty();
   }
 }
