@@ -96,6 +96,7 @@ final class PeerFactory {
   private final WorkerProperties worker;
   private final HandlerCatalog catalog;
   private final Spool spool;
+  private final List<PeerExtension> extensions;
   private final Path pauseFile;
   private final boolean isEmbedded;
 
@@ -125,6 +126,7 @@ final class PeerFactory {
       HandlerCatalog catalog,
       Spool spool,
       IdentityProperties files,
+      List<PeerExtension> extensions,
       @Nullable EmbeddedDefaults embedded) {
     this.isEmbedded = embedded != null;
     this.peer = peer;
@@ -137,6 +139,7 @@ final class PeerFactory {
     this.worker = worker;
     this.catalog = catalog;
     this.spool = spool;
+    this.extensions = extensions;
     this.pauseFile = files.keyFile().resolveSibling("paused-until");
   }
 
@@ -233,24 +236,27 @@ final class PeerFactory {
     } else {
       membership.useNames(names);
     }
+    Peer started =
+        new Peer(
+            peers,
+            coordination,
+            schedules,
+            exchange.http(!network.open()),
+            exchange.pace(coordination::workers),
+            files,
+            new ChannelStreams(host, runner),
+            journal,
+            sender,
+            ledger,
+            ledgerSync);
+    extensions.forEach(extension -> extension.install(started));
     peers.discovery().ifPresent(discovery -> discover(discovery, location, roles, observers));
     if (store.isShared()) {
       Map<PeerId, List<Multiaddr>> others =
           store.network().meet(identity.peerId(), host.addresses());
       peers.discovery().ifPresent(discovery -> others.forEach(discovery::introduce));
     }
-    return new Peer(
-        peers,
-        coordination,
-        schedules,
-        exchange.http(!network.open()),
-        exchange.pace(coordination::workers),
-        files,
-        new ChannelStreams(host, runner),
-        journal,
-        sender,
-        ledger,
-        ledgerSync);
+    return started;
   }
 
   private SqlJobJournal openJournal(Store store, PeerId self) {
