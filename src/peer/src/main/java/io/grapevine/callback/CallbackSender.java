@@ -6,8 +6,8 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toSet;
 
 import io.grapevine.coordination.CallbackAdmission;
-import io.grapevine.coordination.CallbackOutbox;
-import io.grapevine.coordination.CallbackOutbox.Entry;
+import io.grapevine.coordination.CallbackStore;
+import io.grapevine.coordination.CallbackStore.Entry;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.CallbackStatus;
@@ -36,10 +36,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Delivers the callbacks of finished jobs, each at least once.
  *
- * <p>This is the relay of a transactional outbox. The journal stores a callback in the same
- * transaction as the outcome of its job, so there is no moment at which a job has ended and its
- * callback could be forgotten. All state is in that outbox, and this class only remembers which
- * requests are under way.
+ * <p>The journal stores a callback in the same transaction as the outcome of its job, so there is
+ * no moment at which a job has ended and its callback could be forgotten. All state is in the
+ * store, and this class only remembers which requests are under way.
  *
  * <p>Before a request is sent, it is <em>claimed</em>: its attempt is counted, and the next attempt
  * is scheduled for 30 seconds later, like the visibility timeout of a message queue. The result of
@@ -77,7 +76,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
   private static final int CLAIMS_PER_WRITE = 64;
   private static final Logger LOG = LoggerFactory.getLogger(CallbackSender.class);
 
-  private final CallbackOutbox outbox;
+  private final CallbackStore store;
   private final WebhookClient webhooks;
   private final InstantSource clock;
   private final ExecutorService threads =
@@ -92,15 +91,15 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
    *
    * @param webhooks is closed with the sender
    */
-  public CallbackSender(CallbackOutbox outbox, WebhookClient webhooks, InstantSource clock) {
-    this.outbox = outbox;
+  public CallbackSender(CallbackStore store, WebhookClient webhooks, InstantSource clock) {
+    this.store = store;
     this.webhooks = webhooks;
     this.clock = clock;
   }
 
   /** Starts sending, beginning with the callbacks that an earlier process left behind. */
   public void start() {
-    outbox.onAdded(wakeUps::release);
+    store.onAdded(wakeUps::release);
     threads.execute(this::run);
   }
 
@@ -142,7 +141,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
         Duration pause = POLL_INTERVAL;
         try {
           if (System.nanoTime() - countAt >= 0) {
-            pendingByClient = outbox.pendingByClient();
+            pendingByClient = store.pendingByClient();
             countAt = System.nanoTime() + COUNT_INTERVAL.toNanos();
           }
           pause = sendDue();
@@ -167,7 +166,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
   private Duration sendDue() {
     List<Entry> busy = new ArrayList<>(underWay);
     int room = Math.min(REQUESTS_MAX - busy.size(), CLAIMS_PER_WRITE);
-    List<Entry> next = outbox.pending(fullReceivers(busy), fullClients(busy), room);
+    List<Entry> next = store.pending(fullReceivers(busy), fullClients(busy), room);
     Instant now = clock.instant();
     List<Entry> attempts = new ArrayList<>();
     for (Entry entry : next) {
@@ -183,7 +182,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
           ? POLL_INTERVAL
           : min(Duration.between(now, dueAt(next.getFirst())), POLL_INTERVAL);
     }
-    for (Entry attempt : outbox.claim(attempts)) {
+    for (Entry attempt : store.claim(attempts)) {
       underWay.add(attempt);
       threads.execute(() -> send(attempt));
     }
@@ -219,7 +218,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
       double random = ThreadLocalRandom.current().nextDouble();
       CallbackStatus status =
           RetrySchedule.after(attempt.status(), result, clock.instant(), random);
-      outbox.record(attempt.with(status));
+      store.record(attempt.with(status));
       attemptsByState.merge(status.state(), 1L, Long::sum);
       if (status.state() == State.GIVEN_UP) {
         // The rest of the URL is left out, since it may contain a token.
@@ -242,7 +241,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
 
   private DeliveryResult post(Entry attempt) throws InterruptedException {
     try {
-      Optional<Job> job = outbox.job(attempt.job());
+      Optional<Job> job = store.job(attempt.job());
       if (job.isEmpty()) {
         return new DeliveryResult.Rejected("The job is damaged in the store.");
       }

@@ -193,7 +193,7 @@ final class ActiveBatch extends ActiveJob {
   }
 
   private Stream<KnownWorker> workers() {
-    return dispatcher.pool(Kind.of(spec)).workers().stream();
+    return dispatcher.registry(Kind.of(spec)).workers().stream();
   }
 
   /** Items that failed at one worker wait for another one, if there is one. */
@@ -406,7 +406,7 @@ final class ActiveBatch extends ActiveJob {
     StopSignal next = isLongRunning ? asked : null;
     // The shares may take long to deliver, and a restart meanwhile must not start further items.
     if (next != null && !isOver() && (signal == null || !signal.covers(next))) {
-      outbox.record(new JobEvent.StopRequested(spec.id(), effects.now(), next, false, reason));
+      writeAhead.record(new JobEvent.StopRequested(spec.id(), effects.now(), next, false, reason));
     }
     end(Failure.permanent(FailureCode.CANCELLED, reason));
     cancelShares(reason, next != null && signal != null && signal.covers(next) ? signal : next);
@@ -616,7 +616,7 @@ final class ActiveBatch extends ActiveJob {
     }
     BatchProgress progress = progress();
     Content result = progress.toContent();
-    outbox.conclude(
+    writeAhead.conclude(
         OutcomeFactory.ofBatch(spec, self, succeeded ? null : failure, progress.shares(), result),
         result);
   }

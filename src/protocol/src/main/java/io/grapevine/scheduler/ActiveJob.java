@@ -16,7 +16,7 @@ abstract sealed class ActiveJob implements WaitingJob permits JobAttempts, Activ
   final JobSpec spec;
   final Dispatcher dispatcher;
   final Effects effects;
-  final Outbox outbox;
+  final WriteAhead writeAhead;
 
   /**
    * @param finished runs when the outcome is durable
@@ -25,7 +25,7 @@ abstract sealed class ActiveJob implements WaitingJob permits JobAttempts, Activ
     this.spec = spec;
     this.dispatcher = dispatcher;
     this.effects = effects;
-    this.outbox = new Outbox(spec, effects, finished);
+    this.writeAhead = new WriteAhead(spec, effects, finished);
   }
 
   @Override
@@ -34,7 +34,7 @@ abstract sealed class ActiveJob implements WaitingJob permits JobAttempts, Activ
   }
 
   boolean isOver() {
-    return outbox.isConcluded();
+    return writeAhead.isConcluded();
   }
 
   /** Whether an attempt is live. Always false for a batch, since workers get only its shares. */

@@ -64,10 +64,10 @@ import org.jspecify.annotations.Nullable;
  * the next scrape.
  */
 final class Dispatcher {
-  /** Clients can make up any number of kinds, so above this number idle pools are evicted. */
+  /** Clients can make up any number of kinds, so above this number idle registries are evicted. */
   static final int KINDS_MAX = 1_000;
 
-  /** The most pools that are examined for eviction when a new one is added. */
+  /** The most registries that are examined for eviction when a new one is added. */
   private static final int LOOKS_MAX = 16;
 
   /** Answers are accepted for this many of the latest offers. */
@@ -95,7 +95,7 @@ final class Dispatcher {
   private final Effects effects;
   private final Function<JobId, WaitingJob> jobs;
   private final Awarder awarder;
-  private final SequencedMap<Kind, WorkerRegistry> pools = new LinkedHashMap<>();
+  private final SequencedMap<Kind, WorkerRegistry> registries = new LinkedHashMap<>();
   private final Map<Long, Asked> offers = new BoundedMap<>(OFFERS_MAX);
   private long latestOffer;
 
@@ -160,16 +160,16 @@ final class Dispatcher {
   }
 
   /** The workers for a kind of job. */
-  WorkerRegistry pool(Kind kind) {
+  WorkerRegistry registry(Kind kind) {
     for (int looks = 0;
-        pools.size() >= KINDS_MAX && !pools.containsKey(kind) && looks < LOOKS_MAX;
+        registries.size() >= KINDS_MAX && !registries.containsKey(kind) && looks < LOOKS_MAX;
         looks++) {
-      Map.Entry<Kind, WorkerRegistry> oldest = pools.pollFirstEntry();
+      Map.Entry<Kind, WorkerRegistry> oldest = registries.pollFirstEntry();
       if (fairQueue.size(oldest.getKey()) > 0) {
-        pools.putLast(oldest.getKey(), oldest.getValue());
+        registries.putLast(oldest.getKey(), oldest.getValue());
       }
     }
-    return pools.computeIfAbsent(kind, _ -> new WorkerRegistry());
+    return registries.computeIfAbsent(kind, _ -> new WorkerRegistry());
   }
 
   // Events
@@ -191,7 +191,8 @@ final class Dispatcher {
         bid.offer(),
         bid.worker(),
         true,
-        (offer, pool) -> pool.worker(bid.worker()).received(bid, offer.wonBy(bid, now), now));
+        (offer, registry) ->
+            registry.worker(bid.worker()).received(bid, offer.wonBy(bid, now), now));
   }
 
   void refusalReceived(Refusal refusal, Instant now) {
@@ -199,12 +200,12 @@ final class Dispatcher {
         refusal.offer(),
         refusal.worker(),
         refusal.reason() == RefusalReason.BUSY,
-        (_, pool) -> {
+        (_, registry) -> {
           if (refusal.reason() == RefusalReason.BUSY) {
-            pool.worker(refusal.worker()).busy(refusal.offer(), now);
+            registry.worker(refusal.worker()).busy(refusal.offer(), now);
           } else {
-            pool.absent(refusal.worker());
-            pool.offers().refused(refusal);
+            registry.absent(refusal.worker());
+            registry.offers().refused(refusal);
           }
         });
   }
@@ -213,8 +214,8 @@ final class Dispatcher {
       long offer, PeerId worker, boolean isSuitable, BiConsumer<Asked, WorkerRegistry> answer) {
     Asked known = offers.get(offer);
     if (known != null) {
-      pool(known.kind()).offers().answered(worker, isSuitable);
-      answer.accept(known, pool(known.kind()));
+      registry(known.kind()).offers().answered(worker, isSuitable);
+      answer.accept(known, registry(known.kind()));
       changed();
     }
   }
@@ -224,13 +225,13 @@ final class Dispatcher {
     changed();
     Optional<Asked> known =
         Optional.ofNullable(offers.computeIfPresent(offer, (_, one) -> one.sentTo(recipients)));
-    known.ifPresent(one -> pool(one.kind()).offers().published(recipients, subscribers));
+    known.ifPresent(one -> registry(one.kind()).offers().published(recipients, subscribers));
     return known.map(Asked::first);
   }
 
   /** Forgets the slots of a peer whose last connection has closed. */
   void disconnected(PeerId peer) {
-    pools.values().forEach(pool -> pool.absent(peer));
+    registries.values().forEach(registry -> registry.absent(peer));
 
     changed();
   }
@@ -266,7 +267,7 @@ final class Dispatcher {
     }
     for (JobId job : List.copyOf(replacing)) {
       Kind kind = Kind.of(jobs.apply(job).spec());
-      boolean isRejoining = now.isBefore(pool(kind).offers().unheardAt().plus(REJOIN_GRACE));
+      boolean isRejoining = now.isBefore(registry(kind).offers().unheardAt().plus(REJOIN_GRACE));
       if (fairQueue.size(kind) == 0 && (isRejoining || !award(job, kind, 1, now))) {
         unserved.putIfAbsent(kind, job);
       }
@@ -281,27 +282,29 @@ final class Dispatcher {
 
   private void satisfied(Kind kind) {
     asked.remove(kind);
-    pool(kind).offers().satisfied();
+    registry(kind).offers().satisfied();
   }
 
   private boolean award(JobId id, Kind kind, int waiting, Instant now) {
-    WorkerRegistry pool = pool(kind);
-    if (pool.offers().isRefreshDue(now)) {
+    WorkerRegistry registry = registry(kind);
+    if (registry.offers().isRefreshDue(now)) {
       publish(kind, waiting, id, now);
     }
     Optional<KnownWorker> chosen =
-        matching.choose(jobs.apply(id), pool, waiting, pool.offers().openSince(), now);
-    chosen.ifPresent(worker -> awarder.award(id, worker, bids(id, pool, worker, now), waiting - 1));
+        matching.choose(jobs.apply(id), registry, waiting, registry.offers().openSince(), now);
+    chosen.ifPresent(
+        worker -> awarder.award(id, worker, bids(id, registry, worker, now), waiting - 1));
     return chosen.isPresent();
   }
 
   /** The workers as the decision saw them: the chosen one, then the others by expected time. */
-  private List<ScoredBid> bids(JobId id, WorkerRegistry pool, KnownWorker chosen, Instant now) {
-    Set<KnownWorker> eligible = new LinkedHashSet<>(matching.eligible(jobs.apply(id), pool, now));
-    double usual = pool.usualSeconds();
+  private List<ScoredBid> bids(JobId id, WorkerRegistry registry, KnownWorker chosen, Instant now) {
+    Set<KnownWorker> eligible =
+        new LinkedHashSet<>(matching.eligible(jobs.apply(id), registry, now));
+    double usual = registry.usualSeconds();
     List<ScoredBid> bids = new ArrayList<>();
     bids.add(chosen.scored(true, usual, now));
-    pool.workers().stream()
+    registry.workers().stream()
         .filter(worker -> worker != chosen && worker.isPresent(now))
         .map(worker -> worker.scored(eligible.contains(worker), usual, now))
         .sorted(
@@ -313,23 +316,23 @@ final class Dispatcher {
   }
 
   private void ask(Kind kind, int count, JobId first, Instant now) {
-    if (!now.isBefore(pool(kind).offers().due(count))) {
+    if (!now.isBefore(registry(kind).offers().due(count))) {
       publish(kind, count, first, now);
     }
-    dueAt = min(dueAt, pool(kind).offers().due(count));
+    dueAt = min(dueAt, registry(kind).offers().due(count));
   }
 
   private void publish(Kind kind, int count, JobId first, Instant now) {
     asked.add(kind);
     Set<PeerId> workers = workers(kind, first);
     OptionalInt start = workers.isEmpty() ? OptionalInt.of(sampleStart(now)) : OptionalInt.empty();
-    Sample sample = pool(kind).offers().ask(count, capable.applyAsInt(kind.type()), start, now);
-    pool(kind).forgetOutside(sample, now);
+    Sample sample = registry(kind).offers().ask(count, capable.applyAsInt(kind.type()), start, now);
+    registry(kind).forgetOutside(sample, now);
     // The clock may have been set back, but ids never repeat.
     latestOffer = Math.max(latestOffer + 1, now.toEpochMilli() * 1_000);
     offers.put(latestOffer, new Asked(kind, first, now, null));
     int told = Math.min(count, Offer.JOBS_MAX);
-    Duration waited = pool(kind).offers().waited();
+    Duration waited = registry(kind).offers().waited();
     Offer offer =
         new Offer(
             latestOffer, kind.type(), self, told, sample, kind.requirements(), workers, waited);
@@ -365,7 +368,7 @@ final class Dispatcher {
   List<Refusal> refusals(JobSpec job, Instant now) {
     return Stream.concat(
             present(job, now).filter(one -> !one.accepts(job)).map(one -> refusal(job, one)),
-            pool(Kind.of(job)).offers().refusals().stream()
+            registry(Kind.of(job)).offers().refusals().stream()
                 .filter(one -> job.options().accepts(one.worker())))
         .limit(Job.BIDS_MAX)
         .toList();
@@ -386,13 +389,13 @@ final class Dispatcher {
   }
 
   private Stream<KnownWorker> present(JobSpec job, Instant now) {
-    return pool(Kind.of(job)).workers().stream()
+    return registry(Kind.of(job)).workers().stream()
         .filter(worker -> worker.isPresent(now) && job.options().accepts(worker.id()));
   }
 
   /** The rate limits of the workers for a job; empty unless every one of them is at a limit. */
   List<Refusal> limits(JobSpec job, Instant now) {
-    Throttle throttle = pool(Kind.of(job)).throttle();
+    Throttle throttle = registry(Kind.of(job)).throttle();
     List<KnownWorker> able = present(job, now).filter(one -> one.accepts(job)).toList();
     List<Refusal> limits =
         able.stream().flatMap(one -> throttle.reason(one.id(), now).stream()).toList();
@@ -410,7 +413,7 @@ final class Dispatcher {
   /** Explains to a client why a job has no worker yet. */
   WaitReason waitReason(JobSpec job, Instant now) {
     Kind kind = Kind.of(job);
-    double usual = pool(kind).usualSeconds();
+    double usual = registry(kind).usualSeconds();
     WaitingJob waiting = jobs.apply(job.id());
     List<KnownWorker> able = present(job, now).filter(one -> one.accepts(job)).toList();
     List<KnownWorker> allowed = able.stream().filter(one -> waiting.mayStartAt(one, now)).toList();

@@ -53,8 +53,8 @@ final class FailureDetector {
   private final JobSpec spec;
   private final SchedulerConfig config;
   private final AttemptBudget attempts;
-  private final WorkerRegistry pool;
-  private final Outbox outbox;
+  private final WorkerRegistry registry;
+  private final WriteAhead writeAhead;
   private final Supplier<Instant> clock;
   private final Supplier<Instant> deadline;
 
@@ -76,15 +76,15 @@ final class FailureDetector {
       JobSpec spec,
       SchedulerConfig config,
       AttemptBudget attempts,
-      WorkerRegistry pool,
-      Outbox outbox,
+      WorkerRegistry registry,
+      WriteAhead writeAhead,
       Supplier<Instant> clock,
       Supplier<Instant> deadline) {
     this.spec = spec;
     this.config = config;
     this.attempts = attempts;
-    this.pool = pool;
-    this.outbox = outbox;
+    this.registry = registry;
+    this.writeAhead = writeAhead;
     this.clock = clock;
     this.deadline = deadline;
   }
@@ -102,7 +102,7 @@ final class FailureDetector {
     // The worker stops by itself after this time, even if no message reaches it.
     Duration workTime =
         limit == null ? timeLeft() : min(limit.plus(config.dialTimeout()), timeLeft());
-    outbox.dial(
+    writeAhead.dial(
         attempt,
         new SchedulerEffect.Dial(
             spec.withPayload(attempt.payload),
@@ -175,7 +175,7 @@ final class FailureDetector {
   /** A worker that is heard on other attempts is overloaded, and a retry would add to the load. */
   private boolean isOnlyOverloaded(Attempt silent) {
     Duration lease = config.lease();
-    return pool.worker(silent.worker).hasWorkedSince(max(heardAt, now().minus(lease)))
+    return registry.worker(silent.worker).hasWorkedSince(max(heardAt, now().minus(lease)))
         && !isPast(heardAt.plus(lease.multipliedBy(LEASES_MAX)));
   }
 

@@ -62,9 +62,9 @@ import org.jspecify.annotations.Nullable;
  * GracefulStop}. A share of such a type is started again with one item only: see {@link
  * ShareItems}.
  *
- * <p>Every change is recorded through the {@link Outbox}, and {@link #resume} rebuilds the state
- * from those entries after a restart. Workers that may have the job are then dialled before any
- * other one gets it, since they may have finished meanwhile.
+ * <p>Every change is recorded through the {@link WriteAhead}, and {@link #resume} rebuilds the
+ * state from those entries after a restart. Workers that may have the job are then dialled before
+ * any other one gets it, since they may have finished meanwhile.
  */
 final class JobAttempts extends ActiveJob {
   /** How long a job waits for new bidders when all known workers pause until after its deadline. */
@@ -73,7 +73,7 @@ final class JobAttempts extends ActiveJob {
   private static final String TIME_IS_OVER = "the time of the job is over";
 
   private final SchedulerConfig config;
-  private final WorkerRegistry pool;
+  private final WorkerRegistry registry;
   private final boolean isLongRunning;
   private final AttemptBudget attempts;
   private final FailureDetector detector;
@@ -130,14 +130,15 @@ final class JobAttempts extends ActiveJob {
       Runnable finished) {
     super(spec, dispatcher, effects, finished);
     this.config = config;
-    this.pool = dispatcher.pool(Kind.of(spec));
+    this.registry = dispatcher.registry(Kind.of(spec));
     this.isLongRunning = config.isLongRunning(spec);
     this.attempts = new AttemptBudget(spec.maxAttempts());
     this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
     this.deadline = dueAt.plus(spec.timeout());
     this.backoff = new RetryBackoff(spec.options().backoff() != null);
     this.detector =
-        new FailureDetector(spec, config, attempts, pool, outbox, effects::now, () -> deadline);
+        new FailureDetector(
+            spec, config, attempts, registry, writeAhead, effects::now, () -> deadline);
     this.mayRunTwice = mayRunTwice(spec);
     this.items = new ShareItems(spec);
   }
@@ -222,7 +223,7 @@ final class JobAttempts extends ActiveJob {
 
   @Override
   void detach() {
-    attempts.live().forEach(each -> pool.ended(spec, each, now()));
+    attempts.live().forEach(each -> registry.ended(spec, each, now()));
   }
 
   @Override
@@ -248,7 +249,7 @@ final class JobAttempts extends ActiveJob {
       return;
     }
     if (event instanceof AttemptEvent.AwardConfirmed && attempt.phase == Phase.DIALING) {
-      outbox.afterAwards(() -> apply(event, attempt));
+      writeAhead.afterAwards(() -> apply(event, attempt));
     } else {
       apply(event, attempt);
     }
@@ -310,13 +311,13 @@ final class JobAttempts extends ActiveJob {
     if (stop != null && stop.signal().covers(request.signal())) {
       return;
     }
-    outbox.record(request);
+    writeAhead.record(request);
     GracefulStop next = noteStop(request);
     for (Attempt each : attempts.live()) {
       if (each.phase == Phase.DIALING) {
         end(each, next.attemptEnd(), request.reason());
       } else if (each.phase == Phase.RUNNING) {
-        outbox.signal(each, next.signal());
+        writeAhead.signal(each, next.signal());
       }
     }
   }
@@ -351,7 +352,7 @@ final class JobAttempts extends ActiveJob {
     end(OutcomeFactory.faulted(job, isDamaged), null);
     job.attempts().stream()
         .filter(attempt -> attempt.end() == null)
-        .forEach(attempt -> outbox.abandon(attempt.id(), AttemptEnd.CANCELLED));
+        .forEach(attempt -> writeAhead.abandon(attempt.id(), AttemptEnd.CANCELLED));
   }
 
   /**
@@ -362,14 +363,14 @@ final class JobAttempts extends ActiveJob {
     Boolean isReached = recipients > 0;
     if (wantsSlot() && !hasWorker() && !isReached.equals(isOffered)) {
       isOffered = isReached;
-      outbox.record(new JobEvent.OfferAnnounced(spec.id(), now(), offer, recipients));
+      writeAhead.record(new JobEvent.OfferAnnounced(spec.id(), now(), offer, recipients));
     }
   }
 
   @Override
   void deadlineReached() {
     isDeadlineWaiting = true;
-    outbox.afterAwards(this::checkTimers);
+    writeAhead.afterAwards(this::checkTimers);
   }
 
   private void checkTimers() {
@@ -398,7 +399,7 @@ final class JobAttempts extends ActiveJob {
 
   private boolean mayAnyoneStart() {
     return !backoff.isPausing(now())
-        && pool.workers().stream()
+        && registry.workers().stream()
             .anyMatch(worker -> worker.isPresent(now()) && mayStartAt(worker, now()));
   }
 
@@ -421,23 +422,23 @@ final class JobAttempts extends ActiveJob {
       end(outcomes.expiredAtLimit(limits.getFirst().detail()), null);
     } else if (attempts.last().isPresent()) {
       end(outcomes.expired(endAll(AttemptEnd.EXPIRED, "")), null);
-    } else if (pool.workers().stream()
+    } else if (registry.workers().stream()
         .anyMatch(worker -> worker.isPresent(now()) && worker.accepts(spec))) {
       end(outcomes.expiredWaiting(), null);
     } else {
       Collection<Refusal> refusals = dispatcher.refusals(spec, now());
       refusals.forEach(
-          refusal -> outbox.record(new JobEvent.BidRefused(spec.id(), now(), refusal)));
-      end(outcomes.refused(refusals, pool.offers().recipients()), null);
+          refusal -> writeAhead.record(new JobEvent.BidRefused(spec.id(), now(), refusal)));
+      end(outcomes.refused(refusals, registry.offers().recipients()), null);
     }
   }
 
   private void end(Outcome outcome, @Nullable Content result) {
     Content partial = result == null ? items.partialResult() : null;
     if (partial == null) {
-      outbox.conclude(outcome, result);
+      writeAhead.conclude(outcome, result);
     } else {
-      outbox.conclude(items.withReceipt(outcome), partial);
+      writeAhead.conclude(items.withReceipt(outcome), partial);
     }
   }
 
@@ -475,8 +476,8 @@ final class JobAttempts extends ActiveJob {
     lastChance = Instant.MAX;
     AttemptId id = new AttemptId(spec.id(), attempts.all().size() + 1);
     Attempt attempt = new Attempt(id, worker.id(), worker.useSlot(), items.payload());
-    pool.started(attempt, now());
-    pool.throttle().started(attempt, items.count(), now());
+    registry.started(attempt, now());
+    registry.throttle().started(attempt, items.count(), now());
     attempts.all().add(attempt);
     // Sending a small payload ahead of the confirmation saves a round trip. But if the dial then
     // times out, the worker may run the job without that being counted as an attempt. So this is
@@ -486,7 +487,7 @@ final class JobAttempts extends ActiveJob {
             && !isLongRunning
             && !attempts.has(each -> each.end == AttemptEnd.DIAL_FAILED)
             && spec.payload().size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
-    outbox.record(
+    writeAhead.record(
         new JobEvent.Awarded(
             spec.id(),
             now(),
@@ -497,7 +498,7 @@ final class JobAttempts extends ActiveJob {
             bids));
     detector.dial(attempt, waiting);
     if (attempt.isEarly) {
-      outbox.sendPayload(attempt);
+      writeAhead.sendPayload(attempt);
     }
   }
 
@@ -508,10 +509,10 @@ final class JobAttempts extends ActiveJob {
     recordStart(attempt, true);
     if (stop != null) {
       extendStop();
-      outbox.signal(attempt, stop.signal());
+      writeAhead.signal(attempt, stop.signal());
     } else if (attempt.isLost() || !attempt.isEarly) {
       // A worker that has the payload ignores another copy; one that has lost it needs it.
-      outbox.sendPayload(attempt);
+      writeAhead.sendPayload(attempt);
     }
     detector.confirmed(attempt);
     if (isLongRunning) {
@@ -526,9 +527,9 @@ final class JobAttempts extends ActiveJob {
 
   /** The worker does not accept the award. */
   private void declined(Attempt attempt, DeclineReason reason, String detail) {
-    pool.worker(attempt.worker).forgetSlots();
+    registry.worker(attempt.worker).forgetSlots();
     if (reason == DeclineReason.NOT_ALLOWED) {
-      pool.worker(attempt.worker).refusedClientOf(spec);
+      registry.worker(attempt.worker).refusedClientOf(spec);
     }
     boolean isStartPossible =
         switch (attempt.phase) {
@@ -547,13 +548,14 @@ final class JobAttempts extends ActiveJob {
     if (attempt.phase == Phase.RUNNING) {
       detector.renewLease(attempt);
       extendStop();
-      pool.worker(attempt.worker).works(now());
+      registry.worker(attempt.worker).works(now());
       attempt
           .progress
           .heard(reported, now())
           .ifPresent(
               next ->
-                  outbox.record(new JobEvent.ProgressReported(spec.id(), now(), attempt.id, next)));
+                  writeAhead.record(
+                      new JobEvent.ProgressReported(spec.id(), now(), attempt.id, next)));
       narrowIfLong(attempt);
     }
   }
@@ -594,7 +596,7 @@ final class JobAttempts extends ActiveJob {
 
   private boolean narrow(Attempt attempt) {
     Optional<JobEvent.Narrowed> entry = items.narrow(attempt.worker, now());
-    entry.ifPresent(it -> outbox.record(it, narrowed));
+    entry.ifPresent(it -> writeAhead.record(it, narrowed));
     return entry.isPresent();
   }
 
@@ -612,7 +614,7 @@ final class JobAttempts extends ActiveJob {
     boolean isStopping = failure.code() == FailureCode.WORKER_STOPPING;
     if (isStopping) {
       // A worker that is shutting down has released its other slots, too.
-      pool.worker(attempt.worker).forgetSlots();
+      registry.worker(attempt.worker).forgetSlots();
     }
     if (!isLimit && (isStopping || !event.started())) {
       AttemptEnd end = event.started() ? AttemptEnd.HANDED_BACK : AttemptEnd.NOT_BEGUN;
@@ -623,7 +625,7 @@ final class JobAttempts extends ActiveJob {
     attempt.slotFor = event.slotFor();
     if (isLimit) {
       if (failure.code() == FailureCode.THROTTLED) {
-        pool.throttle().refused(spec, attempt, 0, failure, now());
+        registry.throttle().refused(spec, attempt, 0, failure, now());
       }
       // The work did not begin, so even an at-most-once job may wait again.
       failOver(attempt, AttemptEnd.NOT_BEGUN, failure.detail(), false);
@@ -632,7 +634,7 @@ final class JobAttempts extends ActiveJob {
     } else {
       end(attempt, AttemptEnd.WORK_FAILED, failure.detail());
       if (failure.retryable()) {
-        pool.worker(attempt.worker).failed(false, now());
+        registry.worker(attempt.worker).failed(false, now());
       }
       failForGood(attempt, failure);
     }
@@ -667,7 +669,8 @@ final class JobAttempts extends ActiveJob {
       ItemResult.throttling(event.result())
           .ifPresent(
               met ->
-                  pool.throttle()
+                  registry
+                      .throttle()
                       .refused(spec, attempt, ItemResult.begun(event.result()), met, now()));
     }
     boolean hasForgotten =
@@ -675,7 +678,7 @@ final class JobAttempts extends ActiveJob {
     if (hasForgotten && !narrowForRestart()) {
       return;
     }
-    pool.worker(attempt.worker).works(now());
+    registry.worker(attempt.worker).works(now());
     endOthers(attempt, "delivered first");
     attempt.failure = null;
     attempt.slotFor = event.slotFor();
@@ -691,7 +694,7 @@ final class JobAttempts extends ActiveJob {
             ? outcomes.delivered(attempt, event.receipt(), failure)
             : outcomes.deliveredWhenStopped(attempt, event.receipt(), stop.first());
     end(outcome, hasOutput ? null : event.result());
-    outbox.acknowledge(attempt.id);
+    writeAhead.acknowledge(attempt.id);
   }
 
   private void invalidResult(Attempt attempt, String detail) {
@@ -720,7 +723,7 @@ final class JobAttempts extends ActiveJob {
       recordStart(attempt, false);
     }
     end(attempt, end, detail);
-    KnownWorker worker = pool.worker(attempt.worker);
+    KnownWorker worker = registry.worker(attempt.worker);
     switch (end) {
       // These are no fault of the worker.
       case DECLINED, NOT_BEGUN, HANDED_BACK -> {}
@@ -765,7 +768,7 @@ final class JobAttempts extends ActiveJob {
         attempts.last().map(last -> last.failure).map(Failure::retryAfter).orElse(Duration.ZERO);
     Instant until = now().plus(max(pauses.after(attempts.starts(), spec.id()), asked));
     if (until.isBefore(deadline)) {
-      outbox.defer(until);
+      writeAhead.defer(until);
     } else {
       endTooLate(until);
     }
@@ -778,7 +781,7 @@ final class JobAttempts extends ActiveJob {
   private void recordStart(Attempt attempt, boolean isConfirmed) {
     if (attempt.startedAt == null) {
       attempt.startedAt = now();
-      outbox.record(new JobEvent.AttemptStarted(spec.id(), now(), attempt.id, isConfirmed));
+      writeAhead.record(new JobEvent.AttemptStarted(spec.id(), now(), attempt.id, isConfirmed));
     }
   }
 
@@ -804,8 +807,8 @@ final class JobAttempts extends ActiveJob {
 
   private void end(Attempt attempt, AttemptEnd end, String detail) {
     attempt.ended(end, detail);
-    pool.ended(spec, attempt, now());
-    outbox.record(
+    registry.ended(spec, attempt, now());
+    writeAhead.record(
         new JobEvent.AttemptEnded(spec.id(), now(), attempt.id, end, detail, attempt.failure));
     switch (end) {
       // The worker has ended the attempt itself, or is about to get the acknowledgement.
@@ -817,7 +820,7 @@ final class JobAttempts extends ActiveJob {
           TIMED_OUT,
           CANCELLED,
           EXPIRED ->
-          outbox.abandon(attempt.id, end);
+          writeAhead.abandon(attempt.id, end);
     }
   }
 
@@ -866,7 +869,7 @@ final class JobAttempts extends ActiveJob {
       }
     }
     if (!(history.getLast() instanceof JobEvent.Released && requester.equals(config.self()))) {
-      outbox.record(new JobEvent.Resumed(spec.id(), now(), config.self()));
+      writeAhead.record(new JobEvent.Resumed(spec.id(), now(), config.self()));
     }
     for (Attempt past : attempts.all()) {
       if (past.end == AttemptEnd.WORK_FAILED && past.failure != null && !isRetried(past.failure)) {
@@ -882,7 +885,7 @@ final class JobAttempts extends ActiveJob {
       endedLast = Optional.of(attempt);
     }
     if (hasWorker()) {
-      attempts.live().forEach(attempt -> pool.started(attempt, attempt.start(now())));
+      attempts.live().forEach(attempt -> registry.started(attempt, attempt.start(now())));
       search(config.reconnect().grace(), "its requester was restarted");
     } else {
       continueWithoutWorkers(endedLast);

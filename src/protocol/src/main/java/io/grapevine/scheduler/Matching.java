@@ -114,18 +114,18 @@ final class Matching {
   /**
    * Chooses the worker for a job.
    *
-   * @param pool the workers for this kind of job
+   * @param registry the workers for this kind of job
    * @param waiting number of waiting jobs of this kind, this one included
    * @param askedAt when an offer was published to which more answers can come; the far past if all
    *     have come
    * @return empty if the job has to wait, or is better off if it waits
    */
   Optional<KnownWorker> choose(
-      WaitingJob job, WorkerRegistry pool, int waiting, Instant askedAt, Instant now) {
-    if (pool.workers().stream().allMatch(worker -> worker.free(now) == 0)) {
+      WaitingJob job, WorkerRegistry registry, int waiting, Instant askedAt, Instant now) {
+    if (registry.workers().stream().allMatch(worker -> worker.free(now) == 0)) {
       return Optional.empty();
     }
-    List<Option> options = options(job, pool, now);
+    List<Option> options = options(job, registry, now);
     List<Option> open = options.stream().filter(one -> one.isFree || one.worker.hasRoom()).toList();
     if (open.isEmpty()) {
       return Optional.empty();
@@ -137,12 +137,12 @@ final class Matching {
             .findAny()
             .orElseGet(() -> best(job.spec(), open));
     if (!best.isFree) {
-      Instant until = min(pool.awaitBid(now), best.worker.awaitBid(now)).plus(PATIENCE_MAX);
+      Instant until = min(registry.awaitBid(now), best.worker.awaitBid(now)).plus(PATIENCE_MAX);
       if (now.isBefore(until)) {
         return waitUntil(until);
       }
       best.worker.forgetRoom();
-      return choose(job, pool, waiting, askedAt, now);
+      return choose(job, registry, waiting, askedAt, now);
     }
     boolean isTried = job.hasTried(best.worker.id());
     if (!isTried && Objects.equals(preferred, best.worker.id())) {
@@ -160,7 +160,7 @@ final class Matching {
       return waitUntil(answersBy);
     }
     // The workers that a growing sample has yet to find are taken to be like the known ones.
-    double reach = Math.max(1, (double) pool.offers().inReach(now) / options.size());
+    double reach = Math.max(1, (double) registry.offers().inReach(now) / options.size());
     if (!isTried
         && job.isPredictable()
         && policy(job.spec()) == SelectionPolicy.SOONEST
@@ -191,10 +191,10 @@ final class Matching {
   }
 
   /** The workers that may have this job now, whether they are free or busy. */
-  List<KnownWorker> eligible(WaitingJob job, WorkerRegistry pool, Instant now) {
-    List<KnownWorker> workers = new ArrayList<>(pool.workers());
+  List<KnownWorker> eligible(WaitingJob job, WorkerRegistry registry, Instant now) {
+    List<KnownWorker> workers = new ArrayList<>(registry.workers());
     workers.removeIf(one -> !(one.isPresent(now) || one.hasRoom()) || !job.mayStartAt(one, now));
-    workers.removeIf(one -> isHeldUntil(pool.throttle().nextAt(one.id()), now));
+    workers.removeIf(one -> isHeldUntil(registry.throttle().nextAt(one.id()), now));
     if (workers.stream().anyMatch(one -> !one.isResting(now))) {
       workers.removeIf(one -> one.isResting(now));
     }
@@ -205,11 +205,11 @@ final class Matching {
     return workers;
   }
 
-  private List<Option> options(WaitingJob job, WorkerRegistry pool, Instant now) {
+  private List<Option> options(WaitingJob job, WorkerRegistry registry, Instant now) {
     List<Requirement> soft = job.spec().options().requirements().soft();
-    double usual = pool.usualSeconds();
+    double usual = registry.usualSeconds();
     List<Option> options = new ArrayList<>();
-    for (KnownWorker worker : eligible(job, pool, now)) {
+    for (KnownWorker worker : eligible(job, registry, now)) {
       double seconds = Math.max(worker.expectedSeconds(usual, now), EQUAL_SECONDS);
       long missed =
           soft.isEmpty()
@@ -217,7 +217,8 @@ final class Matching {
               : soft.stream().filter(one -> !one.isMetBy(worker.attributes())).count();
       double cost = seconds * (1 + (PREFERENCE - 1) * missed / Math.max(1, soft.size()));
       options.add(
-          new Option(worker, worker.free(now) > 0, seconds, cost, pool.hasServed(soft, worker)));
+          new Option(
+              worker, worker.free(now) > 0, seconds, cost, registry.hasServed(soft, worker)));
     }
     return options;
   }

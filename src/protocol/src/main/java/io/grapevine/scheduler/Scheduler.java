@@ -67,7 +67,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The offer and the dial overlap with the fsync, because they do no harm if the job is lost. The
- * acknowledgement waits for it, and so does the payload; {@link Outbox} has these rules.
+ * acknowledgement waits for it, and so does the payload; {@link WriteAhead} has these rules.
  *
  * <p>The journal is the truth, and the state in memory is a cache of it. A write has no timeout:
  * its job waits for the answer, however slow the disk is. If a write fails, or this peer's lease on
@@ -235,7 +235,7 @@ public final class Scheduler {
             .orElseGet(() -> fairQueue.has(id) ? dispatcher.limits(job.spec, now) : List.of());
     if (!limits.isEmpty()) {
       int waiting = fairQueue.size(Kind.of(job.spec));
-      Instant pauseEnd = dispatcher.pool(Kind.of(job.spec)).throttle().pausedUntil();
+      Instant pauseEnd = dispatcher.registry(Kind.of(job.spec)).throttle().pausedUntil();
       return Optional.of(
           new WaitReason(
               WaitReason.Cause.THROTTLED,
@@ -366,7 +366,7 @@ public final class Scheduler {
       admissions.remove(id);
       admitted(admission.entry());
     } else {
-      step(id, ActiveJob.class, "what waited for the journal", job -> job.outbox.stored(write));
+      step(id, ActiveJob.class, "what waited for the journal", job -> job.writeAhead.stored(write));
     }
   }
 
@@ -422,7 +422,7 @@ public final class Scheduler {
         // Its worker waits for an acknowledgement that will never come.
         effects.add(new SchedulerEffect.Detach(id));
       }
-      job.outbox.withdraw();
+      job.writeAhead.withdraw();
       job.cancel("", null);
     }
     remove(id);
@@ -599,7 +599,7 @@ public final class Scheduler {
    * result.
    */
   private void finish(JobSpec spec) {
-    dispatcher.pool(Kind.of(spec)).throttle().left(spec.id(), effects.now());
+    dispatcher.registry(Kind.of(spec)).throttle().left(spec.id(), effects.now());
     remove(spec.id());
     leaveQueue(spec.id());
     stepBatch(spec.batch(), batch -> batch.readShare(spec.id()));
@@ -698,7 +698,7 @@ public final class Scheduler {
       // A clock that was set back gives the job no more time.
       resumed = add(entry, min(JobEvent.firstDueAt(whole).orElseThrow(), effects.now()));
       if (isReleased) {
-        resumed.outbox.record(whole.getLast());
+        resumed.writeAhead.record(whole.getLast());
       }
     } catch (RuntimeException defect) {
       abort(id, "its recovery", defect);
@@ -744,9 +744,9 @@ public final class Scheduler {
 
   /** Cuts a share of a batch for a slot. It is written together with its award. */
   private JobId startShare(ActiveBatch batch, KnownWorker worker) {
-    WorkerRegistry pool = dispatcher.pool(Kind.of(batch.spec()));
-    int itemsMax = pool.throttle().itemsMax(worker.id(), effects.now());
-    JobSpec share = batch.cut(ids.get(), worker.id(), pool.slots(effects.now()), itemsMax);
+    WorkerRegistry registry = dispatcher.registry(Kind.of(batch.spec()));
+    int itemsMax = registry.throttle().itemsMax(worker.id(), effects.now());
+    JobSpec share = batch.cut(ids.get(), worker.id(), registry.slots(effects.now()), itemsMax);
     JobEvent.Submitted entry =
         new JobEvent.Submitted(share.id(), effects.now(), share, config.self());
     queue.addShare(share);

@@ -67,7 +67,7 @@ final class WorkerRegistry {
 
   /**
    * An offer asks only this sample, so no job must wait for the bid of another worker. The others
-   * are removed once they have no job or slot, which keeps the pool and the time of a decision
+   * are removed once they have no job or slot, which keeps the registry and the time of a decision
    * independent of the size of the network.
    */
   void forgetOutside(Sample sample, Instant now) {

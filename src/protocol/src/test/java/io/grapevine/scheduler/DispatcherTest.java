@@ -35,28 +35,28 @@ class DispatcherTest {
   @Test
   void kindsWithoutWaitingJobsAreForgottenWhenThereAreMany() {
     Dispatcher dispatcher = dispatcher(job);
-    WorkerRegistry waiting = dispatcher.pool(Kind.of(job));
-    WorkerRegistry idle = dispatcher.pool(kind(0));
+    WorkerRegistry waiting = dispatcher.registry(Kind.of(job));
+    WorkerRegistry idle = dispatcher.registry(kind(0));
 
     for (int number = 1; number < 3 * Dispatcher.KINDS_MAX; number++) {
-      dispatcher.pool(kind(number));
+      dispatcher.registry(kind(number));
     }
 
-    assertThat(dispatcher.pool(Kind.of(job))).isSameAs(waiting);
-    assertThat(dispatcher.pool(kind(0))).isNotSameAs(idle);
+    assertThat(dispatcher.registry(Kind.of(job))).isSameAs(waiting);
+    assertThat(dispatcher.registry(kind(0))).isNotSameAs(idle);
   }
 
   @Test
   void kindsWithWaitingJobsAreAllKept() {
     Dispatcher dispatcher = dispatcher(job);
-    List<WorkerRegistry> pools = new ArrayList<>();
+    List<WorkerRegistry> registries = new ArrayList<>();
     for (int number = 2; number < 2 * Dispatcher.KINDS_MAX; number++) {
       waits(number);
-      pools.add(dispatcher.pool(kind(number)));
+      registries.add(dispatcher.registry(kind(number)));
     }
 
     for (int number = 2; number < 2 * Dispatcher.KINDS_MAX; number++) {
-      assertThat(dispatcher.pool(kind(number))).isSameAs(pools.get(number - 2));
+      assertThat(dispatcher.registry(kind(number))).isSameAs(registries.get(number - 2));
     }
   }
 
@@ -87,16 +87,16 @@ class DispatcherTest {
 
     assertThat(offer(dispatcher, START.plusSeconds(1)).sample().start())
         .isEqualTo(first.sample().start() + 100);
-    assertThat(dispatcher.pool(Kind.of(job)).workers()).hasSameSizeAs(workers);
+    assertThat(dispatcher.registry(Kind.of(job)).workers()).hasSameSizeAs(workers);
     offer(dispatcher, START.plusSeconds(2_000));
-    assertThat(dispatcher.pool(Kind.of(job)).workers()).isEmpty();
+    assertThat(dispatcher.registry(Kind.of(job)).workers()).isEmpty();
   }
 
   @Test
   void answerToAnUnknownOfferIsIgnored() {
     Dispatcher dispatcher = dispatcher(job);
     dispatcher.bidReceived(SchedulerFixture.bid(offer(dispatcher, START).id() + 1, 1, 1), START);
-    assertThat(dispatcher.pool(Kind.of(job)).workers()).isEmpty();
+    assertThat(dispatcher.registry(Kind.of(job)).workers()).isEmpty();
   }
 
   @Test

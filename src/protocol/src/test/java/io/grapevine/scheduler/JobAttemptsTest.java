@@ -396,7 +396,7 @@ class JobAttemptsTest {
     assertThat(unsuitable.failure().detail()).contains("no gpu");
 
     JobFixture busy = JobFixture.of(3, Delivery.AT_LEAST_ONCE);
-    busy.pool.worker(peer(1)).busy(1, START.plusSeconds(58));
+    busy.registry.worker(peer(1)).busy(1, START.plusSeconds(58));
     assertThat(busy.whenDue().outcome().status()).isEqualTo(JobStatus.EXPIRED);
     assertThat(busy.failure().detail()).contains("busy");
   }
@@ -404,7 +404,7 @@ class JobAttemptsTest {
   @Test
   void jobForAnAbsentWorkerIsNotCalledWaitingForABusyOne() {
     JobFixture fixture = JobFixture.of(preferring(null, Set.of(peer(2))));
-    fixture.pool.worker(peer(1)).busy(1, START.plusSeconds(58));
+    fixture.registry.worker(peer(1)).busy(1, START.plusSeconds(58));
     assertThat(fixture.whenDue().failure().code()).isEqualTo(FailureCode.NO_WORKERS);
   }
 

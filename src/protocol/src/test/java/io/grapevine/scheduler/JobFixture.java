@@ -44,7 +44,7 @@ final class JobFixture {
   final JobSpec spec;
   final SchedulerConfig config;
   final JobAttempts attempts;
-  final WorkerRegistry pool;
+  final WorkerRegistry registry;
   Instant now = START;
   private final int requester;
   private final List<JobEvent> history;
@@ -63,7 +63,7 @@ final class JobFixture {
     this.config = Settings.scheduler(peer(requester));
 
     Dispatcher dispatcher = dispatcher(config, new JobQueue(config.queue()), effects);
-    this.pool = dispatcher.pool(Kind.of(spec));
+    this.registry = dispatcher.registry(Kind.of(spec));
     this.attempts = new JobAttempts(spec, START, config, dispatcher, effects, () -> {});
   }
 
@@ -119,7 +119,7 @@ final class JobFixture {
     assertThat(attempts.mayStartAt(new KnownWorker(peer(worker)), now))
         .as("worker %d may try", worker)
         .isTrue();
-    KnownWorker known = pool.worker(peer(worker));
+    KnownWorker known = registry.worker(peer(worker));
     known.received(SchedulerFixture.bid(1, worker, 1), JobSamples.SLOT_ORIGIN, now);
     return step(() -> attempts.award(known, List.of(), 0));
   }
@@ -198,7 +198,7 @@ final class JobFixture {
   }
 
   JobFixture refused(int worker, RefusalReason reason) {
-    pool.offers().refused(new Refusal(1, peer(worker), reason, "no gpu"));
+    registry.offers().refused(new Refusal(1, peer(worker), reason, "no gpu"));
     return this;
   }
 
@@ -314,7 +314,7 @@ final class JobFixture {
         } else {
           record(write.event());
         }
-        attempts.outbox.stored(write.write());
+        attempts.writeAhead.stored(write.write());
       }
       case SchedulerEffect.Dial award -> dial(award);
       case SchedulerEffect.SendPayload(var id, var _) -> story.add("payload #" + id.number());

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 class MatchingTest {
   private static final Instant ALL_ANSWERED = Instant.EPOCH;
 
-  private final WorkerRegistry pool = new WorkerRegistry();
+  private final WorkerRegistry registry = new WorkerRegistry();
   private final Set<Integer> tried = new LinkedHashSet<>();
   private final Map<Integer, Double> workDone = new LinkedHashMap<>();
   private final Matching matching =
@@ -58,17 +58,25 @@ class MatchingTest {
 
   @Test
   void leastUsedOfEquallySoonWorkersWins() {
-    pool.worker(peer(1)).received(bid(1, 2, new Load(2, 0, 4, 0, 0)), JobSamples.SLOT_ORIGIN, now);
-    pool.worker(peer(2)).received(bid(2, 2, new Load(2, 0, 16, 0, 0)), JobSamples.SLOT_ORIGIN, now);
-    pool.worker(peer(3)).received(bid(3, 2, new Load(2, 0, 8, 0, 0)), JobSamples.SLOT_ORIGIN, now);
+    registry
+        .worker(peer(1))
+        .received(bid(1, 2, new Load(2, 0, 4, 0, 0)), JobSamples.SLOT_ORIGIN, now);
+    registry
+        .worker(peer(2))
+        .received(bid(2, 2, new Load(2, 0, 16, 0, 0)), JobSamples.SLOT_ORIGIN, now);
+    registry
+        .worker(peer(3))
+        .received(bid(3, 2, new Load(2, 0, 8, 0, 0)), JobSamples.SLOT_ORIGIN, now);
     assertThat(choose(1)).contains(2);
   }
 
   @Test
   void leastLoadedOfEquallyUsedWorkersWins() {
-    pool.worker(peer(1))
+    registry
+        .worker(peer(1))
         .received(bid(1, 2, new Load(0, 0, 4, 0.9, 0)), JobSamples.SLOT_ORIGIN, now);
-    pool.worker(peer(2))
+    registry
+        .worker(peer(2))
         .received(bid(2, 2, new Load(0, 0, 4, 0.1, 0)), JobSamples.SLOT_ORIGIN, now);
     assertThat(choose(1)).contains(2);
   }
@@ -76,7 +84,7 @@ class MatchingTest {
   @Test
   void workerWithoutAFreeSlotGetsNoJob() {
     assertThat(choose(1)).isEmpty();
-    pool.worker(peer(1)).busy(1, now);
+    registry.worker(peer(1)).busy(1, now);
     assertThat(choose(1)).isEmpty();
     worker(1, 1, null);
     assertThat(choose(1)).contains(1);
@@ -162,13 +170,13 @@ class MatchingTest {
     worker(1, 1, Duration.ofSeconds(1));
     worker(2, 1, Duration.ofSeconds(9));
     fail(1, 3);
-    pool.worker(peer(1)).succeeded(null);
+    registry.worker(peer(1)).succeeded(null);
     assertThat(choose(99)).contains(1);
   }
 
   private void fail(int worker, int times) {
     for (int i = 0; i < times; i++) {
-      pool.worker(peer(worker)).failed(false, now);
+      registry.worker(peer(worker)).failed(false, now);
     }
   }
 
@@ -176,7 +184,9 @@ class MatchingTest {
 
   @Test
   void jobWaitsAMomentForTheBidOfALessUsedWorkerThatHasRoom() {
-    pool.worker(peer(1)).received(bid(1, 1, new Load(0, 1, 16, 0, 0)), JobSamples.SLOT_ORIGIN, now);
+    registry
+        .worker(peer(1))
+        .received(bid(1, 1, new Load(0, 1, 16, 0, 0)), JobSamples.SLOT_ORIGIN, now);
     award(1);
     worker(2, 2, null);
     award(2);
@@ -188,7 +198,9 @@ class MatchingTest {
 
   @Test
   void awardsInOtherLinesDoNotProlongTheWaitForABid() {
-    pool.worker(peer(1)).received(bid(1, 1, new Load(0, 1, 16, 0, 0)), JobSamples.SLOT_ORIGIN, now);
+    registry
+        .worker(peer(1))
+        .received(bid(1, 1, new Load(0, 1, 16, 0, 0)), JobSamples.SLOT_ORIGIN, now);
     award(1);
     worker(2, 3, null);
     award(2);
@@ -225,7 +237,7 @@ class MatchingTest {
             idle,
             moment,
             Attributes.NONE);
-    pool.worker(peer(1)).received(useless, JobSamples.SLOT_ORIGIN, now);
+    registry.worker(peer(1)).received(useless, JobSamples.SLOT_ORIGIN, now);
     worker(2, 1, Duration.ofSeconds(1));
     assertThat(choose(1)).contains(2);
   }
@@ -280,7 +292,7 @@ class MatchingTest {
   private Optional<Integer> choose(int waiting, Instant askedAt) {
     matching.begin();
     return matching
-        .choose(new Waiting(), pool, waiting, askedAt, now)
+        .choose(new Waiting(), registry, waiting, askedAt, now)
         .map(worker -> SchedulerFixture.number(worker.id()));
   }
 
@@ -289,9 +301,9 @@ class MatchingTest {
         new Attempt(
             new AttemptId(job(++attempts), 1),
             peer(worker),
-            pool.worker(peer(worker)).useSlot(),
+            registry.worker(peer(worker)).useSlot(),
             content("x"));
-    pool.started(attempt, now);
+    registry.started(attempt, now);
     return attempt;
   }
 
@@ -300,7 +312,7 @@ class MatchingTest {
     now = now.plusSeconds(1);
     attempt.end = AttemptEnd.SUCCEEDED;
     attempt.slotFor = Duration.ofSeconds(3);
-    pool.ended(new Waiting().spec(), attempt, now);
+    registry.ended(new Waiting().spec(), attempt, now);
   }
 
   private void worker(int number, int slots, @Nullable Duration runTime) {
@@ -309,7 +321,8 @@ class MatchingTest {
 
   private void worker(int number, int slots, @Nullable Duration runTime, Attributes attributes) {
     Bid plain = bid(number, slots, new Load(0, slots, slots, 0, 0));
-    pool.worker(peer(number))
+    registry
+        .worker(peer(number))
         .received(
             new Bid(
                 1,

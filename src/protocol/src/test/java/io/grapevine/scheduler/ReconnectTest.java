@@ -72,7 +72,7 @@ class ReconnectTest {
   void workerThatIsHeardOnOtherAttemptsMayBeSilentForFourLeases() {
     JobFixture fixture = JobFixture.running();
     while (fixture.attempts.hasWorker()) {
-      fixture.pool.worker(JobSamples.peer(1)).works(fixture.now.plusSeconds(1));
+      fixture.registry.worker(JobSamples.peer(1)).works(fixture.now.plusSeconds(1));
       fixture.whenDue();
     }
 

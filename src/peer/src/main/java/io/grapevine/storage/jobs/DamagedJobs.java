@@ -31,11 +31,11 @@ final class DamagedJobs {
   private final PeerId self;
   private final GroupWriter writer;
   private final JobTables tables;
-  private final SqlCallbackOutbox callbacks;
+  private final SqlCallbackStore callbacks;
   private final Lease lease;
 
   DamagedJobs(
-      PeerId self, GroupWriter writer, JobTables tables, SqlCallbackOutbox callbacks, Lease lease) {
+      PeerId self, GroupWriter writer, JobTables tables, SqlCallbackStore callbacks, Lease lease) {
     this.self = self;
     this.writer = writer;
     this.tables = tables;

@@ -55,7 +55,7 @@ final class Retention implements AutoCloseable {
       "(content_size <= "
           + Bytes.ARRAY_MAX
           + " OR finished_at < ?) AND awaited IS NULL AND coalesce(batch, id) NOT IN "
-          + SqlCallbackOutbox.PENDING_JOBS;
+          + SqlCallbackStore.PENDING_JOBS;
 
   /** Jobs that are deleted in one transaction. */
   private static final int JOBS_PER_WRITE = 100;

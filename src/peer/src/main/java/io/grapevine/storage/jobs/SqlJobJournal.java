@@ -4,7 +4,7 @@ import static io.grapevine.storage.jobs.JournalFailures.cause;
 import static io.grapevine.storage.jobs.JournalFailures.journalException;
 import static io.grapevine.storage.jobs.JournalFailures.read;
 
-import io.grapevine.coordination.CallbackOutbox;
+import io.grapevine.coordination.CallbackStore;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
@@ -97,7 +97,7 @@ public final class SqlJobJournal implements JobJournal {
   private final Releaser releaser;
   private final Retention retention;
   private final boolean isDurable;
-  private final SqlCallbackOutbox callbacks;
+  private final SqlCallbackStore callbacks;
   private final SharedStore shared;
   private final DamagedJobs damagedJobs;
   private final InstantSource clock;
@@ -127,7 +127,7 @@ public final class SqlJobJournal implements JobJournal {
     this.releaser = new Releaser(self, database, lease, new ForReleaser(), clock);
     this.retention = new Retention(database, config, clock, this::forget);
     this.isDurable = database.isDurable();
-    this.callbacks = new SqlCallbackOutbox(self, database, tables);
+    this.callbacks = new SqlCallbackStore(self, database, tables);
     this.shared =
         config.mayBeShared()
             ? new SqlSharedStore(self, database, unfinished::containsKey)
@@ -372,7 +372,7 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   /** The callbacks of the jobs that have ended. */
-  public CallbackOutbox callbacks() {
+  public CallbackStore callbacks() {
     return callbacks;
   }
 
@@ -399,7 +399,8 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   /**
-   * Notifies the releaser, the secret eraser and the callback outbox that an outcome is committed.
+   * Notifies the releaser, the secret eraser and the sender of callbacks that an outcome is
+   * committed.
    */
   private void concluded(Job job) {
     releaser.concluded(job.spec());

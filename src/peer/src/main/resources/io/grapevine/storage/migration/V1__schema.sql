@@ -136,7 +136,7 @@ CREATE TABLE job_cancellations (
   PRIMARY KEY (job, signal)
 ) ${clustered};
 
--- The outbox of callbacks. A row is written together with the outcome of a job that has a callback.
+-- The callbacks. A row is written together with the outcome of a job that has a callback.
 CREATE TABLE callbacks (
   job             ${bytes} NOT NULL PRIMARY KEY,
   owner           TEXT     NOT NULL, -- the requester that sends it, as long as its lease holds

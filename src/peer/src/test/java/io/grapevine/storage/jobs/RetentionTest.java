@@ -6,7 +6,7 @@ import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.CallbackOutbox;
+import io.grapevine.coordination.CallbackStore;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.job.JobEvent;
@@ -90,7 +90,7 @@ class RetentionTest {
     assertThat(apply(oneJob)).containsExactly(job(3));
     assertThat(apply(oneJob, muchLater)).containsExactly(job(4));
 
-    CallbackOutbox.Entry callback = journal.callbacks().pending(Set.of(), Set.of(), 1).getFirst();
+    CallbackStore.Entry callback = journal.callbacks().pending(Set.of(), Set.of(), 1).getFirst();
     journal.callbacks().record(callback.with(callback.status().delivered()));
 
     assertThat(apply(oneJob, muchLater)).containsExactlyInAnyOrder(job(1), job(2));

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.CallbackOutbox;
+import io.grapevine.coordination.CallbackStore;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.job.JobEvent;
@@ -67,8 +67,8 @@ abstract class TakeOverContract {
         .admit(StoredJobs.withCallback(submitted(1), "https://A.example:8/x?y"), null, null)
         .join();
     owner.append(refused(1), null).join();
-    CallbackOutbox one = requester(2).callbacks();
-    CallbackOutbox other = requester(3).callbacks();
+    CallbackStore one = requester(2).callbacks();
+    CallbackStore other = requester(3).callbacks();
     assertThat(one.pending(Set.of(), Set.of(), 9)).isEmpty();
 
     owner.close();
@@ -76,7 +76,7 @@ abstract class TakeOverContract {
     assertThat(one.pendingByClient()).isEqualTo(Map.of("ada", 1));
     assertThat(one.pending(Set.of("a.example:8"), Set.of(), 9)).isEmpty();
     assertThat(one.pending(Set.of(), Set.of("ada"), 9)).isEmpty();
-    CallbackOutbox.Entry due = one.pending(Set.of(), Set.of(), 9).getFirst();
+    CallbackStore.Entry due = one.pending(Set.of(), Set.of(), 9).getFirst();
     var attempt = due.with(due.status().attempted(Instant.EPOCH, Instant.EPOCH.plusSeconds(30)));
     assertThat(one.claim(List.of(attempt))).containsExactly(attempt);
     assertThat(other.claim(List.of(attempt))).isEmpty();
@@ -91,8 +91,8 @@ abstract class TakeOverContract {
     embedded.admit(StoredJobs.withCallback(submitted(1), "https://a.example"), null, null).join();
     embedded.append(refused(1), null).join();
 
-    CallbackOutbox other = requester(2).callbacks();
-    CallbackOutbox.Entry due = other.pending(Set.of(), Set.of(), 9).getFirst();
+    CallbackStore other = requester(2).callbacks();
+    CallbackStore.Entry due = other.pending(Set.of(), Set.of(), 9).getFirst();
     var attempt = due.with(due.status().attempted(Instant.EPOCH, Instant.EPOCH.plusSeconds(30)));
 
     assertThat(other.claim(List.of(attempt))).containsExactly(attempt);

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The result is acknowledged and the outcome published only when the outcome is durable.
  * </ul>
  */
-final class Outbox {
+final class WriteAhead {
   private final JobSpec spec;
   private final Effects effects;
   private final Runnable finished;
@@ -54,7 +54,7 @@ final class Outbox {
   /** An action that runs when this write is durable. */
   private record Action(long write, Runnable action) {}
 
-  Outbox(JobSpec spec, Effects effects, Runnable finished) {
+  WriteAhead(JobSpec spec, Effects effects, Runnable finished) {
     this.spec = spec;
     this.effects = effects;
     this.finished = finished;

@@ -16,7 +16,7 @@ import java.util.Set;
  * <p>Safe for use by many threads. Methods wait for the store, and throw {@link JournalException}
  * if it fails.
  */
-public interface CallbackOutbox {
+public interface CallbackStore {
   /**
    * The callback of a finished job.
    *

@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.coordination.CallbackOutbox;
+import io.grapevine.coordination.CallbackStore;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -32,7 +32,7 @@ import org.springframework.jdbc.core.RowMapper;
  * The table of callbacks. Its writes need no fencing: a requester that has lost its lease can at
  * worst repeat a callback, which receivers have to expect anyway.
  */
-final class SqlCallbackOutbox implements CallbackOutbox {
+final class SqlCallbackStore implements CallbackStore {
   /** A subquery for the ids of the jobs and batches whose callbacks are pending. */
   static final String PENDING_JOBS =
       "(SELECT job FROM callbacks WHERE next_attempt_at IS NOT NULL)";
@@ -59,7 +59,7 @@ final class SqlCallbackOutbox implements CallbackOutbox {
   /** Absent if this peer sends no callbacks. It then leaves them to the other requesters. */
   private volatile @Nullable Runnable listener;
 
-  SqlCallbackOutbox(PeerId self, Database database, JobTables tables) {
+  SqlCallbackStore(PeerId self, Database database, JobTables tables) {
     this.self = self;
     this.database = database;
     this.tables = tables;
