@@ -6,7 +6,7 @@
  * io.grapevine.coordination.JobJournal}. A {@link
  * io.grapevine.coordination.monitoring.CoordinationListener} gets the events of the peer. The loop
  * thread never waits for the journal. Messages that depend on an entry wait for it: see {@code
- * Outbox} in the package {@code scheduler}.
+ * WriteAhead} in the package {@code scheduler}.
  */
 @NullMarked
 package io.grapevine.coordination;

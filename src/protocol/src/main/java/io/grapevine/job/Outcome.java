@@ -57,4 +57,24 @@ public record Outcome(
   public Outcome withReceipt(Receipt part) {
     return new Outcome(job, type, status, requester, worker, attempts, failure, part);
   }
+
+  /** The outcome of a job that failed because of a bug in Grapevine or damaged stored data. */
+  public static Outcome faulted(Job job, boolean isDamaged) {
+    return new Outcome(
+        job.id(),
+        job.spec().type(),
+        JobStatus.FAILED,
+        job.requester(),
+        job.worker(),
+        job.attempts().size(),
+        new Failure(
+            FailureCode.INTERNAL,
+            isDamaged
+                ? "The stored job is damaged on the disk of its requester. Check"
+                    + " that disk, and submit the job again."
+                : "The job failed because of a defect of Grapevine. The log of this peer has the"
+                    + " cause, with the job's id.",
+            job.spec().options().delivery() == Delivery.AT_LEAST_ONCE),
+        null);
+  }
 }

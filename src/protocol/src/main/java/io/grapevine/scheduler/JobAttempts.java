@@ -18,9 +18,7 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.StopSignal;
-import io.grapevine.job.batch.ItemResult;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.libp2p.peer.PeerId;
@@ -49,52 +47,33 @@ import org.jspecify.annotations.Nullable;
  * its third start, C's result arrives after all. It is accepted, because the first result wins,
  * whichever attempt it comes from.
  *
- * <p>Three rules limit fail-over. A failure that is not retryable ends the job, so bad input is not
- * tried on every worker. An at-most-once job ends as soon as a worker that may have begun is lost.
- * And a live job ends with its attempt once output has reached its client, who must not see any
- * byte twice.
- *
- * <p>A job has one live attempt at a time, with one exception: while the worker of a long-running
- * job is out of reach, a replacement is dialled beside it, and the first of the two to confirm
- * keeps the job.
- *
- * <p>A long-running job that is cancelled or expires does not end at once: see {@link
- * GracefulStop}. A share of such a type is started again with one item only: see {@link
- * ShareItems}.
+ * <p>Two rules limit fail-over. A failure that is not retryable ends the job, so bad input is not
+ * tried on every worker. And an at-most-once job ends as soon as a worker that may have begun is
+ * lost.
  *
  * <p>Every change is recorded through the {@link WriteAhead}, and {@link #resume} rebuilds the
  * state from those entries after a restart. Workers that may have the job are then dialled before
  * any other one gets it, since they may have finished meanwhile.
+ *
+ * <p>This class is the whole story of an ordinary job. {@link LiveAttempts}, {@link
+ * LongRunningAttempts} and {@link ShareAttempts} override the steps in which other jobs differ.
  */
-final class JobAttempts extends ActiveJob {
+sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAttempts {
   /** How long a job waits for new bidders when all known workers pause until after its deadline. */
-  private static final Duration LAST_CHANCE = Duration.ofSeconds(1);
+  static final Duration LAST_CHANCE = Duration.ofSeconds(1);
 
-  private static final String TIME_IS_OVER = "the time of the job is over";
+  final SchedulerConfig config;
+  final WorkerRegistry registry;
 
-  private final SchedulerConfig config;
-  private final WorkerRegistry registry;
-  private final boolean isLongRunning;
-  private final AttemptBudget attempts;
-  private final FailureDetector detector;
-  private final OutcomeFactory outcomes;
+  final AttemptBudget attempts;
+  final FailureDetector detector;
+  final OutcomeFactory outcomes;
   private final RetryBackoff backoff;
 
-  private Instant deadline;
+  Instant deadline;
 
   /** When the job gives up unless a new worker has bid; see {@link #LAST_CHANCE}. */
   private Instant lastChance = Instant.MAX;
-
-  private boolean mayRunTwice;
-
-  /**
-   * Whether this is a share that only one worker may have. If that worker does not begin it, the
-   * share ends. Its item then waits in the batch, which tells the client what it waits for.
-   */
-  private boolean isPinned;
-
-  /** Present while the job waits for the last result of a worker that has had a signal. */
-  private @Nullable GracefulStop stop;
 
   /** Whether a timer has expired, and its handling waits until the latest award is durable. */
   private boolean isDeadlineWaiting;
@@ -107,14 +86,6 @@ final class JobAttempts extends ActiveJob {
    * start causes two backoffs.
    */
   private int startsBeforeBackoff;
-
-  /** Whether output has left for the client of a live job. */
-  private boolean hasOutput;
-
-  private final ShareItems items;
-
-  /** Tells the batch of a share that the journal has its {@link JobEvent.Narrowed} entry. */
-  private Runnable narrowed = () -> {};
 
   /**
    * A job without attempts.
@@ -131,7 +102,7 @@ final class JobAttempts extends ActiveJob {
     super(spec, dispatcher, effects, finished);
     this.config = config;
     this.registry = dispatcher.registry(Kind.of(spec));
-    this.isLongRunning = config.isLongRunning(spec);
+
     this.attempts = new AttemptBudget(spec.maxAttempts());
     this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
     this.deadline = dueAt.plus(spec.timeout());
@@ -139,28 +110,34 @@ final class JobAttempts extends ActiveJob {
     this.detector =
         new FailureDetector(
             spec, config, attempts, registry, writeAhead, effects::now, () -> deadline);
-    this.mayRunTwice = mayRunTwice(spec);
-    this.items = new ShareItems(spec);
-  }
-
-  private static boolean mayRunTwice(JobSpec job) {
-    return job.options().delivery() != Delivery.AT_MOST_ONCE && job.maxAttempts() > 1;
   }
 
   /**
-   * Marks the job as a share of this batch. The batch retries items itself, so its options decide
-   * whether the work may run twice.
+   * Creates the state machine that suits a job which is not a batch.
    *
-   * @param isPinned whether only one worker may have its item
+   * @param dueAt when its timeout started
+   * @param finished runs when the job leaves this scheduler
    */
-  void shareOf(JobSpec batch, boolean isPinned) {
-    mayRunTwice = mayRunTwice(batch);
-    this.isPinned = isPinned;
+  static JobAttempts of(
+      JobSpec spec,
+      Instant dueAt,
+      SchedulerConfig config,
+      Dispatcher dispatcher,
+      Effects effects,
+      Runnable finished) {
+    if (spec.batch() != null) {
+      return new ShareAttempts(spec, dueAt, config, dispatcher, effects, finished);
+    }
+    if (spec.isLive()) {
+      return new LiveAttempts(spec, dueAt, config, dispatcher, effects, finished);
+    }
+    return config.isLongRunning(spec)
+        ? new LongRunningAttempts(spec, dueAt, config, dispatcher, effects, finished)
+        : new JobAttempts(spec, dueAt, config, dispatcher, effects, finished);
   }
 
-  /** Sets what happens when a share has been narrowed durably. See {@link ShareItems}. */
-  void onNarrowed(Runnable action) {
-    narrowed = action;
+  static boolean mayRunTwice(JobSpec job) {
+    return job.options().delivery() != Delivery.AT_MOST_ONCE && job.maxAttempts() > 1;
   }
 
   // State
@@ -175,13 +152,23 @@ final class JobAttempts extends ActiveJob {
     return wantsSlot() ? 1 : 0;
   }
 
-  /** Whether the job needs a slot now: its first one, the next one, or one for a replacement. */
-  private boolean wantsSlot() {
+  /** Whether the job needs a slot now. */
+  boolean wantsSlot() {
     return !isOver()
-        && stop == null
         && isTimeLeft()
         && !attempts.isUsedUp()
-        && (hasWorker() ? detector.awaitsReplacement() : !backoff.isPausing(now()));
+        && !hasWorker()
+        && !backoff.isPausing(now());
+  }
+
+  /** The payload for the next attempt. */
+  Content payload() {
+    return spec.payload();
+  }
+
+  /** The number of items in that payload, as rate limits count them. */
+  int items() {
+    return 1;
   }
 
   @Override
@@ -195,12 +182,6 @@ final class JobAttempts extends ActiveJob {
   @Override
   public boolean hasTried(PeerId worker) {
     return attempts.has(each -> each.worker.equals(worker));
-  }
-
-  /** The run times of long-running jobs vary too much, unless they are items of one batch. */
-  @Override
-  public boolean isPredictable() {
-    return !isLongRunning || spec.batch() != null;
   }
 
   @Override
@@ -265,16 +246,19 @@ final class JobAttempts extends ActiveJob {
     switch (event) {
       case AttemptEvent.ResultReceived result -> resultReceived(attempt, result);
       case AttemptEvent _ when isOver() -> {}
-      case AttemptEvent.OutputBegun _ -> outputBegun(attempt);
+      case AttemptEvent.OutputBegun _, AttemptEvent.LinesReceived _ ->
+          outputReceived(attempt, event);
       case AttemptEvent _ when !attempt.isLive() -> {}
       case AttemptEvent.AwardConfirmed _ -> confirmed(attempt);
       case AttemptEvent.AwardDeclined it -> declined(attempt, it.reason(), it.detail());
       case AttemptEvent.DialFailed it ->
           detector.dialFailed(attempt, it.detail()).ifPresent(this::failOver);
       case AttemptEvent.HeartbeatReceived it -> heartbeat(attempt, it.progress());
-      case AttemptEvent.LinesReceived it -> linesReceived(attempt, it);
+
       case AttemptEvent.InvalidResultReceived it -> invalidResult(attempt, it.detail());
-      case AttemptEvent.WorkFailed failed -> workFailed(attempt, failed);
+      case AttemptEvent.WorkFailed it
+          when attempt.isLost() || (attempt.phase == Phase.DIALING && it.started()) -> {}
+      case AttemptEvent.WorkFailed it -> workFailed(attempt, it);
       case AttemptEvent.ConnectionLost it ->
           detector.connectionLost(attempt, it.detail()).ifPresent(this::failOver);
     }
@@ -282,74 +266,14 @@ final class JobAttempts extends ActiveJob {
 
   @Override
   void cancel(String reason, @Nullable StopSignal signal) {
-    if (isOver()) {
-      return;
-    }
-    if (signal != null && mayStillDeliver()) {
-      // A handler may ignore INTERRUPT and QUIT. If its worker is disconnected, escalate to
-      // TERMINATE, so that the job ends within a bounded time.
-      boolean isHeard = attempts.has(each -> each.phase == Phase.RUNNING);
-      StopSignal next = isHeard ? signal : max(signal, StopSignal.TERMINATE);
-      requestStop(new JobEvent.StopRequested(spec.id(), now(), next, false, reason));
-    } else {
+    if (!isOver()) {
       end(outcomes.cancelled(endAll(AttemptEnd.CANCELLED, reason), reason), null);
     }
   }
 
-  /** Whether a worker may have done work that is worth waiting for. */
-  private boolean mayStillDeliver() {
-    return isLongRunning
-        && !spec.isLive()
-        && attempts.has(
-            each ->
-                each.isLost()
-                    || (each.phase == Phase.RUNNING && (each.isPayloadSent || stop != null)));
-  }
-
-  /** Signals the workers that may have the job, unless they have had as strong a signal. */
-  private void requestStop(JobEvent.StopRequested request) {
-    if (stop != null && stop.signal().covers(request.signal())) {
-      return;
-    }
-    writeAhead.record(request);
-    GracefulStop next = noteStop(request);
-    for (Attempt each : attempts.live()) {
-      if (each.phase == Phase.DIALING) {
-        end(each, next.attemptEnd(), request.reason());
-      } else if (each.phase == Phase.RUNNING) {
-        writeAhead.signal(each, next.signal());
-      }
-    }
-  }
-
-  private GracefulStop noteStop(JobEvent.StopRequested request) {
-    stop = stop == null ? GracefulStop.of(request, now()) : stop.escalated(request.signal(), now());
-    extendStop();
-    return stop;
-  }
-
-  /**
-   * Extends the deadline of a graceful stop, because a worker that is alive may still be sending
-   * its result.
-   */
-  private void extendStop() {
-    if (stop != null) {
-      deadline = stop.deadline(deadline, now(), config.lease());
-    }
-  }
-
-  /** Ends a job that has had a signal, and for which no result will come. */
-  private void endStopped(GracefulStop stopped) {
-    String reason = stopped.first().reason();
-    Optional<Attempt> last = endAll(stopped.attemptEnd(), reason).or(attempts::last);
-    end(
-        stopped.first().isExpired() ? outcomes.expired(last) : outcomes.cancelled(last, reason),
-        null);
-  }
-
   /** Ends a job whose earlier state machine failed because of a defect or of damaged data. */
   void faulted(Job job, boolean isDamaged) {
-    end(OutcomeFactory.faulted(job, isDamaged), null);
+    end(Outcome.faulted(job, isDamaged), null);
     job.attempts().stream()
         .filter(attempt -> attempt.end() == null)
         .forEach(attempt -> writeAhead.abandon(attempt.id(), AttemptEnd.CANCELLED));
@@ -373,7 +297,7 @@ final class JobAttempts extends ActiveJob {
     writeAhead.afterAwards(this::checkTimers);
   }
 
-  private void checkTimers() {
+  void checkTimers() {
     isDeadlineWaiting = false;
     if (isOver() || wakeUp()) {
       return;
@@ -381,9 +305,7 @@ final class JobAttempts extends ActiveJob {
     if (!isTimeLeft()) {
       expire();
     } else if (!hasWorker() && isPast(lastChance)) {
-      // A live job repeats this check, so that its client does not wait for a worker that has since
-      // left.
-      lastChance = spec.isLive() ? now().plus(LAST_CHANCE) : Instant.MAX;
+      lastChance = nextLastChance();
       backoff
           .end(now())
           .filter(end -> !end.isBefore(deadline) && !mayAnyoneStart())
@@ -392,9 +314,11 @@ final class JobAttempts extends ActiveJob {
     attempts.live().stream()
         .filter(each -> isPast(each.timer()))
         .forEach(each -> detector.timeUp(each).ifPresent(this::failOver));
-    if (stop != null && !stop.isBinding() && detector.awaitsReplacement()) {
-      endStopped(stop);
-    }
+  }
+
+  /** When a job that has had its last chance is checked again. */
+  Instant nextLastChance() {
+    return Instant.MAX;
   }
 
   private boolean mayAnyoneStart() {
@@ -411,14 +335,9 @@ final class JobAttempts extends ActiveJob {
     end(outcome, null);
   }
 
-  private void expire() {
+  void expire() {
     List<Refusal> limits = limit().map(List::of).orElseGet(() -> dispatcher.limits(spec, now()));
-    if (stop != null && stop.isBinding()) {
-      endStopped(stop);
-    } else if (mayStillDeliver()) {
-      requestStop(
-          new JobEvent.StopRequested(spec.id(), now(), StopSignal.TERMINATE, true, TIME_IS_OVER));
-    } else if (!hasWorker() && attempts.starts() == 0 && !limits.isEmpty()) {
+    if (!hasWorker() && attempts.starts() == 0 && !limits.isEmpty()) {
       end(outcomes.expiredAtLimit(limits.getFirst().detail()), null);
     } else if (attempts.last().isPresent()) {
       end(outcomes.expired(endAll(AttemptEnd.EXPIRED, "")), null);
@@ -433,22 +352,17 @@ final class JobAttempts extends ActiveJob {
     }
   }
 
-  private void end(Outcome outcome, @Nullable Content result) {
-    Content partial = result == null ? items.partialResult() : null;
-    if (partial == null) {
-      writeAhead.conclude(outcome, result);
-    } else {
-      writeAhead.conclude(items.withReceipt(outcome), partial);
-    }
+  void end(Outcome outcome, @Nullable Content result) {
+    writeAhead.conclude(outcome, result);
   }
 
   // Time
 
-  private Instant now() {
+  Instant now() {
     return effects.now();
   }
 
-  private boolean isPast(Instant instant) {
+  boolean isPast(Instant instant) {
     return !now().isBefore(instant);
   }
 
@@ -456,7 +370,7 @@ final class JobAttempts extends ActiveJob {
     return Duration.between(now(), deadline);
   }
 
-  private boolean isTimeLeft() {
+  boolean isTimeLeft() {
     return now().isBefore(deadline);
   }
 
@@ -469,24 +383,14 @@ final class JobAttempts extends ActiveJob {
    * @param waiting other jobs for which this worker could hold more slots
    */
   void award(KnownWorker worker, List<ScoredBid> bids, int waiting) {
-    if (!narrowForRestart()) {
-      return;
-    }
     isOffered = null;
     lastChance = Instant.MAX;
     AttemptId id = new AttemptId(spec.id(), attempts.all().size() + 1);
-    Attempt attempt = new Attempt(id, worker.id(), worker.useSlot(), items.payload());
+    Attempt attempt = new Attempt(id, worker.id(), worker.useSlot(), payload());
     registry.started(attempt, now());
-    registry.throttle().started(attempt, items.count(), now());
+    registry.throttle().started(attempt, items(), now());
     attempts.all().add(attempt);
-    // Sending a small payload ahead of the confirmation saves a round trip. But if the dial then
-    // times out, the worker may run the job without that being counted as an attempt. So this is
-    // done only if the job may run twice, until a dial has failed, and not for long-running work.
-    attempt.isEarly =
-        mayRunTwice
-            && !isLongRunning
-            && !attempts.has(each -> each.end == AttemptEnd.DIAL_FAILED)
-            && spec.payload().size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
+    attempt.isEarly = maySendEarly(spec);
     writeAhead.record(
         new JobEvent.Awarded(
             spec.id(),
@@ -502,25 +406,33 @@ final class JobAttempts extends ActiveJob {
     }
   }
 
+  /**
+   * Whether the payload goes ahead of the confirmation, which saves a round trip. If the dial then
+   * times out, the worker may run the job without that being counted as an attempt. So this is done
+   * only if the job may run twice, and only until a dial has failed.
+   *
+   * @param job the job whose options decide that
+   */
+  boolean maySendEarly(JobSpec job) {
+    return mayRunTwice(job)
+        && !attempts.has(each -> each.end == AttemptEnd.DIAL_FAILED)
+        && spec.payload().size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
+  }
+
   private void confirmed(Attempt attempt) {
-    if (attempt.phase == Phase.RUNNING) {
-      return;
+    if (attempt.phase != Phase.RUNNING) {
+      recordStart(attempt, true);
+      start(attempt);
     }
-    recordStart(attempt, true);
-    if (stop != null) {
-      extendStop();
-      writeAhead.signal(attempt, stop.signal());
-    } else if (attempt.isLost() || !attempt.isEarly) {
+  }
+
+  /** Lets a worker begin or continue, now that it has confirmed its award. */
+  void start(Attempt attempt) {
+    if (attempt.isLost() || !attempt.isEarly) {
       // A worker that has the payload ignores another copy; one that has lost it needs it.
       writeAhead.sendPayload(attempt);
     }
     detector.confirmed(attempt);
-    if (isLongRunning) {
-      attempts.live().stream()
-          .filter(Attempt::isLost)
-          .forEach(lost -> end(lost, AttemptEnd.CONNECTION_LOST, lost.detail));
-      endOthers(attempt, "has the job");
-    }
   }
 
   // Messages from the worker
@@ -544,10 +456,9 @@ final class JobAttempts extends ActiveJob {
     failOver(attempt, AttemptEnd.DECLINED, why, isStartPossible);
   }
 
-  private void heartbeat(Attempt attempt, @Nullable Progress reported) {
+  void heartbeat(Attempt attempt, @Nullable Progress reported) {
     if (attempt.phase == Phase.RUNNING) {
       detector.renewLease(attempt);
-      extendStop();
       registry.worker(attempt.worker).works(now());
       attempt
           .progress
@@ -556,61 +467,16 @@ final class JobAttempts extends ActiveJob {
               next ->
                   writeAhead.record(
                       new JobEvent.ProgressReported(spec.id(), now(), attempt.id, next)));
-      narrowIfLong(attempt);
     }
   }
 
-  private void linesReceived(Attempt attempt, AttemptEvent.LinesReceived event) {
-    items.received(event, attempt, config.self());
-    narrowIfLong(attempt);
-  }
-
-  /**
-   * Narrows a long-running share to its only unfinished item. Every share has one item left just
-   * before it ends, so this also requires that the share has run for {@link ShareFormat#LONG_ITEM}.
-   */
-  private void narrowIfLong(Attempt attempt) {
-    if (isLongRunning
-        && items.isOneLeft()
-        && isPast(attempt.start(now()).plus(ShareFormat.LONG_ITEM))
-        && !narrow(attempt)) {
-      items.forgetLines(); // The worker sent inconsistent lines.
-    }
-  }
-
-  /**
-   * Narrows a share of several items that a worker has begun, before another one gets it.
-   *
-   * @return false if the share has ended instead, because each item has a line
-   */
-  private boolean narrowForRestart() {
-    Attempt begun = attempts.first(each -> each.startedAt != null).orElse(null);
-    if (begun != null && items.count() > 1 && !narrow(begun)) {
-      endAll(AttemptEnd.CONNECTION_LOST, "it was lost after its last item");
-      end(outcomes.usedUp(), null);
-      return false;
-    }
-    items.forgetLines();
-    return true;
-  }
-
-  private boolean narrow(Attempt attempt) {
-    Optional<JobEvent.Narrowed> entry = items.narrow(attempt.worker, now());
-    entry.ifPresent(it -> writeAhead.record(it, narrowed));
-    return entry.isPresent();
-  }
+  /** Handles output that comes ahead of the result. An ordinary job has none. */
+  void outputReceived(Attempt attempt, AttemptEvent output) {}
 
   /** The handler failed, or was stopped, or will not start. */
-  private void workFailed(Attempt attempt, AttemptEvent.WorkFailed event) {
-    if (attempt.isLost() || (attempt.phase == Phase.DIALING && event.started())) {
-      return;
-    }
-    if (stop != null) {
-      endStopped(stop);
-      return;
-    }
+  void workFailed(Attempt attempt, AttemptEvent.WorkFailed event) {
     Failure failure = event.failure();
-    boolean isLimit = failure.code().isLimit() && !hasOutput;
+    boolean isLimit = isLimit(failure);
     boolean isStopping = failure.code() == FailureCode.WORKER_STOPPING;
     if (isStopping) {
       // A worker that is shutting down has released its other slots, too.
@@ -640,8 +506,13 @@ final class JobAttempts extends ActiveJob {
     }
   }
 
-  private boolean isRetried(Failure failure) {
-    return failure.retryable() && spec.options().delivery() != Delivery.AT_MOST_ONCE && !hasOutput;
+  /** Whether the failure only says that the work could not begin, because of a rate limit. */
+  boolean isLimit(Failure failure) {
+    return failure.code().isLimit();
+  }
+
+  boolean isRetried(Failure failure) {
+    return failure.retryable() && spec.options().delivery() != Delivery.AT_MOST_ONCE;
   }
 
   private void failForGood(Attempt attempt, Failure failure) {
@@ -649,35 +520,16 @@ final class JobAttempts extends ActiveJob {
     end(outcomes.workFailed(attempt, failure), null);
   }
 
-  /** The client is about to see output of this attempt, so no other worker gets the job. */
-  private void outputBegun(Attempt attempt) {
-    hasOutput = true;
-    if (!attempt.isLive()) {
-      // The attempt ended a moment ago, and another worker may have the job already.
-      endOthers(attempt, "had output");
-      end(outcomes.outputBroken(attempt), null);
-    }
-  }
-
   private void resultReceived(Attempt attempt, AttemptEvent.ResultReceived event) {
     if (!attempt.isProvenBy(event.receipt(), config.self())) {
       invalidResult(attempt, "the receipt is for another attempt, requester or worker");
-      return;
+    } else {
+      delivered(attempt, event);
     }
-    if (spec.batch() != null) {
-      // The throttle must know now: the slot gets its next share before the batch reads this one.
-      ItemResult.throttling(event.result())
-          .ifPresent(
-              met ->
-                  registry
-                      .throttle()
-                      .refused(spec, attempt, ItemResult.begun(event.result()), met, now()));
-    }
-    boolean hasForgotten =
-        isLongRunning && attempt.reconnects > 0 && items.areLinesMissingIn(event.result());
-    if (hasForgotten && !narrowForRestart()) {
-      return;
-    }
+  }
+
+  /** Ends the job with a result whose receipt is right. */
+  void delivered(Attempt attempt, AttemptEvent.ResultReceived event) {
     registry.worker(attempt.worker).works(now());
     endOthers(attempt, "delivered first");
     attempt.failure = null;
@@ -688,18 +540,16 @@ final class JobAttempts extends ActiveJob {
     } else {
       end(attempt, AttemptEnd.FAILED_RESULT, failure.detail());
     }
-    // The client of a live job has its output already.
-    Outcome outcome =
-        stop == null || failure == null
-            ? outcomes.delivered(attempt, event.receipt(), failure)
-            : outcomes.deliveredWhenStopped(attempt, event.receipt(), stop.first());
-    end(outcome, hasOutput ? null : event.result());
+    end(outcomeOf(attempt, event), event.result());
     writeAhead.acknowledge(attempt.id);
   }
 
-  private void invalidResult(Attempt attempt, String detail) {
+  Outcome outcomeOf(Attempt attempt, AttemptEvent.ResultReceived event) {
+    return outcomes.delivered(attempt, event.receipt(), event.failure());
+  }
+
+  void invalidResult(Attempt attempt, String detail) {
     if (attempt.isLive()) {
-      items.forgetLines();
       failOver(attempt, AttemptEnd.INVALID_RESULT, detail, attempt.mayHaveBegun());
     }
   }
@@ -733,31 +583,43 @@ final class JobAttempts extends ActiveJob {
         worker.forgetSlots();
       }
     }
-    if (stop != null) {
-      if (!hasWorker()) {
-        endStopped(stop);
-      }
-    } else if (hasOutput) {
-      end(outcomes.outputBroken(attempt), null);
-    } else if (mayHaveStarted && spec.options().delivery() == Delivery.AT_MOST_ONCE) {
+    continueAfter(attempt, mayHaveStarted);
+  }
+
+  /** Decides what follows an attempt that has ended without a result. */
+  void continueAfter(Attempt attempt, boolean mayHaveStarted) {
+    if (mayHaveStarted && spec.options().delivery() == Delivery.AT_MOST_ONCE) {
       end(outcomes.possiblyStarted(attempt), null);
     } else if (!hasWorker()) {
       waitForNext();
     }
   }
 
-  private void waitForNext() {
+  boolean hasNoAttemptLeft() {
+    return attempts.isUsedUp();
+  }
+
+  void waitForNext() {
     Instant retryAt = backoff.end(now()).orElse(now());
     // The deadline can be past already, because a late result is accepted and may prove invalid.
     if (!isTimeLeft()) {
       end(outcomes.expired(attempts.last()), null);
-    } else if (attempts.isUsedUp() || (isPinned && attempts.starts() == 0)) {
+    } else if (hasNoAttemptLeft()) {
       end(outcomes.usedUp(), null);
     } else if (spec.options().backoff() != null && attempts.starts() > startsBeforeBackoff) {
       defer(spec.options().backoff());
     } else if (backoff.isPausing(now()) && !retryAt.isBefore(deadline)) {
       endTooLate(retryAt);
-    } else if (narrowForRestart() && !retryAt.isBefore(deadline)) {
+    } else {
+      awaitSlot(retryAt);
+    }
+  }
+
+  /**
+   * Lets the job wait for its next attempt, which a worker that has failed may make at this time.
+   */
+  void awaitSlot(Instant retryAt) {
+    if (!retryAt.isBefore(deadline)) {
       lastChance = now().plus(LAST_CHANCE);
     }
   }
@@ -786,7 +648,7 @@ final class JobAttempts extends ActiveJob {
   }
 
   /** Cancels all live attempts but one. {@code what} says what that one did, for the history. */
-  private void endOthers(Attempt decisive, String what) {
+  void endOthers(Attempt decisive, String what) {
     for (Attempt each : attempts.live()) {
       if (each != decisive) {
         if (each.mayHaveBegun()) {
@@ -799,13 +661,13 @@ final class JobAttempts extends ActiveJob {
   }
 
   /** Ends all live attempts; returns the first one, if there was one. */
-  private Optional<Attempt> endAll(AttemptEnd end, String detail) {
+  Optional<Attempt> endAll(AttemptEnd end, String detail) {
     Optional<Attempt> first = attempts.first(Attempt::isLive);
     attempts.live().forEach(each -> end(each, end, detail));
     return first;
   }
 
-  private void end(Attempt attempt, AttemptEnd end, String detail) {
+  void end(Attempt attempt, AttemptEnd end, String detail) {
     attempt.ended(end, detail);
     registry.ended(spec, attempt, now());
     writeAhead.record(
@@ -850,7 +712,7 @@ final class JobAttempts extends ActiveJob {
                   award.attempt(),
                   award.worker(),
                   new Slot(award.reservation(), award.slot()),
-                  items.payload());
+                  payload());
           attempt.phase = Phase.LOST;
           attempts.all().add(attempt);
           if (!requester.equals(config.self())) {
@@ -863,9 +725,7 @@ final class JobAttempts extends ActiveJob {
         case JobEvent.AttemptEnded ended when ended.end().hasResult() ->
             attempts.get(ended.attempt()).phase = Phase.LOST;
         case JobEvent.AttemptEnded ended -> endedLast = Optional.of(restore(ended));
-        case JobEvent.StopRequested request -> noteStop(request);
-        case JobEvent.Narrowed entry -> items.narrowed(entry);
-        default -> {}
+        default -> replay(event);
       }
     }
     if (!(history.getLast() instanceof JobEvent.Released && requester.equals(config.self()))) {
@@ -891,6 +751,9 @@ final class JobAttempts extends ActiveJob {
       continueWithoutWorkers(endedLast);
     }
   }
+
+  /** Replays an entry that only a special kind of job has. */
+  void replay(JobEvent event) {}
 
   /**
    * Replays the end of an attempt and restores its backoff. A clock that was set back does not
@@ -935,11 +798,9 @@ final class JobAttempts extends ActiveJob {
    * Resumes a job without a live attempt. Its outcome may have been decided before the restart but
    * not stored, so it is derived again here.
    */
-  private void continueWithoutWorkers(Optional<Attempt> endedLast) {
+  void continueWithoutWorkers(Optional<Attempt> endedLast) {
     Optional<Attempt> started = attempts.first(each -> each.startedAt != null);
-    if (stop != null) {
-      endStopped(stop);
-    } else if (spec.options().delivery() == Delivery.AT_MOST_ONCE && started.isPresent()) {
+    if (spec.options().delivery() == Delivery.AT_MOST_ONCE && started.isPresent()) {
       end(outcomes.possiblyStarted(started.get()), null);
     } else if (endedLast.filter(each -> each.end == AttemptEnd.CANCELLED).isPresent()) {
       // Only a cancellation that comes last is the client's. An earlier one was caused by another

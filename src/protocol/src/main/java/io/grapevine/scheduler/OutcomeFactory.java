@@ -11,7 +11,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
@@ -51,26 +50,6 @@ final class OutcomeFactory {
     this.spec = spec;
     this.requester = requester;
     this.attempts = attempts;
-  }
-
-  /** The outcome of a job that failed because of a bug in Grapevine or a damaged stored payload. */
-  static Outcome faulted(Job job, boolean isDamaged) {
-    return new Outcome(
-        job.id(),
-        job.spec().type(),
-        JobStatus.FAILED,
-        job.requester(),
-        job.worker(),
-        job.attempts().size(),
-        new Failure(
-            FailureCode.INTERNAL,
-            isDamaged
-                ? "The stored payload of the job is damaged on the disk of its requester. Check"
-                    + " that disk, and submit the job again."
-                : "The job failed because of a defect of Grapevine. The log of this peer has the"
-                    + " cause, with the job's id.",
-            job.spec().options().delivery() == Delivery.AT_LEAST_ONCE),
-        null);
   }
 
   /**

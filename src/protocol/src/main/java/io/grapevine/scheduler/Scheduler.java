@@ -333,8 +333,10 @@ public final class Scheduler {
 
   private JobAttempts addJob(JobSpec spec, Instant dueAt) {
     JobAttempts job =
-        new JobAttempts(spec, dueAt, config, dispatcher, effects, () -> concluded(spec));
-    job.onNarrowed(() -> stepBatch(spec.batch(), batch -> batch.readShare(spec.id())));
+        JobAttempts.of(spec, dueAt, config, dispatcher, effects, () -> concluded(spec));
+    if (job instanceof ShareAttempts share) {
+      share.onNarrowed(() -> stepBatch(spec.batch(), batch -> batch.readShare(spec.id())));
+    }
     jobs.put(spec.id(), job);
     return job;
   }
@@ -751,7 +753,7 @@ public final class Scheduler {
         new JobEvent.Submitted(share.id(), effects.now(), share, config.self());
     queue.addShare(share);
     admissions.put(share.id(), new Admission(entry, effects.write(entry, null)));
-    addJob(share, entry.at()).shareOf(batch.spec(), batch.isPinned(share.id()));
+    ((ShareAttempts) addJob(share, entry.at())).cutFrom(batch.spec(), batch.isPinned(share.id()));
     return share.id();
   }
 }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What the requester knows of the items of one share: the lines that its worker has sent ahead of
- * the result, and whether the share has been narrowed to one item. A single job has neither.
+ * the result, and whether the share has been narrowed to one item.
  *
  * <p>An item of a long-running type may have side effects and may run for hours, so it is neither
  * stopped for the sake of others nor repeated lightly. Its share is <em>narrowed</em> instead: a
@@ -60,7 +60,7 @@ final class ShareItems {
   ShareItems(JobSpec share) {
     this.share = share;
     this.payload = share.payload();
-    this.count = share.batch() == null || share.isBatch() ? 1 : ShareFormat.count(payload);
+    this.count = ShareFormat.count(payload);
   }
 
   int count() {

@@ -6,6 +6,7 @@ import static io.grapevine.testing.JobSamples.peer;
 import static io.grapevine.testing.JobSamples.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
@@ -479,9 +480,16 @@ class JobAttemptsTest {
         "ada");
   }
 
+  private static JobSpec share() {
+    JobSpec job = JobSamples.spec(1, 1, Delivery.AT_LEAST_ONCE);
+    Content items =
+        ShareFormat.encode(List.of(new BatchItem(1, 1, JobSamples.content("1").bytes())));
+    return new JobSpec(job.id(), job.type(), items, job.options(), JobSamples.job(9), job.client());
+  }
+
   @Test
   void lostShareHasItsLinesAsItsResult() {
-    JobFixture share = JobFixture.of(1, Delivery.AT_LEAST_ONCE).award(1).confirmed(1);
+    JobFixture share = JobFixture.of(share()).award(1).confirmed(1);
     share.linesReceived(1, "a\nb\n").connectionLost(1).confirmed(1).linesReceived(1, "a\n");
 
     share.during(Duration.ofMinutes(1));
@@ -493,7 +501,7 @@ class JobAttemptsTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void lostShareHasTheReceiptForItsLinesIfItsOwnWorkerSignedIt(int signer) {
-    JobFixture share = JobFixture.of(1, Delivery.AT_LEAST_ONCE).award(1).confirmed(1);
+    JobFixture share = JobFixture.of(share()).award(1).confirmed(1);
 
     share.signedLinesReceived(1, "a\n", signer).during(Duration.ofMinutes(1));
 
@@ -503,7 +511,7 @@ class JobAttemptsTest {
 
   @Test
   void linesOfAWorkerWithAnInvalidResultAreDropped() {
-    JobFixture share = JobFixture.of(1, Delivery.AT_LEAST_ONCE).award(1).confirmed(1);
+    JobFixture share = JobFixture.of(share()).award(1).confirmed(1);
     assertThat(share.linesReceived(1, "a\n").invalidResult(1).result()).isNull();
   }
 }

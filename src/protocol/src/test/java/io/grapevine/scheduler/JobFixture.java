@@ -64,7 +64,7 @@ final class JobFixture {
 
     Dispatcher dispatcher = dispatcher(config, new JobQueue(config.queue()), effects);
     this.registry = dispatcher.registry(Kind.of(spec));
-    this.attempts = new JobAttempts(spec, START, config, dispatcher, effects, () -> {});
+    this.attempts = JobAttempts.of(spec, START, config, dispatcher, effects, () -> {});
   }
 
   static Dispatcher dispatcher(SchedulerConfig config, JobQueue queue, Effects effects) {
