@@ -19,6 +19,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.data.WellFormedText;
@@ -271,30 +272,16 @@ final class JobTables {
         self.toString());
   }
 
-  /** Ends an unfinished job of this requester as failed, without an event. */
-  void markFailed(WriteBatch batch, JobId job, Instant at) throws SQLException {
+  /** Ends a job of this requester whose history is damaged, and leaves that history as it is. */
+  void markDamaged(WriteBatch batch, JobId job, Instant at) throws SQLException {
     batch.addRequired(
-        "UPDATE jobs SET status = 'FAILED', outcome = 'FAILED', finished_at = ?"
+        "UPDATE jobs SET status = 'DAMAGED', outcome = 'FAILED', finished_at = ?"
             + " WHERE id = ? AND owner = ? AND (outcome IS NULL OR finished_at = ?)",
         () -> takenOver(job),
         Columns.nanos(at),
         Columns.id(job),
         self.toString(),
         Columns.nanos(at));
-  }
-
-  /** Replaces all events from this sequence number on with a single event. */
-  static void replaceEnd(WriteBatch batch, JobId job, int seq, String encoded) throws SQLException {
-    batch.add(
-        "INSERT INTO job_events (job, seq, version, checksum, event) VALUES (?, ?, ?, ?, ?)"
-            + " ON CONFLICT (job, seq) DO UPDATE SET version = excluded.version,"
-            + " checksum = excluded.checksum, event = excluded.event",
-        Columns.id(job),
-        seq,
-        EventCodec.VERSION,
-        checksum(WellFormedText.of(encoded)),
-        encoded);
-    batch.add("DELETE FROM job_events WHERE job = ? AND seq > ?", Columns.id(job), seq);
   }
 
   private static JournalException takenOver(JobId job) {
@@ -327,31 +314,48 @@ final class JobTables {
 
   /** The history without the bytes of the payload; empty if there is no such job. */
   List<JobEvent> history(JobId id) {
-    return reads
-        .sql("SELECT version, checksum, event FROM job_events WHERE job = ? ORDER BY seq")
-        .param(Columns.id(id))
-        .query((row, number) -> decode(row))
-        .list();
+    try {
+      return reads
+          .sql("SELECT seq, version, checksum, event FROM job_events WHERE job = ? ORDER BY seq")
+          .param(Columns.id(id))
+          .query(
+              (row, number) -> {
+                if (row.getInt("seq") != number) {
+                  throw new DamagedJobException("The history of a job has a gap");
+                }
+                return decode(row);
+              })
+          .list();
+    } catch (DamagedJobException damaged) {
+      return ofDamaged(id).orElseThrow(() -> damaged);
+    }
   }
 
-  /** The events before the first one that is damaged or missing. */
-  List<JobEvent> soundBeginning(JobId id) {
-    List<JobEvent> sound = new ArrayList<>();
-    reads
-        .sql("SELECT seq, version, checksum, event FROM job_events WHERE job = ? ORDER BY seq")
-        .param(Columns.id(id))
-        .query(
-            (ResultSet row) -> {
-              try {
-                if (row.getInt("seq") == sound.size()) {
-                  sound.add(decode(row));
-                }
-              } catch (DamagedJobException _) {
-                // Skipping this event also skips all later ones, because their sequence numbers no
-                // longer match.
-              }
-            });
-    return sound;
+  /**
+   * The history that stands in for that of a job which was {@linkplain #markDamaged marked as
+   * damaged}: its submission and its failure. Empty if it is not marked, or its submission is
+   * damaged.
+   */
+  Optional<List<JobEvent>> ofDamaged(JobId id) {
+    String sql =
+        "SELECT version, checksum, event, finished_at FROM jobs JOIN job_events ON job = id WHERE"
+            + " id = ? AND seq = 0 AND status = 'DAMAGED'";
+    try {
+      return reads
+          .sql(sql)
+          .param(Columns.id(id))
+          .query(
+              (row, _) -> {
+                JobEvent first = decode(row);
+                Outcome failure = Outcome.faulted(UnfinishedJob.fold(List.of(first)), true);
+                return List.of(
+                    first,
+                    new JobEvent.Concluded(id, Instant.EPOCH.plusNanos(row.getLong(4)), failure));
+              })
+          .optional();
+    } catch (DamagedJobException _) {
+      return Optional.empty();
+    }
   }
 
   private static JobEvent decode(ResultSet row) throws SQLException {
@@ -438,6 +442,7 @@ final class JobTables {
               }
             });
     histories.keySet().removeAll(damaged);
+    damaged.forEach(id -> ofDamaged(id).ifPresent(history -> histories.put(id, history)));
     return histories;
   }
 

@@ -35,6 +35,7 @@ import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -99,7 +100,7 @@ public final class SqlJobJournal implements JobJournal {
   private final boolean isDurable;
   private final SqlCallbackStore callbacks;
   private final SharedStore shared;
-  private final DamagedJobs damagedJobs;
+
   private final InstantSource clock;
 
   /**
@@ -132,7 +133,7 @@ public final class SqlJobJournal implements JobJournal {
         config.mayBeShared()
             ? new SqlSharedStore(self, database, unfinished::containsKey)
             : SharedStore.NONE;
-    this.damagedJobs = new DamagedJobs(self, writer, tables, callbacks, lease);
+
     this.clock = clock;
   }
 
@@ -610,18 +611,33 @@ public final class SqlJobJournal implements JobJournal {
     }
   }
 
+  /**
+   * A damaged job must not continue from the events that are left, since a lost one may be an
+   * award.
+   */
   private List<JobEvent> endDamaged(JobId id) {
-    try {
-      List<JobEvent> history = damagedJobs.end(id, clock.instant());
-      unfinished.remove(id);
-      if (!history.isEmpty()) {
-        concluded(UnfinishedJob.fold(history));
-      }
-      return history;
-    } catch (CompletionException | DamagedJobException failed) {
-      LOG.warn("The damaged job {} cannot be ended before the next start", id, failed);
-      return List.of();
-    }
+    Instant now = clock.instant();
+    Write end =
+        batch -> {
+          lease.fence(batch);
+          tables.markDamaged(batch, id, now);
+        };
+    JournalFailures.await(writer.submit(end), SETTLE_LIMIT);
+    unfinished.remove(id);
+    Optional<List<JobEvent>> history = tables.ofDamaged(id);
+    history
+        .map(Job::of)
+        .ifPresent(
+            job -> {
+              if (job.spec().options().callback() != null) {
+                JournalFailures.await(
+                    writer.submit(
+                        batch -> callbacks.insert(batch, job.spec(), CallbackStatus.dueAt(now))),
+                    SETTLE_LIMIT);
+              }
+              concluded(job);
+            });
+    return history.orElse(List.of());
   }
 
   private void markAllBroken() {

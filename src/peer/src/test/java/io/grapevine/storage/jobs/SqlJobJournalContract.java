@@ -361,12 +361,22 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     List<List<JobEvent>> found = reopened().unfinished();
 
     assertThat(found).hasSize(1);
-    assertThat(found.getFirst()).hasSize(3).startsWith(submitted(1), events.getFirst());
-    assertThat(found.getFirst().getLast().toString()).contains("FAILED", "damaged on the disk");
+    assertThat(found.getFirst()).hasSize(2).first().isInstanceOf(JobEvent.Submitted.class);
+    assertThat(found.getFirst().getLast().toString())
+        .contains("FAILED", "INTERNAL", "damaged on the disk");
     SqlJobJournal later = reopened();
     assertThat(later.unfinished()).isEmpty();
     assertThat(later.find(job(1)).orElseThrow().outcome())
         .isEqualTo(Job.of(found.getFirst()).outcome());
+    assertThat(
+            later
+                .database()
+                .reads()
+                .sql("SELECT event FROM job_events ORDER BY seq")
+                .query(String.class)
+                .list())
+        .hasSize(events.size())
+        .contains("{}");
   }
 
   @Test
