@@ -10,6 +10,7 @@ import io.grapevine.coordination.CallbackStore;
 import io.grapevine.coordination.CallbackStore.Entry;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.CallbackStatus.State;
 import io.grapevine.job.Job;
@@ -25,8 +26,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -81,10 +80,14 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
   private final InstantSource clock;
   private final ExecutorService threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("grapevine-callback").factory());
-  private final Semaphore wakeUps = new Semaphore(0);
+  private final PeriodicTask task =
+      new PeriodicTask("grapevine-callbacks", POLL_INTERVAL, this::poll);
   private final Set<Entry> underWay = ConcurrentHashMap.newKeySet();
   private final Map<State, Long> attemptsByState = new ConcurrentHashMap<>();
   private volatile Map<String, Integer> pendingByClient = Map.of();
+
+  /** When to count the pending callbacks again, by {@link System#nanoTime}. */
+  private long countAt = System.nanoTime();
 
   /**
    * Creates a sender that sends nothing before {@link #start}.
@@ -99,8 +102,8 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
 
   /** Starts sending, beginning with the callbacks that an earlier process left behind. */
   public void start() {
-    store.onAdded(wakeUps::release);
-    threads.execute(this::run);
+    store.onAdded(task::wake);
+    task.start();
   }
 
   @Override
@@ -134,28 +137,12 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
     return attemptsByState.getOrDefault(state, 0L);
   }
 
-  private void run() {
-    long countAt = System.nanoTime();
-    try {
-      while (!threads.isShutdown()) {
-        Duration pause = POLL_INTERVAL;
-        try {
-          if (System.nanoTime() - countAt >= 0) {
-            pendingByClient = store.pendingByClient();
-            countAt = System.nanoTime() + COUNT_INTERVAL.toNanos();
-          }
-          pause = sendDue();
-        } catch (JournalException | RejectedExecutionException unavailable) {
-          LOG.debug("Callbacks cannot be sent now", unavailable);
-        } catch (RuntimeException defect) {
-          LOG.error("Callbacks could not be sent", defect);
-        }
-        var _ = wakeUps.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
-        wakeUps.drainPermits();
-      }
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
+  private Duration poll() {
+    if (System.nanoTime() - countAt >= 0) {
+      pendingByClient = store.pendingByClient();
+      countAt = System.nanoTime() + COUNT_INTERVAL.toNanos();
     }
+    return sendDue();
   }
 
   /**
@@ -235,7 +222,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
       Thread.currentThread().interrupt();
     } finally {
       underWay.remove(attempt);
-      wakeUps.release();
+      task.wake();
     }
   }
 
@@ -258,8 +245,8 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
   /** Gives the requests that are under way two seconds to end. The others are repeated later. */
   @Override
   public void close() {
+    task.close();
     threads.shutdown();
-    wakeUps.release();
     awaitThreads();
     threads.shutdownNow();
     // Wait before closing the client, or a thread would blame the closed connection on the

@@ -1,12 +1,9 @@
 package io.grapevine.service;
 
+import io.grapevine.coordination.loop.PeriodicTask;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
 import java.time.Duration;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Returns unused heap to the operating system after a burst of work. The serial collector shrinks
@@ -27,9 +24,8 @@ final class IdleHeap implements AutoCloseable {
    */
   private static final int COLLECTIONS_MAX = 4;
 
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("grapevine-idle-heap").factory());
+  private final PeriodicTask timer =
+      PeriodicTask.every(INTERVAL, "grapevine-idle-heap", this::check);
 
   private Duration cpuBefore = Duration.ZERO;
   private int collections;
@@ -37,9 +33,7 @@ final class IdleHeap implements AutoCloseable {
   /** Begins to watch this process. */
   static IdleHeap start() {
     IdleHeap heap = new IdleHeap();
-    long seconds = INTERVAL.toSeconds();
-    Future<?> _ =
-        heap.timer.scheduleWithFixedDelay(heap::check, seconds, seconds, TimeUnit.SECONDS);
+    heap.timer.start();
     return heap;
   }
 
@@ -70,6 +64,6 @@ final class IdleHeap implements AutoCloseable {
 
   @Override
   public void close() {
-    timer.shutdownNow();
+    timer.close();
   }
 }

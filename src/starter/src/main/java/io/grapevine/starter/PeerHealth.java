@@ -1,8 +1,11 @@
 package io.grapevine.starter;
 
 import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.starter.settings.NetworkProperties;
+import java.util.ArrayList;
+import java.util.List;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
@@ -15,8 +18,17 @@ public final class PeerHealth {
         peer.coordination()::network, !properties.bootstrap().isEmpty(), new MonotonicClock());
   }
 
+  /** Down if the event loop or a periodic task has failed in a way that only a restart can mend. */
   public static HealthIndicator loop(Peer peer) {
-    return () -> (peer.coordination().hasLoopDied() ? Health.down() : Health.up()).build();
+    return () -> {
+      List<String> broken = new ArrayList<>(PeriodicTask.broken());
+      if (peer.coordination().hasLoopDied()) {
+        broken.add("event loop");
+      }
+      return broken.isEmpty()
+          ? Health.up().build()
+          : Health.down().withDetail("broken", broken).build();
+    };
   }
 
   public static HealthIndicator store(Peer peer) {

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -25,8 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
@@ -77,9 +76,8 @@ final class TransactionalOutbox implements SmartLifecycle {
   /** Jobs that are in the store, and whose rows are not deleted yet. */
   private final Set<JobId> relayed = ConcurrentHashMap.newKeySet();
 
-  private final ScheduledExecutorService sweeper =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("grapevine-outbox").daemon().factory());
+  private final PeriodicTask sweeper =
+      PeriodicTask.every(SWEEP_PAUSE, "grapevine-outbox", this::sweep);
 
   private volatile boolean isRunning;
 
@@ -322,17 +320,15 @@ final class TransactionalOutbox implements SmartLifecycle {
   public void start() {
     isRunning = true;
     missingTable.get().ifPresent(LOG::warn);
-    var _ =
-        sweeper.scheduleWithFixedDelay(
-            this::sweep, 0, SWEEP_PAUSE.toMillis(), TimeUnit.MILLISECONDS);
+    sweeper.start();
   }
 
   /** Rows that are left wait for another instance, or for the next start. */
   @Override
   public void stop() {
     isRunning = false;
-    sweeper.execute(this::sweep);
     sweeper.close();
+    sweep();
   }
 
   @Override

@@ -2,11 +2,11 @@ package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.ScheduleStore;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
@@ -20,14 +20,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The schedules of a store, and the thread that turns their ticks into jobs.
+ * The schedules of a store, and the task that turns their ticks into jobs.
  *
  * <p>A tick is one transaction, which moves the schedule's next time on only if no other requester
  * has, and stores the job. So a tick makes one job at most, with any number of requesters and
@@ -37,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * before. Safe for use by many threads.
  */
 public final class Schedules implements ScheduleService, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Schedules.class);
+
   private static final int PER_CLIENT_MAX = 1_000;
   private static final int COUNT_MAX = 10_000;
 
@@ -57,8 +53,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   private final ScheduleStore store;
   private final PeerCoordination peer;
   private final InstantSource wallClock;
-  private final Semaphore wakeUps = new Semaphore(0);
-  private volatile boolean isClosed;
+  private final PeriodicTask task = new PeriodicTask("grapevine-schedules", SLEEP_MAX, this::tick);
 
   /** Creates the service. It makes no jobs before {@link #start}. */
   public Schedules(ScheduleStore store, PeerCoordination peer, InstantSource wallClock) {
@@ -69,7 +64,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
 
   /** Begins to make jobs, first for the ticks that were missed. */
   public void start() {
-    Thread.ofVirtual().name("grapevine-schedules").start(this::run);
+    task.start();
   }
 
   @Override
@@ -91,7 +86,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     if (!store.put(schedule, template, isAdministrator)) {
       return new NameTaken();
     }
-    wakeUps.release();
+    task.wake();
     return new Stored(store.find(name).orElse(schedule), isNew);
   }
 
@@ -141,24 +136,6 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     store.delete(name);
   }
 
-  private void run() {
-    try {
-      while (!isClosed) {
-        Duration pause = SLEEP_MAX;
-        try {
-          pause = tick();
-        } catch (JournalException unavailable) {
-          LOG.debug("The schedules cannot tick now", unavailable);
-        } catch (RuntimeException defect) {
-          LOG.error("The schedules could not tick; they try again in a second", defect);
-        }
-        var _ = wakeUps.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
-      }
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
   /** Creates the jobs that are due, and returns how long to sleep. */
   Duration tick() {
     Instant now = wallClock.instant();
@@ -187,7 +164,6 @@ public final class Schedules implements ScheduleService, AutoCloseable {
 
   @Override
   public void close() {
-    isClosed = true;
-    wakeUps.release();
+    task.close();
   }
 }

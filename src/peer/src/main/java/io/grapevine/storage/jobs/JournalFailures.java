@@ -47,6 +47,19 @@ final class JournalFailures {
     }
   }
 
+  /** Runs work that reads the store, or waits for its writes. */
+  static void run(Runnable work) {
+    try {
+      read(
+          () -> {
+            work.run();
+            return true;
+          });
+    } catch (CompletionException failed) {
+      throw journalException(failed);
+    }
+  }
+
   /**
    * Waits for a write. After the limit the write goes on, but the caller no longer waits.
    *

@@ -1,6 +1,7 @@
 package io.grapevine.storage.jobs;
 
 import io.grapevine.coordination.JobJournal.Ownership;
+import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
@@ -16,10 +17,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -49,8 +50,8 @@ import org.slf4j.LoggerFactory;
  * requester that stops in order ends its epoch itself and sends a {@link #HINT}, so the others need
  * no second look and do not wait for their next tick.
  *
- * <p>One platform thread does the renewals and the take-overs, and calls the {@link Ownership}.
- * {@link Owners} has the SQL.
+ * <p>One {@link PeriodicTask} does the renewals and the take-overs, and calls the {@link
+ * Ownership}. {@link Owners} has the SQL.
  */
 final class Lease implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Lease.class);
@@ -82,7 +83,6 @@ final class Lease implements AutoCloseable {
   private final Duration tick;
   private final boolean mayBeShared;
   private final AtomicBoolean lost = new AtomicBoolean();
-  private final Semaphore wakeUps = new Semaphore(0);
 
   /**
    * The expired leases of others, with the {@link System#nanoTime} at which each was first seen.
@@ -98,7 +98,12 @@ final class Lease implements AutoCloseable {
   /** Whether the store is not shared and no other requester has left unfinished jobs in it. */
   private volatile boolean isAlone;
 
-  private volatile @Nullable Thread thread;
+  private volatile @Nullable PeriodicTask task;
+
+  /** Whether the owner has been told of the loss. Only the task uses it. */
+  private boolean isLossReported;
+
+  private long ticks;
 
   /**
    * @param loader loads a job that was taken over into memory; empty if it is damaged
@@ -142,15 +147,27 @@ final class Lease implements AutoCloseable {
 
   /** Renews the lease and notifies its owner of changes, until this is closed. */
   void keep(Ownership ownership) {
+    PeriodicTask renewals =
+        new PeriodicTask(
+            "store-lease",
+            tick,
+            () -> {
+              try {
+                return JournalFailures.read(() -> tick(ownership));
+              } catch (StoreException | CompletionException | Owners.EpochOverException failed) {
+                throw JournalFailures.journalException(failed);
+              }
+            });
     database
         .notifications()
         .subscribe(
             hint -> {
               if (hint.equals(HINT)) {
-                wakeUps.release();
+                renewals.wake();
               }
             });
-    thread = Thread.ofPlatform().name("store-lease").daemon().start(() -> run(ownership));
+    task = renewals;
+    renewals.start();
   }
 
   /**
@@ -179,57 +196,28 @@ final class Lease implements AutoCloseable {
     return lost.get();
   }
 
-  private void run(Ownership ownership) {
-    boolean notified = false;
-    while (!isClosed) {
-      boolean more = false;
-      try {
-        if (!lost.get()) {
-          renew();
-        }
-        if (lost.get() && !notified) {
-          LOG.warn(
-              "Peer {} did not renew its lease in time. Its jobs stop until it has a new one.",
-              self.toShortString());
-          onLoss.run();
-          ownership.lost();
-          notified = true;
-        }
-        if (notified && regain()) {
-          LOG.info("Peer {} has a new lease", self.toShortString());
-          lost.set(false);
-          notified = false;
-          ownership.regained();
-        }
-        if (!lost.get() && ownership.takesOver()) {
-          more = takeOver(ownership);
-        }
-      } catch (RuntimeException failed) {
-        LOG.debug("The lease could not be renewed", failed);
-      }
-      try {
-        if (!more) {
-          awaitTick();
-        }
-      } catch (InterruptedException stopped) {
-        Thread.currentThread().interrupt();
-        return;
-      }
+  private Duration tick(Ownership ownership) {
+    if (!lost.get()
+        && (!isAlone || !writer.health().works() || ++ticks % TICKS_PER_RENEWAL_ALONE == 0)) {
+      renew();
     }
-  }
-
-  /** Waits until the next renewal is due, a hint has come, or this is closed. */
-  private void awaitTick() throws InterruptedException {
-    int ticks = 0;
-    while (!wakeUps.tryAcquire(tick.toNanos(), TimeUnit.NANOSECONDS)) {
-      if (!isAlone
-          || lost.get()
-          || !writer.health().works()
-          || ++ticks == TICKS_PER_RENEWAL_ALONE) {
-        break;
-      }
+    if (lost.get() && !isLossReported) {
+      LOG.warn(
+          "Peer {} did not renew its lease in time. Its jobs stop until it has a new one.",
+          self.toShortString());
+      onLoss.run();
+      ownership.lost();
+      isLossReported = true;
     }
-    wakeUps.drainPermits();
+    if (isLossReported && regain()) {
+      LOG.info("Peer {} has a new lease", self.toShortString());
+      lost.set(false);
+      isLossReported = false;
+      ownership.regained();
+    }
+    return !lost.get() && !isAlone && ownership.takesOver() && takeOver(ownership)
+        ? Duration.ZERO
+        : tick;
   }
 
   private void renew() {
@@ -343,20 +331,14 @@ final class Lease implements AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
-    wakeUps.release();
+    Optional.ofNullable(task).ifPresent(PeriodicTask::close);
     try {
-      Thread running = thread;
-      if (running != null) {
-        running.join(CLOSE_LIMIT);
-      }
       long current = epoch;
       writer
           .submit(batch -> owners.release(batch, current))
           .orTimeout(CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
           .join();
       database.notifications().publish(HINT);
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
     } catch (CompletionException unreachable) {
       LOG.debug("The lease could not be released; it will expire", unreachable);
     }

@@ -1,9 +1,11 @@
 package io.grapevine.storage.jobs;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grapevine.coordination.JobJournal.Ownership;
-import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.ScheduledJobs;
 import io.grapevine.coordination.ScheduledJobs.Hold;
+import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -27,14 +29,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
@@ -49,14 +46,12 @@ final class Releaser implements ScheduledJobs, AutoCloseable {
   /** The notification that makes the other requesters poll at once. */
   private static final String HINT = "scheduled";
 
-  private static final Logger LOG = LoggerFactory.getLogger(Releaser.class);
   private static final Duration SLEEP_MAX = Duration.ofSeconds(1);
 
   /** The pause while due jobs wait for room in the queue. */
   private static final Duration BACKLOG_PAUSE = Duration.ofMillis(100);
 
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(60);
-  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
 
   private static final String LOOK =
       "SELECT (SELECT min(due_at) FROM jobs WHERE waits_for = 'TIME'), "
@@ -69,7 +64,7 @@ final class Releaser implements ScheduledJobs, AutoCloseable {
   private final Journal journal;
   private final InstantSource clock;
   private final ScheduledCounts counts;
-  private final Semaphore wakeUps = new Semaphore(0);
+  private final PeriodicTask task = new PeriodicTask("store-releaser", SLEEP_MAX, this::poll);
 
   /** Jobs whose claim was written, though perhaps not committed, in the order of their release. */
   private final Set<JobId> claims = Collections.synchronizedSet(new LinkedHashSet<>());
@@ -80,8 +75,8 @@ final class Releaser implements ScheduledJobs, AutoCloseable {
   private boolean mayCommitLate;
 
   private volatile boolean hasSuccessors;
-  private volatile boolean isClosed;
-  private volatile @Nullable Thread thread;
+
+  private volatile @Nullable Ownership owner;
 
   /** What the releaser needs from its journal. */
   interface Journal {
@@ -114,10 +109,11 @@ final class Releaser implements ScheduledJobs, AutoCloseable {
             hint -> {
               if (hint.equals(HINT)) {
                 counts.changed();
-                wakeUps.release();
+                task.wake();
               }
             });
-    thread = Thread.ofPlatform().name("store-releaser").daemon().start(() -> run(ownership));
+    owner = ownership;
+    task.start();
   }
 
   /** A job has entered the store as scheduled, at its submission or for its backoff. */
@@ -131,33 +127,18 @@ final class Releaser implements ScheduledJobs, AutoCloseable {
    */
   void concluded(JobSpec job) {
     if (hasSuccessors || job.options().concurrency() != null) {
-      wakeUps.release();
+      task.wake();
     }
   }
 
   /** Wakes the releasers of all requesters on this store. */
   void wake() {
-    wakeUps.release();
+    task.wake();
     database.notifications().publish(HINT);
   }
 
-  private void run(Ownership ownership) {
-    try {
-      while (!isClosed) {
-        wakeUps.drainPermits();
-        Duration pause = SLEEP_MAX;
-        try {
-          pause = lease.isLost() ? SLEEP_MAX : look(ownership);
-        } catch (DataAccessException | JournalException unavailable) {
-          LOG.debug("Scheduled jobs cannot be released now", unavailable);
-        } catch (RuntimeException | VirtualMachineError defect) {
-          LOG.error("Scheduled jobs could not be released; the next look tries again", defect);
-        }
-        var _ = wakeUps.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
-      }
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-    }
+  private Duration poll() {
+    return lease.isLost() ? SLEEP_MAX : JournalFailures.read(() -> look(requireNonNull(owner)));
   }
 
   /** Polls the store, releases what is due, and returns the time until the next poll. */
@@ -282,15 +263,6 @@ final class Releaser implements ScheduledJobs, AutoCloseable {
 
   @Override
   public void close() {
-    isClosed = true;
-    wakeUps.release();
-    try {
-      Thread running = thread;
-      if (running != null) {
-        running.join(CLOSE_LIMIT);
-      }
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-    }
+    task.close();
   }
 }

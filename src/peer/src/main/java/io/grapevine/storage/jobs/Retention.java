@@ -1,5 +1,6 @@
 package io.grapevine.storage.jobs;
 
+import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.storage.sql.Columns;
@@ -12,15 +13,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
@@ -32,14 +26,13 @@ import org.springframework.jdbc.core.simple.JdbcClient;
  * others. Requesters that share a database each apply their own limits to all jobs.
  */
 final class Retention implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
+
   private static final Duration INTERVAL = Duration.ofSeconds(30);
 
   /** A store in memory is cleaned more often, since it has much less room than a disk. */
   private static final Duration INTERVAL_IN_MEMORY = Duration.ofSeconds(2);
 
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(60);
-  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
 
   /**
    * The minimum retention of a large job. A single result may exceed the whole byte limit, and its
@@ -70,9 +63,7 @@ final class Retention implements AutoCloseable {
   private final JournalConfig config;
   private final InstantSource clock;
   private final Consumer<JobId> listener;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("store-retention").daemon().factory());
+  private final PeriodicTask task;
 
   /**
    * @param listener called for each deleted job
@@ -84,21 +75,15 @@ final class Retention implements AutoCloseable {
     this.config = config;
     this.clock = clock;
     this.listener = listener;
+    this.task =
+        PeriodicTask.every(
+            database.isDurable() ? INTERVAL : INTERVAL_IN_MEMORY,
+            "store-retention",
+            () -> JournalFailures.run(this::apply));
   }
 
   void start() {
-    Duration interval = database.isDurable() ? INTERVAL : INTERVAL_IN_MEMORY;
-    var _ = thread.scheduleWithFixedDelay(this::run, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
-  }
-
-  private void run() {
-    try {
-      apply();
-    } catch (DataAccessException | CompletionException unreachable) {
-      LOG.debug("Old jobs could not be deleted this time", unreachable);
-    } catch (RuntimeException defect) {
-      LOG.error("Old jobs could not be deleted", defect);
-    }
+    task.start();
   }
 
   /** Deletes the jobs above the limits now. */
@@ -107,9 +92,9 @@ final class Retention implements AutoCloseable {
     Size deleted;
     do {
       deleted = deleteWhole(oldest("finished_at < ?", Long.MAX_VALUE, oldest, JOBS_PER_WRITE));
-    } while (deleted.jobs() > 0 && !thread.isShutdown());
+    } while (deleted.jobs() > 0 && !task.isClosed());
     deleteSurplus();
-    database.contents().deleteUnused(() -> !thread.isShutdown());
+    database.contents().deleteUnused(() -> !task.isClosed());
     shrinkFile();
   }
 
@@ -138,7 +123,7 @@ final class Retention implements AutoCloseable {
     Size kept = accounts.stream().map(account -> account.size).reduce(new Size(0, 0), Size::plus);
     while ((kept.jobs() > config.keptMax() || kept.bytes() > config.keptBytesMax())
         && !accounts.isEmpty()
-        && !thread.isShutdown()) {
+        && !task.isClosed()) {
       ToLongFunction<Size> measure = kept.jobs() > config.keptMax() ? Size::jobs : Size::bytes;
       Account account =
           Collections.max(accounts, Comparator.comparingLong(one -> measure.applyAsLong(one.size)));
@@ -196,7 +181,7 @@ final class Retention implements AutoCloseable {
         deleted = deleted.plus(deleteShares(job.id()));
       }
     }
-    return thread.isShutdown() ? deleted : deleted.plus(delete(oldest));
+    return task.isClosed() ? deleted : deleted.plus(delete(oldest));
   }
 
   private Size deleteShares(JobId batch) {
@@ -206,7 +191,7 @@ final class Retention implements AutoCloseable {
     do {
       shares = finished("batch = ? AND id <> ? LIMIT ?", id, id, JOBS_PER_WRITE);
       deleted = deleted.plus(delete(shares));
-    } while (shares.size() == JOBS_PER_WRITE && !thread.isShutdown());
+    } while (shares.size() == JOBS_PER_WRITE && !task.isClosed());
     return deleted;
   }
 
@@ -245,7 +230,7 @@ final class Retention implements AutoCloseable {
     }
     long before = Long.MAX_VALUE;
     long free = freePages();
-    while (free > FREE_PAGES_KEPT && free < before && !thread.isShutdown()) {
+    while (free > FREE_PAGES_KEPT && free < before && !task.isClosed()) {
       write(
           batch -> {
             try (var statement = batch.connection().createStatement()) {
@@ -263,19 +248,12 @@ final class Retention implements AutoCloseable {
   }
 
   private void write(Write write) {
-    database.writer().submit(write).orTimeout(WRITE_LIMIT.toMillis(), TimeUnit.MILLISECONDS).join();
+    JournalFailures.await(database.writer().submit(write), WRITE_LIMIT);
   }
 
   @Override
   public void close() {
-    thread.shutdown();
-    try {
-      if (!thread.awaitTermination(CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-        LOG.debug("The deletion of old jobs is still running");
-      }
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-    }
+    task.close();
   }
 
   /**

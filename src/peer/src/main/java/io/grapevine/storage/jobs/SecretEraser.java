@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -18,8 +19,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,8 +38,7 @@ final class SecretEraser implements AutoCloseable {
   private final Database database;
   private final JobTables tables;
   private final WorkCatalog catalog;
-  private final Semaphore wakeUps = new Semaphore(0);
-  private volatile boolean isClosed;
+  private final PeriodicTask task = PeriodicTask.every(INTERVAL, "store-eraser", this::run);
 
   private SecretEraser(Database database, JobTables tables, WorkCatalog catalog) {
     this.database = database;
@@ -53,7 +51,7 @@ final class SecretEraser implements AutoCloseable {
     SecretEraser eraser = new SecretEraser(database, tables, catalog);
     // The last process may have died before it truncated SQLite's write-ahead log.
     var _ = database.writer().submitErasure(_ -> {}, 0);
-    Thread.ofPlatform().name("store-eraser").daemon().start(eraser::run);
+    eraser.task.start();
     return eraser;
   }
 
@@ -67,24 +65,16 @@ final class SecretEraser implements AutoCloseable {
   /** Wakes the eraser if the finished job may have secrets. It does not block. */
   void finished(JobSpec job) {
     if (catalog.hasSecrets(job.type())) {
-      wakeUps.release();
+      task.wake();
     }
   }
 
   private void run() {
     try {
-      while (!isClosed) {
-        wakeUps.drainPermits();
-        try {
-          eraseAll();
-        } catch (RuntimeException failed) {
-          // Log only the class, because the message may quote a payload.
-          LOG.debug("The secrets of finished jobs cannot be erased now: {}", failed.getClass());
-        }
-        var _ = wakeUps.tryAcquire(INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
-      }
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
+      eraseAll();
+    } catch (RuntimeException failed) {
+      // Log only the class, because the message may quote a payload.
+      LOG.debug("The secrets of finished jobs cannot be erased now: {}", failed.getClass());
     }
   }
 
@@ -92,7 +82,7 @@ final class SecretEraser implements AutoCloseable {
     for (WorkTypeDescription each : catalog.all()) {
       WorkType type = each.type();
       boolean mayHaveMore = catalog.hasSecrets(type);
-      while (mayHaveMore && !isClosed) {
+      while (mayHaveMore && !task.isClosed()) {
         List<JobId> jobs = due(type);
         jobs.stream().map(job -> erase(job, type)).toList().forEach(CompletableFuture::join);
         mayHaveMore = jobs.size() == JOBS_PER_PASS;
@@ -153,7 +143,6 @@ final class SecretEraser implements AutoCloseable {
 
   @Override
   public void close() {
-    isClosed = true;
-    wakeUps.release();
+    task.close();
   }
 }
