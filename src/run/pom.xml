@@ -40,5 +40,12 @@
         <includes><include>pyproject.toml</include><include>grapevine/*</include></includes>
       </resource>
     </resources>
+    <plugins>
+      <plugin>
+        <groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId>
+        <!-- Without the gRPC generator of the parent. -->
+        <configuration><plugins combine.self="override"/></configuration>
+      </plugin>
+    </plugins>
   </build>
 </project>

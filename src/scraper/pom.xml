@@ -45,5 +45,12 @@
       <!-- The page modules and schemas of a feature are beside its classes. -->
       <resource><directory>src/main/java</directory><excludes><exclude>**/*.java</exclude></excludes></resource>
     </resources>
+    <plugins>
+      <plugin>
+        <groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId>
+        <!-- Without the gRPC generator of the parent. -->
+        <configuration><plugins combine.self="override"/></configuration>
+      </plugin>
+    </plugins>
   </build>
 </project>

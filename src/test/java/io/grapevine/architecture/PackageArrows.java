@@ -10,7 +10,6 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.grapevine.cli.commands.Command;
-import io.grapevine.coordination.channel.JobChannel;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -163,7 +162,6 @@ class PackageArrows {
           "network",
           with(
               STACK,
-              "libp2p.openssl",
               "libp2p.pubsub",
               "libp2p.discovery",
               "coordination",
@@ -193,16 +191,14 @@ class PackageArrows {
           .that()
           .resideInAPackage(WORK)
           .should()
-          .onlyDependOnClassesThat(
-              JavaClass.Predicates.resideInAnyPackage(
-                      WORK,
-                      named("job"),
-                      named("libp2p.peer"),
-                      "java..",
-                      "tools.jackson..",
-                      "org.jspecify..")
-                  // A handler gets the same stream that the network and the command use.
-                  .or(JavaClass.Predicates.equivalentTo(JobChannel.class)));
+          .onlyDependOnClassesThat()
+          .resideInAnyPackage(
+              WORK,
+              named("job"),
+              named("libp2p.peer"),
+              "java..",
+              "tools.jackson..",
+              "org.jspecify..");
 
   @ArchTest
   static final ArchRule runnerIsAnAdapterOnHandlers =

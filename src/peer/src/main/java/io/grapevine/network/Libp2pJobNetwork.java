@@ -1,7 +1,6 @@
 package io.grapevine.network;
 
 import io.grapevine.coordination.JobNetwork;
-import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.channel.PeerHttp;
@@ -9,7 +8,6 @@ import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Announcement;
-import io.grapevine.job.message.SharedPace;
 import io.grapevine.libp2p.host.PeerListener;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.BidMessage;
@@ -20,7 +18,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -121,18 +118,6 @@ public final class Libp2pJobNetwork implements JobNetwork {
    */
   public PeerHttp http(boolean serves) {
     return new HttpTunnel(network.host(), serves);
-  }
-
-  /**
-   * Creates the rate limiter that workers share, and serves its protocol. Call it once, after the
-   * start.
-   *
-   * @param workers supplies the workers that have announced themselves recently
-   */
-  public SharedPace pace(Supplier<List<KnownPeer>> workers) {
-    PaceKeepers keepers = new PaceKeepers(self(), network.host(), workers);
-    network.host().register(keepers.binding(observer));
-    return keepers;
   }
 
   @Override

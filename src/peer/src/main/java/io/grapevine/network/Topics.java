@@ -23,14 +23,8 @@ public final class Topics {
   /** Stream that reads the ledger of another peer. */
   public static final String LEDGER_PROTOCOL = "/grapevine/1/ledger";
 
-  /** Stream that reserves a turn, see {@link PaceKeepers}. */
-  public static final String PACE_PROTOCOL = "/grapevine/1/pace";
-
   /** Stream that fetches the blocks of a tree of files. */
   public static final String BLOCKS_PROTOCOL = "/grapevine/1/blocks";
-
-  /** Stream of one channel of an attempt, see {@link ChannelStreams}. */
-  public static final String CHANNEL_PROTOCOL = "/grapevine/1/channel";
 
   /** Stream of one HTTP call, named by the libp2p specification "HTTP". */
   public static final String HTTP_PROTOCOL = "/http/1.1";
@@ -42,9 +36,7 @@ public final class Topics {
           WORK_PROTOCOL,
           ATTEMPT_PROTOCOL,
           LEDGER_PROTOCOL,
-          PACE_PROTOCOL,
           BLOCKS_PROTOCOL,
-          CHANNEL_PROTOCOL,
           HTTP_PROTOCOL);
 
   private static final String OFFERS = "/grapevine/1/offers/";

@@ -135,16 +135,6 @@ public interface JobContext {
   OutputStream output(String mediaType);
 
   /**
-   * Lets the job's submitter open channels of one kind until the work handler returns. The kind
-   * {@code port} serves the names {@code port} and {@code port/6006}. A second call for a kind
-   * replaces its handler. An attempt has at most 128 open channels, and an item of a batch has
-   * none.
-   *
-   * @param kind up to 32 lower-case letters, digits and hyphens
-   */
-  default void serve(String kind, ChannelHandler handler) {}
-
-  /**
    * The payload as a JSON tree. For a large one, this waits until the worker has the memory.
    *
    * @throws WorkException (permanent) if it is not JSON

@@ -11,6 +11,8 @@ import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.rest.files.Trees;
 import io.grapevine.run.api.RunApi;
+import io.grapevine.run.channel.JobChannels;
+import io.grapevine.run.channel.stream.ChannelProtocol;
 import io.grapevine.run.consent.Consent;
 import io.grapevine.run.job.Machines;
 import io.grapevine.run.job.RunJobs;
@@ -96,20 +98,29 @@ class RunConfiguration {
     return new Machines(names, members, service, consent, lending);
   }
 
+  @Bean
+  ChannelProtocol grapevineChannelProtocol() {
+    return new ChannelProtocol();
+  }
+
+  @Bean
+  JobChannels grapevineJobChannels(ChannelProtocol channels, Peer peer) {
+    return channels.of(peer).requester();
+  }
+
   /** The files of runs are beside the access key, by which the command finds its peer. */
   @Bean(destroyMethod = "")
   Runs grapevineRuns(
-      Peer peer, BatchService batches, Trees trees, Machines machines, Access access) {
+      Peer peer,
+      JobChannels channels,
+      BatchService batches,
+      Trees trees,
+      Machines machines,
+      Access access) {
     Path data = access.keyFile().resolveSibling("");
     RunJobs jobs =
         new RunJobs(
-            peer.coordination(),
-            peer.journal(),
-            batches,
-            peer.channels(),
-            peer.files(),
-            trees,
-            machines);
+            peer.coordination(), peer.journal(), batches, channels, peer.files(), trees, machines);
     RunStore store =
         new RunStore(
             peer.journal().database(), peer.peerId(), data.resolve("own-runs"), jobs.store());
@@ -181,14 +192,20 @@ class RunConfiguration {
   /** The peer needs its handlers, so the handler gets its peer only here. */
   @Bean
   CheckpointExchange grapevineCheckpoints(
-      Peer peer, PeerNames names, IdentityProperties identity, RunHandler handler) {
+      Peer peer,
+      PeerNames names,
+      IdentityProperties identity,
+      RunHandler handler,
+      ChannelProtocol channels) {
     CheckpointExchange checkpoints =
         new CheckpointExchange(
             peer.host(),
             peer.files(),
             identity.keyFile().resolveSibling("checkpoints"),
             id -> peer.journal().find(id).filter(job -> job.spec().type().equals(Lending.TYPE)));
-    handler.start(new RunPeer(peer.peerId(), names.own(), peer.files(), checkpoints));
+    handler.start(
+        new RunPeer(
+            peer.peerId(), names.own(), peer.files(), checkpoints, channels.of(peer).worker()));
     return checkpoints;
   }
 }

@@ -1,11 +1,11 @@
 package io.grapevine.testing;
 
-import io.grapevine.coordination.channel.JobChannel;
-import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.job.AttemptId;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.network.ChannelStreams;
-import io.grapevine.work.ChannelHandler;
+import io.grapevine.run.channel.ChannelHandler;
+import io.grapevine.run.channel.JobChannel;
+import io.grapevine.run.channel.JobChannels;
+import io.grapevine.run.channel.stream.ChannelStreams;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.Map;

@@ -1,6 +1,7 @@
 package io.grapevine.scraper;
 
 import io.grapevine.scraper.api.CrawlsApi;
+import io.grapevine.scraper.pace.PaceProtocol;
 import io.grapevine.scraper.worker.WebScrapeHandler;
 import io.grapevine.scraper.worker.WebScrapeProperties;
 import io.grapevine.starter.Peer;
@@ -21,15 +22,21 @@ import org.springframework.context.annotation.Import;
 @ConditionalOnBooleanProperty(name = "grapevine.scraper.enabled", matchIfMissing = true)
 @Import(CrawlsApi.class)
 class ScraperConfiguration {
+  @Bean
+  PaceProtocol grapevinePaceProtocol() {
+    return new PaceProtocol();
+  }
+
   /** The peer needs its handlers, so the handler asks for its peer only when it runs. */
   @Bean
   WebScrapeHandler grapevineWebScrapeHandler(
-      WebScrapeProperties properties, ObjectProvider<Peer> peer) throws NoSuchAlgorithmException {
+      WebScrapeProperties properties, PaceProtocol pace, ObjectProvider<Peer> peer)
+      throws NoSuchAlgorithmException {
     return new WebScrapeHandler(
         properties.toConfig(),
         NameResolver.system(),
         SSLContext.getDefault(),
         () -> LocalMachine.addresses(peer.getObject().addresses()),
-        (type, site, interval) -> peer.getObject().pace().reserve(type, site, interval));
+        (type, site, interval) -> pace.of(peer.getObject()).reserve(type, site, interval));
   }
 }

@@ -1,20 +1,20 @@
 package io.grapevine.starter;
 
 import io.grapevine.callback.CallbackSender;
-import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.files.FileExchange;
-import io.grapevine.job.message.SharedPace;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.network.NetworkObserver;
 import io.grapevine.network.PeerNetwork;
 import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.work.runner.HandlerRunner;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  * @param coordination answers clients
  * @param schedules make jobs by the clock
  * @param http connects to the HTTP API of other peers
- * @param pace that all workers keep together
+ * @param observer counts what happens on the network, also on the streams of features
  * @param files moves trees of files between peers
- * @param channels opens channels to the attempts of its jobs
+ * @param runner runs the attempts that this peer has won
  * @param journal the peer's jobs
  * @param callbacks notifies clients that their jobs have ended; absent without the HTTP API
  * @param ledger the outcomes of all peers
@@ -39,9 +39,9 @@ public record Peer(
     PeerCoordination coordination,
     Schedules schedules,
     PeerHttp http,
-    SharedPace pace,
+    NetworkObserver observer,
     FileExchange files,
-    JobChannels channels,
+    HandlerRunner runner,
     SqlJobJournal journal,
     @Nullable CallbackSender callbacks,
     OutcomeLedger ledger,

@@ -7,7 +7,6 @@ import io.grapevine.coordination.LoginStore;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.UsageStore;
-import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.coordination.machine.Spool;
@@ -47,7 +46,6 @@ import io.grapevine.storage.jobs.SqlUsageStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.work.LongRunningHandler;
 import io.grapevine.work.WorkHandler;
-import io.grapevine.work.runner.SleepInhibitor;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -208,11 +206,6 @@ public class PeerAutoConfiguration {
   }
 
   @Bean
-  JobChannels grapevineJobChannels(Peer peer) {
-    return peer.channels();
-  }
-
-  @Bean
   PeerHttp grapevinePeerHttp(Peer peer) {
     return peer.http();
   }
@@ -259,11 +252,6 @@ public class PeerAutoConfiguration {
                   return obstacles;
                 }));
     return new PeerDoctor(Stream.concat(builtIn.stream(), further.stream()).toList());
-  }
-
-  @Bean
-  SleepInhibitor grapevineSleepInhibitor(Peer peer) {
-    return SleepInhibitor.start(peer.coordination()::isWorking);
   }
 
   @Bean

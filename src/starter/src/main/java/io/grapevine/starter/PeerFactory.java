@@ -34,7 +34,6 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.resources.AccessList;
-import io.grapevine.network.ChannelStreams;
 import io.grapevine.network.Libp2pJobNetwork;
 import io.grapevine.network.NetworkConfig;
 import io.grapevine.network.PeerNetwork;
@@ -242,9 +241,9 @@ final class PeerFactory {
             coordination,
             schedules,
             exchange.http(!network.open()),
-            exchange.pace(coordination::workers),
+            observers.network(),
             files,
-            new ChannelStreams(host, runner),
+            runner,
             journal,
             sender,
             ledger,

@@ -17,6 +17,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -44,7 +46,7 @@ final class HandlerRun {
   private final long limitNanos;
   private final long startedNanos = System.nanoTime();
   private final CountDownLatch reported = new CountDownLatch(1);
-  private final AttemptChannels channels = new AttemptChannels();
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final AtomicLong sent = new AtomicLong();
   private volatile Optional<TraceParent> trace = Optional.empty();
   private volatile Runnable onReconnect = () -> {};
@@ -94,8 +96,8 @@ final class HandlerRun {
     return stopReason instanceof RunResult.Suspended;
   }
 
-  AttemptChannels channels() {
-    return channels;
+  CompletionStage<Void> ended() {
+    return ended;
   }
 
   Content payload() {
@@ -260,7 +262,7 @@ final class HandlerRun {
     } catch (RuntimeException e) {
       LOG.error("The listener failed at the end of {}", assignment, e);
     } finally {
-      channels.end();
+      ended.complete(null);
       reported.countDown();
     }
     return true;

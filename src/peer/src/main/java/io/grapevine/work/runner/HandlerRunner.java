@@ -3,8 +3,6 @@ package io.grapevine.work.runner;
 import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.Pause;
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.coordination.channel.JobChannel;
-import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Failure;
@@ -32,6 +30,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -53,7 +52,7 @@ import org.slf4j.event.Level;
  * thread is abandoned. While too many abandoned threads are alive, new runs fail immediately, so
  * that other workers get them.
  */
-public final class HandlerRunner implements JobRunner, JobChannels.Server {
+public final class HandlerRunner implements JobRunner {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerRunner.class);
 
   private static final Failure CANCELLED =
@@ -184,18 +183,16 @@ public final class HandlerRunner implements JobRunner, JobChannels.Server {
   }
 
   /**
-   * Routes a channel to its run. It matches the requester too, because requesters choose their own
-   * job ids and could name another's.
+   * Finds a running attempt, and returns a stage that completes after its end was reported. It
+   * matches the requester too, because requesters choose their own job ids and could name
+   * another's.
    */
-  @Override
-  public void serve(PeerId requester, AttemptId attempt, JobChannel channel) throws IOException {
-    runs.values().stream()
+  public Optional<CompletionStage<Void>> endOf(PeerId requester, AttemptId attempt) {
+    return runs.values().stream()
         .filter(run -> run.assignment().requester().equals(requester))
         .filter(run -> run.assignment().attempt().equals(attempt))
         .findAny()
-        .orElseThrow(AttemptChannels::ended)
-        .channels()
-        .serve(channel);
+        .map(HandlerRun::ended);
   }
 
   /** Runs in progress. */

@@ -11,7 +11,6 @@ import io.grapevine.job.TraceParent;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.HeapBudget;
-import io.grapevine.work.ChannelHandler;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import java.io.IOException;
@@ -152,13 +151,6 @@ final class RunContext implements JobContext, AutoCloseable {
       throw WorkException.retryable("This item has to wait.").after(time);
     }
     Thread.sleep(time);
-  }
-
-  @Override
-  public void serve(String kind, ChannelHandler handler) {
-    if (item == null) {
-      run.channels().offer(kind, handler);
-    }
   }
 
   /** The pause for which an item has asked; absent if it began its work. */

@@ -7,12 +7,13 @@ import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 
 /** A handler that is one lambda. */
-record TestHandler(WorkType type, String payloadSchema, String example, int concurrency, Work work)
+public record TestHandler(
+    WorkType type, String payloadSchema, String example, int concurrency, Work work)
     implements WorkHandler {
-  static final WorkType TYPE = new WorkType("test");
+  public static final WorkType TYPE = new WorkType("test");
 
   /** What the handler does. */
-  interface Work {
+  public interface Work {
     WorkResult run(JobContext job) throws InterruptedException;
   }
 
@@ -34,7 +35,7 @@ record TestHandler(WorkType type, String payloadSchema, String example, int conc
     }
   }
 
-  static TestHandler of(Work work) {
+  public static TestHandler of(Work work) {
     return new TestHandler(TYPE, "{}", "{}", 2, work);
   }
 

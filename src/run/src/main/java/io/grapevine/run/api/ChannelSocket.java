@@ -1,8 +1,8 @@
 package io.grapevine.run.api;
 
-import io.grapevine.coordination.channel.ChannelException;
-import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.run.channel.ChannelException;
+import io.grapevine.run.channel.JobChannel;
 import jakarta.websocket.CloseReason;
 import jakarta.websocket.Endpoint;
 import jakarta.websocket.EndpointConfig;

@@ -2,7 +2,6 @@ package io.grapevine.run.api;
 
 import static org.springframework.http.MediaType.APPLICATION_OCTET_STREAM_VALUE;
 
-import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.job.Job;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.access.Access;
@@ -10,6 +9,7 @@ import io.grapevine.rest.files.Trees;
 import io.grapevine.rest.jobs.ResponseHeaders;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.run.channel.JobChannels;
 import io.grapevine.run.console.OutputCursor;
 import io.grapevine.run.console.OutputRecord;
 import io.grapevine.run.console.StandardStream;

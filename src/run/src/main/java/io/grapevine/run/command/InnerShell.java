@@ -1,9 +1,9 @@
 package io.grapevine.run.command;
 
 import io.grapevine.cli.client.CommandException;
-import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.job.JobId;
 import io.grapevine.job.StopSignal;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.job.RunJobs;
 import io.grapevine.run.socket.Invocation;
 import io.grapevine.run.store.Run;

@@ -1,6 +1,6 @@
 package io.grapevine.run.command;
 
-import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.console.RunInput;
 import io.grapevine.run.socket.Session;
 import java.io.DataInputStream;

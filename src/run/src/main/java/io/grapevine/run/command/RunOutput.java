@@ -2,11 +2,11 @@ package io.grapevine.run.command;
 
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Terminal;
-import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.os.Platform;
 import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.console.OutputCursor;
 import io.grapevine.run.console.OutputRecord;
 import io.grapevine.run.console.RunInput;

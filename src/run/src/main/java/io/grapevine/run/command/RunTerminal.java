@@ -2,9 +2,9 @@ package io.grapevine.run.command;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.job.JobId;
 import io.grapevine.job.StopSignal;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.job.RunJobs;
 import io.grapevine.run.store.Run;
 import io.grapevine.run.terminal.TerminalMode;

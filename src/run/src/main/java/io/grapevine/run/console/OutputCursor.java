@@ -1,6 +1,6 @@
 package io.grapevine.run.console;
 
-import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.run.channel.ChannelException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 

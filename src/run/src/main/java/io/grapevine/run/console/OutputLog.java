@@ -1,8 +1,8 @@
 package io.grapevine.run.console;
 
-import io.grapevine.coordination.channel.ChannelException;
-import io.grapevine.coordination.channel.JobChannel;
-import io.grapevine.work.ChannelHandler;
+import io.grapevine.run.channel.ChannelException;
+import io.grapevine.run.channel.ChannelHandler;
+import io.grapevine.run.channel.JobChannel;
 import java.io.Closeable;
 import java.io.FileOutputStream;
 import java.io.IOException;

@@ -2,8 +2,6 @@ package io.grapevine.run.job;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.channel.JobChannel;
-import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.files.Tree;
 import io.grapevine.job.Job;
 import io.grapevine.job.data.BlobId;
@@ -12,6 +10,8 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.files.Trees;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.run.channel.JobChannel;
+import io.grapevine.run.channel.JobChannels;
 import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.OutputCursor;
 import io.grapevine.run.console.OutputLog;

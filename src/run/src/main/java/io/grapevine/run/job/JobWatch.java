@@ -2,14 +2,14 @@ package io.grapevine.run.job;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
-import io.grapevine.coordination.channel.JobChannel;
-import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.run.channel.JobChannel;
+import io.grapevine.run.channel.JobChannels;
 import io.grapevine.run.sandbox.Lending;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;

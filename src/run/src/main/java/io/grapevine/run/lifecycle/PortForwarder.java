@@ -1,7 +1,7 @@
 package io.grapevine.run.lifecycle;
 
 import io.grapevine.cli.client.CommandException;
-import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.job.RunJobs;
 import io.grapevine.run.ports.NetworkId;
 import io.grapevine.run.ports.Tunnel;

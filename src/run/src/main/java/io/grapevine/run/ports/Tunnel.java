@@ -1,6 +1,6 @@
 package io.grapevine.run.ports;
 
-import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.run.channel.JobChannel;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,7 +1,6 @@
 package io.grapevine.run.receive;
 
 import io.grapevine.cli.client.CommandException;
-import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.DiskException;
 import io.grapevine.files.FileExchange;
@@ -11,6 +10,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.folder.FileChangedException;
 import io.grapevine.run.job.RunJobs;
 import io.grapevine.run.merge.FolderMerge.Outcome;

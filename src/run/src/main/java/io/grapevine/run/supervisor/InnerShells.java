@@ -2,8 +2,8 @@ package io.grapevine.run.supervisor;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.coordination.channel.ChannelException;
-import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.run.channel.ChannelException;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.system.ContainerEngine;
 import io.grapevine.run.system.InstalledPrograms;
 import io.grapevine.run.terminal.ShellMessage;

@@ -1,6 +1,6 @@
 package io.grapevine.run.supervisor;
 
-import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.run.channel.ChannelException;
 import io.grapevine.run.ports.Tunnel;
 import io.grapevine.run.system.InstalledPrograms;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.grapevine.run.supervisor;
 
-import io.grapevine.coordination.channel.ChannelException;
-import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.run.channel.ChannelException;
+import io.grapevine.run.channel.ChannelHandler;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.ports.NetworkId;
 import io.grapevine.run.ports.Tunnel;
-import io.grapevine.work.ChannelHandler;
 import java.io.IOException;
 import java.net.Socket;
 import java.util.List;

@@ -2,8 +2,6 @@ package io.grapevine.run.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.channel.ChannelException;
-import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileNames;
@@ -13,6 +11,8 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.os.Platform;
+import io.grapevine.run.channel.ChannelException;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.console.InlineOutput;
 import io.grapevine.run.console.OutputOrder;
 import io.grapevine.run.ports.Tunnel;
@@ -139,9 +139,9 @@ final class Execution {
     job.onSignal(events::release);
     console.output().onWrite(Supervisor.STATUS, events::release);
     RunPorts ports = supervisor.ports(awarded.toString(), payload.ports(), engine());
-    job.serve(Tunnel.KIND, ports);
+    console.serve(Tunnel.KIND, ports);
     if (payload.socket()) {
-      job.serve(RunSocket.KIND, RunSocket.of(space.temporary(), supervisor.name));
+      console.serve(RunSocket.KIND, RunSocket.of(space.temporary(), supervisor.name));
     }
     if (!hasStarted()) {
       space.prepare(
@@ -165,7 +165,7 @@ final class Execution {
     } else {
       console.resume(supervisor);
     }
-    job.serve(InterimResult.CHANNEL, it -> serveFiles(it, job, peer, space));
+    console.serve(InterimResult.CHANNEL, it -> serveFiles(it, job, peer, space));
     Runnable checkpoint = () -> checkpoint(payload, space, peer, job.requester(), awarded);
     while (true) {
       End end = awaitEnd(job, payload, console, checkpoint);
@@ -208,7 +208,7 @@ final class Execution {
       return end;
     }
     int status;
-    try (var _ = TerminalChannels.serve(job, supervisor, engine())) {
+    try (var _ = TerminalChannels.serve(console, supervisor, engine())) {
       status = await(job, payload, console, checkpoint);
     } finally {
       console.pause();

@@ -1,6 +1,8 @@
 package io.grapevine.run.worker;
 
-import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.run.channel.ChannelException;
+import io.grapevine.run.channel.ChannelHandler;
+import io.grapevine.run.channel.ChannelRegistry;
 import io.grapevine.run.console.OutputCursor;
 import io.grapevine.run.console.OutputLog;
 import io.grapevine.run.console.RunInput;
@@ -13,26 +15,33 @@ import java.nio.file.Path;
 /** Connects the standard streams of one attempt to its channels. For the thread of the attempt. */
 final class RunConsole implements AutoCloseable {
   private final JobContext job;
+  private final ChannelRegistry channels;
   private final RunPayload payload;
   private final OutputLog output;
   private final RunInput input;
 
   /** Readers may come from now on, while the files of the run are still on their way. */
-  RunConsole(JobContext job, RunPayload payload, Path folder) {
+  RunConsole(JobContext job, RunPayload payload, Path folder, ChannelRegistry channels) {
     this.job = job;
+    this.channels = channels;
     this.payload = payload;
     output = new OutputLog(folder);
     // Keys are answers to what one start has shown, and Ctrl+C may be among them.
     boolean isKept = payload.retries() > 0 && payload.terminal().isEmpty();
     input = new RunInput(folder, isKept ? RunInput.COPY_MAX : 0);
-    job.serve(OutputCursor.KIND, output);
+    serve(OutputCursor.KIND, output);
     if (!payload.stdin()) {
-      job.serve(
+      serve(
           RunInput.CHANNEL,
           _ -> {
             throw new ChannelException("The job takes no input. Submit it with \"stdin\":true.");
           });
     }
+  }
+
+  /** Lets the submitter open channels of one kind to this attempt. */
+  void serve(String kind, ChannelHandler handler) {
+    channels.serve(job, kind, handler);
   }
 
   OutputLog output() {
@@ -51,7 +60,7 @@ final class RunConsole implements AutoCloseable {
   void start(Supervisor supervisor) throws IOException {
     if (payload.stdin()) {
       input.start(supervisor.stdin());
-      job.serve(RunInput.CHANNEL, input);
+      serve(RunInput.CHANNEL, input);
     } else {
       supervisor.endInput();
     }
@@ -64,7 +73,7 @@ final class RunConsole implements AutoCloseable {
       if (!input.resume(supervisor.stdin())) {
         throw WorkException.retryable("This machine crashed while it passed input to the command.");
       }
-      job.serve(RunInput.CHANNEL, input);
+      serve(RunInput.CHANNEL, input);
     } else {
       supervisor.endInput();
     }

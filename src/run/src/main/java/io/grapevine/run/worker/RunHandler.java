@@ -388,7 +388,7 @@ public final class RunHandler
     ProjectTrees trees =
         warm.map(IdleSlots.Idle::trees).orElseGet(() -> new ProjectTrees(own.files(), payload));
     Path folder = slot == null ? attempts.resolve(name) : slot.folder();
-    RunConsole console = new RunConsole(job, payload, folder);
+    RunConsole console = new RunConsole(job, payload, folder, own.channels());
     Execution execution = null;
     WorkResult result = null;
     Object pin = new Object();

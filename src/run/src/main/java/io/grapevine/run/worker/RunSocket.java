@@ -1,11 +1,11 @@
 package io.grapevine.run.worker;
 
-import io.grapevine.coordination.channel.ChannelException;
-import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.run.channel.ChannelException;
+import io.grapevine.run.channel.ChannelHandler;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.ports.Tunnel;
 import io.grapevine.run.supervisor.Supervisor;
 import io.grapevine.run.system.Linux;
-import io.grapevine.work.ChannelHandler;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;

@@ -2,14 +2,13 @@ package io.grapevine.run.worker;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.coordination.channel.ChannelException;
-import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.run.channel.ChannelException;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.supervisor.CommandTerminal;
 import io.grapevine.run.supervisor.InnerShells;
 import io.grapevine.run.supervisor.Supervisor;
 import io.grapevine.run.terminal.ShellMessage;
 import io.grapevine.run.terminal.WindowSize;
-import io.grapevine.work.JobContext;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -25,12 +24,12 @@ import java.util.Optional;
 record TerminalChannels(CommandTerminal terminal, Optional<InnerShells> shells)
     implements AutoCloseable {
   /** Serves the channels in place of those of an earlier start. */
-  static TerminalChannels serve(JobContext job, Supervisor supervisor, String engine) {
+  static TerminalChannels serve(RunConsole console, Supervisor supervisor, String engine) {
     TerminalChannels channels =
         new TerminalChannels(supervisor.terminal(engine), supervisor.shells(engine));
-    job.serve("resize", channels::resize);
-    job.serve("terminal-mode", channels::tellMode);
-    job.serve("shell", channels::runShell);
+    console.serve("resize", channels::resize);
+    console.serve("terminal-mode", channels::tellMode);
+    console.serve("shell", channels::runShell);
     return channels;
   }
 

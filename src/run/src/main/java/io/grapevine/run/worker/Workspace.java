@@ -3,7 +3,6 @@ package io.grapevine.run.worker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Blocks;
@@ -13,6 +12,7 @@ import io.grapevine.files.IoAction;
 import io.grapevine.files.Tree;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.os.Platform;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.folder.FolderIndex;
 import io.grapevine.run.folder.Folders;
 import io.grapevine.run.git.SentRefs;

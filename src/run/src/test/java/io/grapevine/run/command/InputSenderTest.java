@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.console.FakePipe;
 import io.grapevine.run.console.RunInput;
 import io.grapevine.run.socket.Session;

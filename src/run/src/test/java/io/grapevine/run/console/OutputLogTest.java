@@ -7,7 +7,7 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.testing.FakeChannels;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.testing.FakeChannels;
 import java.io.DataInputStream;
 import java.io.IOException;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.channel.ChannelException;
-import io.grapevine.coordination.channel.JobChannel;
-import io.grapevine.network.ChannelStreams;
+import io.grapevine.run.channel.ChannelException;
+import io.grapevine.run.channel.JobChannel;
+import io.grapevine.run.channel.stream.ChannelStreams;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.coordination.channel.ChannelException;
-import io.grapevine.network.ChannelStreams;
+import io.grapevine.run.channel.ChannelException;
+import io.grapevine.run.channel.stream.ChannelStreams;
 import io.grapevine.run.supervisor.ListeningSockets.Listener;
 import io.grapevine.run.system.InstalledPrograms;
 import java.io.IOException;

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Tree;
@@ -21,6 +20,8 @@ import io.grapevine.job.data.BlobId;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.os.Platform;
+import io.grapevine.run.channel.ChannelHandler;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.console.OutputRecord;
 import io.grapevine.run.console.StandardStream;
 import io.grapevine.run.folder.Folders;
@@ -43,7 +44,6 @@ import io.grapevine.run.workspace.WorkFolders;
 import io.grapevine.run.workspace.WorkFolders.Freed;
 import io.grapevine.testing.FakeChannels;
 import io.grapevine.testing.NoFiles;
-import io.grapevine.work.ChannelHandler;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import java.io.ByteArrayInputStream;
@@ -1163,7 +1163,13 @@ class RunHandlerTest {
                 lending, folders, Processors.ofThisMachine(0, 0), gpus, List.of(data), times),
             false);
     OneStore peers = new OneStore();
-    started.start(new RunPeer(STRANGER, "gpu-box", peers, peers));
+    started.start(
+        new RunPeer(
+            STRANGER,
+            "gpu-box",
+            peers,
+            peers,
+            (job, kind, served) -> ((Context) job).channels.put(kind, served)));
     handlers.add(started);
     return started;
   }
@@ -1407,11 +1413,6 @@ class RunHandlerTest {
     @Override
     public boolean isResumed() {
       return isResumed;
-    }
-
-    @Override
-    public void serve(String kind, ChannelHandler handler) {
-      channels.put(kind, handler);
     }
 
     @Override

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.coordination.channel.ChannelException;
+import io.grapevine.run.channel.ChannelException;
 import io.grapevine.run.system.Linux;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.coordination.channel.JobChannel;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.sandbox.SandboxLevel;
 import io.grapevine.run.supervisor.CommandTerminal;
 import io.grapevine.run.supervisor.InnerShells;

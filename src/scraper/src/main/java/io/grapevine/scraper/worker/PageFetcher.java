@@ -2,7 +2,7 @@ package io.grapevine.scraper.worker;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import io.grapevine.job.message.SharedPace;
+import io.grapevine.scraper.pace.SharedPace;
 import io.grapevine.scraper.page.html.PlainText;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;

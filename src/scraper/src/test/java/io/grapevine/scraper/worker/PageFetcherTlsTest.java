@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.message.SharedPace;
 import io.grapevine.libp2p.fuzz.Records;
+import io.grapevine.scraper.pace.SharedPace;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.NameResolver;

@@ -1,4 +1,4 @@
-package io.grapevine.network;
+package io.grapevine.scraper.pace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,17 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
-import io.grapevine.job.message.SharedPace;
 import io.grapevine.job.selection.Attributes;
+import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
-import io.grapevine.network.wire.TurnRequest;
+import io.grapevine.network.NetworkObserver;
+import io.grapevine.network.Networks;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -28,32 +30,44 @@ class PaceKeepersTest {
   private static final WorkType TYPE = new WorkType("web-scrape");
   private static final Duration INTERVAL = Duration.ofMinutes(1);
 
-  private final List<TestPeer> peers = new ArrayList<>();
+  private final List<Host> peers = new ArrayList<>();
   private final List<SharedPace> paces = new ArrayList<>();
+  private final List<String> complaints = new CopyOnWriteArrayList<>();
 
   @BeforeEach
   void start() throws IOException {
     for (int i = 0; i < 3; i++) {
-      TestPeer peer = TestPeer.requester(Networks.OWN);
-      for (TestPeer other : peers) {
-        peer.connect(other);
+      Host peer = Networks.host();
+      for (Host other : peers) {
+        peer.connect(other.peerId(), other.addresses(), Duration.ofMinutes(1));
       }
       peers.add(peer);
     }
     List<KnownPeer> workers = peers.stream().map(PaceKeepersTest::worker).toList();
-    peers.forEach(peer -> paces.add(peer.exchange.pace(() -> workers)));
+    NetworkObserver observer =
+        new NetworkObserver() {
+          @Override
+          public void streamMalformed(String protocol) {
+            complaints.add(protocol);
+          }
+        };
+    for (Host peer : peers) {
+      PaceKeepers keepers = new PaceKeepers(peer.peerId(), peer, () -> workers);
+      peer.register(keepers.binding(observer));
+      paces.add(keepers);
+    }
   }
 
-  private static KnownPeer worker(TestPeer peer) {
+  private static KnownPeer worker(Host peer) {
     Announcement announcement =
         new Announcement(
-            peer.id(), "", new TreeSet<>(List.of(TYPE)), null, "", List.of(), Attributes.NONE);
+            peer.peerId(), "", new TreeSet<>(List.of(TYPE)), null, "", List.of(), Attributes.NONE);
     return new KnownPeer(announcement, Instant.EPOCH, false);
   }
 
   @AfterEach
   void stop() {
-    peers.forEach(TestPeer::close);
+    peers.forEach(Host::close);
   }
 
   @Test
@@ -88,14 +102,12 @@ class PaceKeepersTest {
     try (Stream stream =
         peers
             .get(0)
-            .network
-            .host()
-            .open(peers.get(1).id(), List.of(Topics.PACE_PROTOCOL), Duration.ofSeconds(10))) {
+            .open(peers.get(1).peerId(), List.of(PaceKeepers.PROTOCOL), Duration.ofSeconds(10))) {
       stream.output().write(LengthPrefixed.frame(greedy));
       stream.output().flush();
       assertThatThrownBy(() -> LengthPrefixed.read(stream.input(), 64))
           .isInstanceOf(IOException.class);
     }
-    assertThat(peers.get(1).complaints).contains(Topics.PACE_PROTOCOL);
+    assertThat(complaints).contains(PaceKeepers.PROTOCOL);
   }
 }

@@ -1,4 +1,4 @@
-package io.grapevine.coordination.channel;
+package io.grapevine.run.channel;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.libp2p.peer.PeerId;

@@ -1,4 +1,4 @@
-package io.grapevine.limits;
+package io.grapevine.scraper.pace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

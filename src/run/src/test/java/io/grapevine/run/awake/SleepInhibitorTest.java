@@ -1,4 +1,4 @@
-package io.grapevine.work.runner;
+package io.grapevine.run.awake;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

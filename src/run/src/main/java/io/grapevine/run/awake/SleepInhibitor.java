@@ -1,4 +1,4 @@
-package io.grapevine.work.runner;
+package io.grapevine.run.awake;
 
 import io.grapevine.coordination.monitoring.Finding;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.grapevine.job.message;
+package io.grapevine.scraper.pace;
 
 import io.grapevine.job.WorkType;
 import java.time.Duration;

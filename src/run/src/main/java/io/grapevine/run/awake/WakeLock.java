@@ -1,4 +1,4 @@
-package io.grapevine.work.runner;
+package io.grapevine.run.awake;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,16 +1,15 @@
-package io.grapevine.network;
+package io.grapevine.run.channel.stream;
 
-import io.grapevine.coordination.channel.ChannelException;
-import io.grapevine.coordination.channel.JobChannel;
-import io.grapevine.coordination.channel.JobChannels;
 import io.grapevine.job.AttemptId;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.openssl.Libcrypto;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.network.wire.ChannelRequest;
 import io.grapevine.network.wire.WireFields;
+import io.grapevine.run.channel.ChannelException;
+import io.grapevine.run.channel.JobChannel;
+import io.grapevine.run.channel.JobChannels;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -33,6 +32,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ChannelStreams implements JobChannels {
   private static final Logger LOG = LoggerFactory.getLogger(ChannelStreams.class);
+
+  static final String PROTOCOL = "/grapevine/1/channel";
 
   private static final int REQUEST_MAX = 2048;
   private static final int STREAMS_PER_PEER = 512;
@@ -64,7 +65,7 @@ public final class ChannelStreams implements JobChannels {
   public ChannelStreams(Swarm host, Server server) {
     this.host = host;
     this.server = server;
-    host.register(new ProtocolBinding(Topics.CHANNEL_PROTOCOL, STREAMS_PER_PEER, this::serve));
+    host.register(new ProtocolBinding(PROTOCOL, STREAMS_PER_PEER, this::serve));
   }
 
   @Override
@@ -100,7 +101,7 @@ public final class ChannelStreams implements JobChannels {
   }
 
   private FramedJobChannel dial(PeerId worker, AttemptId attempt, String name) throws IOException {
-    Stream stream = host.open(worker, List.of(Topics.CHANNEL_PROTOCOL), DIAL_LIMIT);
+    Stream stream = host.open(worker, List.of(PROTOCOL), DIAL_LIMIT);
     try {
       WireFields.send(
           stream.output(),

@@ -1,5 +1,7 @@
-package io.grapevine.limits;
+package io.grapevine.scraper.pace;
 
+import io.grapevine.limits.BoundedMap;
+import io.grapevine.limits.Comparables;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -7,14 +9,14 @@ import java.time.Instant;
  * Enforces a minimum interval between actions on the same subject, such as requests to one host.
  * Each caller gets the next free turn, in the order of the calls. Safe for use by many threads.
  */
-public final class Turns<K> {
+final class Turns<K> {
   /** When the next turn of each subject begins, at the earliest. */
   private final BoundedMap<K, Instant> next;
 
   /**
    * @param subjectsMax number of subjects; those without a turn for the longest time are forgotten
    */
-  public Turns(int subjectsMax) {
+  Turns(int subjectsMax) {
     next = new BoundedMap<>(subjectsMax);
   }
 
@@ -25,8 +27,7 @@ public final class Turns<K> {
    * @param waitMax a turn that is further away stays free
    * @return time until the turn, never negative
    */
-  public synchronized Duration reserve(
-      K subject, Duration interval, Duration waitMax, Instant now) {
+  synchronized Duration reserve(K subject, Duration interval, Duration waitMax, Instant now) {
     Instant turn = Comparables.max(next.getOrDefault(subject, now), now);
     Duration wait = Duration.between(now, turn);
     if (wait.compareTo(waitMax) <= 0) {

@@ -1,4 +1,4 @@
-package io.grapevine.coordination.channel;
+package io.grapevine.run.channel;
 
 import java.io.Closeable;
 import java.io.IOException;

@@ -1,8 +1,8 @@
-package io.grapevine.work.runner;
+package io.grapevine.run.channel.stream;
 
-import io.grapevine.coordination.channel.ChannelException;
-import io.grapevine.coordination.channel.JobChannel;
-import io.grapevine.work.ChannelHandler;
+import io.grapevine.run.channel.ChannelException;
+import io.grapevine.run.channel.ChannelHandler;
+import io.grapevine.run.channel.JobChannel;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.HashMap;

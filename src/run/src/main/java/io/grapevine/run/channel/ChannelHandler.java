@@ -1,11 +1,9 @@
-package io.grapevine.work;
+package io.grapevine.run.channel;
 
-import io.grapevine.coordination.channel.ChannelException;
-import io.grapevine.coordination.channel.JobChannel;
 import java.io.IOException;
 import java.time.Duration;
 
-/** Serves the channels of one kind for a running job. See {@link JobContext#serve}. */
+/** Serves the channels of one kind for a running job. See {@link ChannelRegistry}. */
 @FunctionalInterface
 public interface ChannelHandler {
   /**

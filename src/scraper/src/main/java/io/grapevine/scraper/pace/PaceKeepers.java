@@ -1,4 +1,4 @@
-package io.grapevine.network;
+package io.grapevine.scraper.pace;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -7,15 +7,13 @@ import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Digest;
-import io.grapevine.job.message.SharedPace;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
-import io.grapevine.limits.Turns;
-import io.grapevine.network.wire.TurnAnswer;
-import io.grapevine.network.wire.TurnRequest;
+import io.grapevine.network.FrameServer;
+import io.grapevine.network.NetworkObserver;
 import io.grapevine.network.wire.WireFields;
 import java.io.IOException;
 import java.time.Duration;
@@ -40,6 +38,8 @@ import org.slf4j.LoggerFactory;
  */
 final class PaceKeepers implements SharedPace {
   private static final Logger LOG = LoggerFactory.getLogger(PaceKeepers.class);
+
+  static final String PROTOCOL = "/grapevine/1/pace";
 
   /** Longest request or answer, in bytes. */
   private static final int FRAME_MAX = 64;
@@ -90,7 +90,7 @@ final class PaceKeepers implements SharedPace {
   /** Answers the requests of other workers. */
   ProtocolBinding binding(NetworkObserver observer) {
     return new ProtocolBinding(
-        Topics.PACE_PROTOCOL,
+        PROTOCOL,
         STREAMS_PER_PEER,
         new FrameServer(
             FRAME_MAX, REQUESTS_PER_SECOND, ANSWER_LIMIT, observer, (frame, _) -> answer(frame)));
@@ -160,7 +160,7 @@ final class PaceKeepers implements SharedPace {
   }
 
   private Duration ask(PeerId keeper, Digest subject, Duration interval) throws IOException {
-    try (Stream stream = host.open(keeper, List.of(Topics.PACE_PROTOCOL), ANSWER_LIMIT)) {
+    try (Stream stream = host.open(keeper, List.of(PROTOCOL), ANSWER_LIMIT)) {
       stream.readTimeout(ANSWER_LIMIT);
       WireFields.send(
           stream.output(),

@@ -1,11 +1,11 @@
-package io.grapevine.network;
+package io.grapevine.run.channel.stream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.channel.ChannelException;
-import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.UnsignedVarint;
+import io.grapevine.run.channel.ChannelException;
+import io.grapevine.run.channel.JobChannel;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,4 +1,4 @@
-package io.grapevine.work.runner;
+package io.grapevine.run.channel.stream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.channel.ChannelException;
-import io.grapevine.coordination.channel.JobChannel;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.host.Host;
@@ -20,15 +18,17 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pnet.PreSharedKey;
-import io.grapevine.network.ChannelStreams;
 import io.grapevine.network.Networks;
-import io.grapevine.network.Topics;
-import io.grapevine.network.wire.ChannelRequest;
 import io.grapevine.network.wire.WireFields;
+import io.grapevine.run.channel.ChannelException;
+import io.grapevine.run.channel.ChannelHandler;
+import io.grapevine.run.channel.JobChannel;
 import io.grapevine.testing.Runners;
-import io.grapevine.work.ChannelHandler;
 import io.grapevine.work.Runs;
 import io.grapevine.work.WorkResult;
+import io.grapevine.work.runner.HandlerCatalog;
+import io.grapevine.work.runner.HandlerRunner;
+import io.grapevine.work.runner.TestHandler;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.IOException;
@@ -191,7 +191,7 @@ class AttemptChannelsTest {
           }
         });
 
-    Stream stream = own(requester.open(worker.peerId(), List.of(Topics.CHANNEL_PROTOCOL), LONG));
+    Stream stream = own(requester.open(worker.peerId(), List.of(ChannelStreams.PROTOCOL), LONG));
     WireFields.send(
         stream.output(),
         ChannelRequest.newBuilder()
@@ -212,7 +212,7 @@ class AttemptChannelsTest {
     requester = own(Networks.host());
     worker.register(
         new ProtocolBinding(
-            Topics.CHANNEL_PROTOCOL,
+            ChannelStreams.PROTOCOL,
             1,
             stream -> stream.output().write(HexFormat.of().parseHex(frames))));
     requester.connect(worker.peerId(), worker.addresses(), LONG);
@@ -238,17 +238,19 @@ class AttemptChannelsTest {
 
   private void run(ChannelHandler handler) throws InterruptedException {
     CountDownLatch serves = new CountDownLatch(1);
+    CompletableFuture<WorkerChannels> served = new CompletableFuture<>();
     TestHandler work =
         TestHandler.of(
             job -> {
-              job.serve("test", handler);
+              served.join().serve(job, "test", handler);
               serves.countDown();
               endOfJob.await();
               return WorkResult.of("text/plain", new byte[0]);
             });
     HandlerRunner runner =
         own(Runners.of(new HandlerCatalog(List.of(work)), Map.of(TestHandler.TYPE, 1)));
-    var _ = new ChannelStreams(worker, runner);
+    served.complete(new WorkerChannels(runner));
+    var _ = new ChannelStreams(worker, served.join());
     channels = clientAt(requester);
     Assignment assignment = new Assignment(requester.peerId(), ATTEMPT, ReservationId.NONE);
     Duration limit = Duration.ofHours(1);
