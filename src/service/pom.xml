@@ -56,5 +56,12 @@
       <resource><directory>src/main/resources</directory></resource>
       <resource><directory>${root}/openapi</directory><targetPath>io/grapevine/rest</targetPath></resource>
     </resources>
+    <plugins>
+      <plugin>
+        <groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId>
+        <!-- Without the gRPC generator of the parent. -->
+        <configuration><plugins combine.self="override"/></configuration>
+      </plugin>
+    </plugins>
   </build>
 </project>

@@ -1,13 +1,13 @@
 package io.grapevine.llm;
 
 import io.grapevine.coordination.monitoring.Finding;
-import io.grapevine.doctor.EndpointCheck;
 import io.grapevine.llm.api.ModelsApi;
 import io.grapevine.llm.worker.FreeMemory;
 import io.grapevine.llm.worker.InferenceHandler;
 import io.grapevine.llm.worker.InferenceProperties;
 import io.grapevine.llm.worker.PullHandler;
 import io.grapevine.llm.worker.RecentModels;
+import io.grapevine.service.doctor.EndpointCheck;
 import io.grapevine.starter.Peer;
 import io.grapevine.starter.settings.PeerProperties;
 import io.grapevine.starter.settings.Role;

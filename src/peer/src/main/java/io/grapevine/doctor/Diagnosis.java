@@ -23,9 +23,9 @@ import java.util.function.Predicate;
  * @param message the observation, as a sentence
  * @param advice what to do
  */
-record Diagnosis(Cause cause, String message, String advice) {
+public record Diagnosis(Cause cause, String message, String advice) {
   /** A machine that is off may look like any of the last three. */
-  enum Cause {
+  public enum Cause {
     OPEN,
     STOPPED,
     FIREWALL,
@@ -40,10 +40,10 @@ record Diagnosis(Cause cause, String message, String advice) {
    *
    * @param addresses plain TCP, at least one
    */
-  static Diagnosis of(String name, List<Multiaddr> addresses) {
+  public static Diagnosis of(String name, List<Multiaddr> addresses) {
     // Among addresses that fail in the same way, one in a local subnet tells the most.
     List<Multiaddr> nearFirst = addresses.stream().sorted(comparing(Diagnosis::isFar)).toList();
-    List<Knock> knocks = PeerDoctor.atOnce(nearFirst, Knock::at);
+    List<Knock> knocks = Probes.atOnce(nearFirst, Knock::at);
     Knock best = Collections.min(knocks);
     Multiaddr address = nearFirst.get(knocks.indexOf(best));
     return switch (best) {
@@ -82,7 +82,7 @@ record Diagnosis(Cause cause, String message, String advice) {
   }
 
   /** Such as 192.168.1.10:4001. */
-  static String text(Multiaddr address) {
+  public static String text(Multiaddr address) {
     String host = address.host().orElse("");
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.tcpPort().orElse(0);
   }
@@ -104,7 +104,7 @@ record Diagnosis(Cause cause, String message, String advice) {
         "Give one of the two both kinds of address, or add a member that has both.");
   }
 
-  static String firewall(String name, Multiaddr address) {
+  public static String firewall(String name, Multiaddr address) {
     return "Allow incoming TCP port %d in the firewall of %s, and outgoing at the other end."
         .formatted(address.tcpPort().orElse(0), name);
   }
@@ -121,7 +121,7 @@ record Diagnosis(Cause cause, String message, String advice) {
         .anyMatch(ip -> !AddressScope.isPublic(ip) && !isOnLink(ip) && ip.getAddress()[0] != 100);
   }
 
-  static boolean isOnLink(InetAddress ip) {
+  public static boolean isOnLink(InetAddress ip) {
     return hasLink(link -> ListenAddresses.isOnLink(link, ip));
   }
 

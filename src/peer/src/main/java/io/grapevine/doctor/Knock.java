@@ -10,7 +10,7 @@ import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 
 /** What happens to a TCP connection that is opened and closed at once. The best comes first. */
-enum Knock {
+public enum Knock {
   OPEN,
   REFUSED,
   /** No answer has come, or the network has reported that no machine has the address. */
@@ -19,9 +19,9 @@ enum Knock {
   NO_ROUTE;
 
   /** The system needs three seconds to find that no neighbour has an address. */
-  static final int LIMIT_MILLIS = 4_000;
+  public static final int LIMIT_MILLIS = 4_000;
 
-  static Knock at(Multiaddr address) {
+  public static Knock at(Multiaddr address) {
     try (Socket socket = new Socket()) {
       String host = address.host().orElseThrow();
       socket.connect(new InetSocketAddress(host, address.tcpPort().orElse(0)), LIMIT_MILLIS);

@@ -1,4 +1,7 @@
-/** Finds out why a peer does not do what its operator expects, and says what to change. */
+/**
+ * Finds out why another machine cannot be reached. The doctor of the service uses it, and so does
+ * the command that joins a network, which has no running peer.
+ */
 @NullMarked
 package io.grapevine.doctor;
 

@@ -1,6 +1,7 @@
 package io.grapevine.service;
 
 import io.grapevine.rest.access.Access;
+import io.grapevine.service.doctor.DoctorConfiguration;
 import io.grapevine.starter.CallbackSecrets;
 import io.grapevine.starter.DuplicatePeerShutdown;
 import io.grapevine.starter.Peer;
@@ -19,7 +20,7 @@ import org.springframework.context.annotation.Import;
  * counterpart for a peer inside another application.
  */
 @Configuration(proxyBeanMethods = false)
-@Import({AddressPublisher.class, ReadyMessage.class})
+@Import({AddressPublisher.class, DoctorConfiguration.class, ReadyMessage.class})
 public class ServiceConfiguration {
 
   @Bean

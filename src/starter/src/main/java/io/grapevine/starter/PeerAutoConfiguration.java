@@ -10,20 +10,9 @@ import io.grapevine.coordination.UsageStore;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.coordination.machine.Spool;
-import io.grapevine.coordination.monitoring.Finding;
-import io.grapevine.coordination.peer.PeerCoordination;
-import io.grapevine.doctor.BootstrapCheck;
-import io.grapevine.doctor.EndpointCheck;
-import io.grapevine.doctor.EndpointCheck.Server;
-import io.grapevine.doctor.FailedJoin;
-import io.grapevine.doctor.MachineCheck;
-import io.grapevine.doctor.NetworkCheck;
-import io.grapevine.doctor.PeerDoctor;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
-import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
-import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -38,7 +27,6 @@ import io.grapevine.starter.settings.NetworkAccessProperties;
 import io.grapevine.starter.settings.NetworkProperties;
 import io.grapevine.starter.settings.OutboxProperties;
 import io.grapevine.starter.settings.PeerProperties;
-import io.grapevine.starter.settings.Role;
 import io.grapevine.starter.settings.StorageProperties;
 import io.grapevine.starter.settings.WorkerProperties;
 import io.grapevine.storage.jobs.SqlLoginStore;
@@ -47,15 +35,11 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.work.LongRunningHandler;
 import io.grapevine.work.WorkHandler;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.SpringApplication;
@@ -208,50 +192,6 @@ public class PeerAutoConfiguration {
   @Bean
   PeerHttp grapevinePeerHttp(Peer peer) {
     return peer.http();
-  }
-
-  @Bean
-  Finding.Doctor grapevineDoctor(
-      Peer peer,
-      Membership membership,
-      IdentityProperties identity,
-      NetworkProperties network,
-      PeerProperties own,
-      HttpProperties http,
-      ObjectProvider<Finding.Check> further) {
-    Path data = identity.keyFile().toAbsolutePath().resolveSibling("");
-    PeerCoordination service = peer.coordination();
-    List<Server> servers = new ArrayList<>();
-    if (own.roles().contains(Role.WORKER)) {
-      for (var one : http.endpoints().entrySet()) {
-        URI url = HandlerConfiguration.endpoint(one.getKey(), one.getValue()).url().uri();
-        servers.add(new Server("work type " + one.getKey(), url, true));
-      }
-    }
-    List<Finding.Check> builtIn =
-        List.of(
-            peer.host() instanceof Host host
-                ? new NetworkCheck(
-                    host,
-                    membership,
-                    service.names(),
-                    () -> service.workers().stream().map(one -> one.announcement().peer()).toList(),
-                    network.bootstrap(),
-                    new FailedJoin(data),
-                    InstantSource.system())
-                : new BootstrapCheck(peer.host(), network.bootstrap()),
-            new EndpointCheck(servers),
-            new MachineCheck(
-                peer.journal()::health,
-                data,
-                service::offDuty,
-                () -> {
-                  // EndpointCheck probes the endpoints now; the worker's view may be seconds old.
-                  Map<WorkType, String> obstacles = service.obstacles();
-                  obstacles.keySet().removeIf(type -> http.endpoints().containsKey(type.name()));
-                  return obstacles;
-                }));
-    return new PeerDoctor(Stream.concat(builtIn.stream(), further.stream()).toList());
   }
 
   @Bean

@@ -13,7 +13,6 @@ import io.grapevine.coordination.peer.JobFiles;
 import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.peer.Schedules;
-import io.grapevine.doctor.Checkups;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.Version;
@@ -231,7 +230,6 @@ final class PeerFactory {
         LedgerSync.start(peers, ledger, new MonotonicClock(), observers.network());
     if (host instanceof Host own) {
       membership.serve(own, names);
-      Checkups.serve(own, InstantSource.system(), membership.isPrivate());
     } else {
       membership.useNames(names);
     }

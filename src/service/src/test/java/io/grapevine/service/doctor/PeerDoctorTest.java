@@ -1,4 +1,4 @@
-package io.grapevine.doctor;
+package io.grapevine.service.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,5 +1,7 @@
-package io.grapevine.doctor;
+package io.grapevine.service.doctor;
 
+import io.grapevine.doctor.Diagnosis;
+import io.grapevine.doctor.Knock;
 import io.grapevine.libp2p.host.ConnectionPath;
 import io.grapevine.libp2p.host.ConnectionSnapshot;
 import io.grapevine.libp2p.host.Host;
@@ -7,7 +9,6 @@ import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.network.wire.Checkup;
 import io.grapevine.network.wire.WireFields;
 import java.io.IOException;
 import java.net.Inet4Address;

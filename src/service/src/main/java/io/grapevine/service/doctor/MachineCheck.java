@@ -1,4 +1,4 @@
-package io.grapevine.doctor;
+package io.grapevine.service.doctor;
 
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.monitoring.Finding;

@@ -1,4 +1,4 @@
-package io.grapevine.doctor;
+package io.grapevine.service.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.monitoring.Finding.Severity;
+import io.grapevine.doctor.FailedJoin;
 import io.grapevine.job.Version;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyPair;

@@ -1,4 +1,4 @@
-package io.grapevine.doctor;
+package io.grapevine.service.doctor;
 
 import static java.util.function.Predicate.not;
 import static java.util.stream.Collectors.groupingBy;
@@ -6,7 +6,11 @@ import static java.util.stream.Collectors.groupingBy;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.monitoring.Finding.Severity;
+import io.grapevine.doctor.Diagnosis;
 import io.grapevine.doctor.Diagnosis.Cause;
+import io.grapevine.doctor.FailedJoin;
+import io.grapevine.doctor.Knock;
+import io.grapevine.doctor.Probes;
 import io.grapevine.job.Version;
 import io.grapevine.libp2p.host.DialException;
 import io.grapevine.libp2p.host.DialException.Reason;
@@ -16,7 +20,6 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.AddressScope;
 import io.grapevine.network.membership.Membership;
-import io.grapevine.network.wire.Checkup;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.time.Duration;
@@ -144,13 +147,12 @@ public record NetworkCheck(
         .removeIf(
             peer ->
                 peer.filter(id -> present.contains(id) || !membership.isMember(id)).isPresent());
-    return PeerDoctor.found(
-        List.copyOf(known.entrySet()), one -> dial(one.getKey(), one.getValue()));
+    return Probes.found(List.copyOf(known.entrySet()), one -> dial(one.getKey(), one.getValue()));
   }
 
   /** Dials a member, or whichever peer is at the configured addresses. */
   private Optional<Finding> dial(Optional<PeerId> peer, List<Multiaddr> addresses) {
-    List<IOException> failures = PeerDoctor.found(addresses, this::connect);
+    List<IOException> failures = Probes.found(addresses, this::connect);
     if (failures.size() < addresses.size()) {
       return Optional.empty();
     }
@@ -231,7 +233,7 @@ public record NetworkCheck(
     Collections.shuffle(on);
     List<Finding> found = Collections.synchronizedList(new ArrayList<>());
     List<PeerCheckup> answers =
-        PeerDoctor.found(on.stream().limit(PEERS_MAX).toList(), peer -> ask(peer, found));
+        Probes.found(on.stream().limit(PEERS_MAX).toList(), peer -> ask(peer, found));
     ownPort(answers).ifPresent(found::add);
     announced().ifPresent(found::add);
     found.addAll(clocks(answers));

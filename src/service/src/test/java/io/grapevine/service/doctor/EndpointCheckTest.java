@@ -1,9 +1,9 @@
-package io.grapevine.doctor;
+package io.grapevine.service.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.monitoring.Finding;
-import io.grapevine.doctor.EndpointCheck.Server;
+import io.grapevine.service.doctor.EndpointCheck.Server;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -1,6 +1,8 @@
-package io.grapevine.doctor;
+package io.grapevine.service.doctor;
 
 import io.grapevine.coordination.monitoring.Finding;
+import io.grapevine.doctor.Knock;
+import io.grapevine.doctor.Probes;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
@@ -25,7 +27,7 @@ public record EndpointCheck(List<Server> servers) implements Finding.Check {
 
   @Override
   public List<Finding> examine() {
-    return PeerDoctor.found(servers, EndpointCheck::ask);
+    return Probes.found(servers, EndpointCheck::ask);
   }
 
   private static Optional<Finding> ask(Server server) {

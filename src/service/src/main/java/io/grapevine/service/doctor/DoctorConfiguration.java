@@ -1,0 +1,84 @@
+package io.grapevine.service.doctor;
+
+import io.grapevine.coordination.monitoring.Finding;
+import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.doctor.FailedJoin;
+import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.host.Host;
+import io.grapevine.network.membership.Membership;
+import io.grapevine.service.doctor.EndpointCheck.Server;
+import io.grapevine.starter.Peer;
+import io.grapevine.starter.PeerExtension;
+import io.grapevine.starter.settings.HttpProperties;
+import io.grapevine.starter.settings.IdentityProperties;
+import io.grapevine.starter.settings.NetworkProperties;
+import io.grapevine.starter.settings.PeerProperties;
+import io.grapevine.starter.settings.Role;
+import io.grapevine.work.http.HttpUrl;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/** The doctor of this peer, and its answers to the doctors of other peers. */
+@Configuration(proxyBeanMethods = false)
+public class DoctorConfiguration {
+  @Bean
+  PeerExtension grapevineCheckups(Membership membership) {
+    return peer ->
+        peer.ownHost()
+            .ifPresent(
+                host -> Checkups.serve(host, InstantSource.system(), membership.isPrivate()));
+  }
+
+  @Bean
+  Finding.Doctor grapevineDoctor(
+      Peer peer,
+      Membership membership,
+      IdentityProperties identity,
+      NetworkProperties network,
+      PeerProperties own,
+      HttpProperties http,
+      ObjectProvider<Finding.Check> further) {
+    Path data = identity.keyFile().toAbsolutePath().resolveSibling("");
+    PeerCoordination service = peer.coordination();
+    List<Server> servers = new ArrayList<>();
+    if (own.roles().contains(Role.WORKER)) {
+      for (var one : http.endpoints().entrySet()) {
+        URI url = HttpUrl.parse(Objects.requireNonNull(one.getValue().url())).uri();
+        servers.add(new Server("work type " + one.getKey(), url, true));
+      }
+    }
+    List<Finding.Check> builtIn =
+        List.of(
+            peer.host() instanceof Host host
+                ? new NetworkCheck(
+                    host,
+                    membership,
+                    service.names(),
+                    () -> service.workers().stream().map(one -> one.announcement().peer()).toList(),
+                    network.bootstrap(),
+                    new FailedJoin(data),
+                    InstantSource.system())
+                : new BootstrapCheck(peer.host(), network.bootstrap()),
+            new EndpointCheck(servers),
+            new MachineCheck(
+                peer.journal()::health,
+                data,
+                service::offDuty,
+                () -> {
+                  // EndpointCheck probes the endpoints now; the worker's view may be seconds old.
+                  Map<WorkType, String> obstacles = service.obstacles();
+                  obstacles.keySet().removeIf(type -> http.endpoints().containsKey(type.name()));
+                  return obstacles;
+                }));
+    return new PeerDoctor(Stream.concat(builtIn.stream(), further.stream()).toList());
+  }
+}

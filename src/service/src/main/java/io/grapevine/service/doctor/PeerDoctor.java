@@ -1,0 +1,39 @@
+package io.grapevine.service.doctor;
+
+import io.grapevine.coordination.monitoring.Finding;
+import io.grapevine.doctor.Probes;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Runs all checks of a peer, anew for each call. Calls that arrive during an examination share the
+ * next one, so that many calls do not multiply the dials.
+ */
+public final class PeerDoctor implements Finding.Doctor {
+  private final List<Finding.Check> checks;
+  private List<Finding> latest = List.of();
+  private long latestBegan = System.nanoTime();
+
+  /**
+   * @param checks each looks at one part of the peer
+   */
+  public PeerDoctor(List<Finding.Check> checks) {
+    this.checks = List.copyOf(checks);
+  }
+
+  @Override
+  public List<Finding> examine() {
+    long asked = System.nanoTime();
+    synchronized (this) {
+      if (asked - latestBegan >= 0) {
+        latestBegan = System.nanoTime();
+        latest =
+            Probes.atOnce(checks, Finding.Check::examine).stream()
+                .flatMap(List::stream)
+                .sorted(Comparator.comparing(Finding::severity).thenComparing(Finding::subject))
+                .toList();
+      }
+      return latest;
+    }
+  }
+}
