@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.browser.PageFixture;
-import io.grapevine.coordination.UsageStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.llm.api.UsageStore;
 import io.grapevine.llm.worker.Model;
 import io.grapevine.starter.Peer;
 import java.io.IOException;

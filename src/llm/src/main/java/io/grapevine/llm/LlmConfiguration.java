@@ -2,15 +2,18 @@ package io.grapevine.llm;
 
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.llm.api.ModelsApi;
+import io.grapevine.llm.api.UsageStore;
 import io.grapevine.llm.worker.FreeMemory;
 import io.grapevine.llm.worker.InferenceHandler;
 import io.grapevine.llm.worker.InferenceProperties;
 import io.grapevine.llm.worker.PullHandler;
 import io.grapevine.llm.worker.RecentModels;
 import io.grapevine.service.doctor.EndpointCheck;
+import io.grapevine.starter.ModuleTables;
 import io.grapevine.starter.Peer;
 import io.grapevine.starter.settings.PeerProperties;
 import io.grapevine.starter.settings.Role;
+import io.grapevine.storage.sql.Database;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
 import java.util.List;
@@ -29,6 +32,16 @@ import org.springframework.core.env.Environment;
 class LlmConfiguration {
   /** An answer that is not streamed is parsed on the heap. */
   private static final int ANSWER_SIZE_MAX = 8 << 20;
+
+  @Bean
+  ModuleTables grapevineLlmTables() {
+    return new ModuleTables("llm");
+  }
+
+  @Bean
+  UsageStore grapevineUsageStore(Database database) {
+    return new UsageStore(database);
+  }
 
   @Bean
   RecentModels grapevineRecentModels() {

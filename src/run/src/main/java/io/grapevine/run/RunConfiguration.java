@@ -24,6 +24,7 @@ import io.grapevine.run.worker.Gpus;
 import io.grapevine.run.worker.RunHandler;
 import io.grapevine.run.worker.RunPeer;
 import io.grapevine.service.SettingsFiles;
+import io.grapevine.starter.ModuleTables;
 import io.grapevine.starter.Peer;
 import io.grapevine.starter.settings.IdentityProperties;
 import io.grapevine.starter.settings.NetworkProperties;
@@ -56,6 +57,11 @@ import org.springframework.core.env.PropertySource;
 @ConditionalOnBooleanProperty(name = "grapevine.run.enabled", matchIfMissing = true)
 @Import(RunApi.class)
 class RunConfiguration {
+  @Bean
+  ModuleTables grapevineRunTables() {
+    return new ModuleTables("run");
+  }
+
   @Bean
   Lending grapevineLending(
       IdentityProperties identity, ObjectProvider<AccessProperties> access, RunProperties run) {

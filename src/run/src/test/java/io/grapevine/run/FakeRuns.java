@@ -25,7 +25,7 @@ import io.grapevine.run.store.Run;
 import io.grapevine.run.store.RunStore;
 import io.grapevine.run.store.User;
 import io.grapevine.storage.sql.Database;
-import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.Databases;
 import io.grapevine.testing.FakeChannels;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeFiles;
@@ -44,7 +44,7 @@ public final class FakeRuns implements Closeable {
   public final FakeCoordinationService service = new FakeCoordinationService();
   public final FakeMembers members = new FakeMembers();
   public final FakeBatchService batches = new FakeBatchService();
-  public final Database database = Database.open(DatabaseConfig.of(Database.MEMORY));
+  public final Database database = Databases.inMemory("run");
   public final Path data;
   public final RunJobs jobs;
   public final ProjectCache cache;

@@ -1,12 +1,15 @@
 package io.grapevine.service;
 
 import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.LoginStore;
 import io.grapevine.service.doctor.DoctorConfiguration;
 import io.grapevine.starter.CallbackSecrets;
 import io.grapevine.starter.DuplicatePeerShutdown;
+import io.grapevine.starter.ModuleTables;
 import io.grapevine.starter.Peer;
 import io.grapevine.starter.PeerHealth;
 import io.grapevine.starter.settings.NetworkProperties;
+import io.grapevine.storage.sql.Database;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.ApplicationContext;
@@ -22,6 +25,15 @@ import org.springframework.context.annotation.Import;
 @Configuration(proxyBeanMethods = false)
 @Import({AddressPublisher.class, DoctorConfiguration.class, ReadyMessage.class})
 public class ServiceConfiguration {
+  @Bean
+  ModuleTables serviceTables() {
+    return new ModuleTables("service");
+  }
+
+  @Bean
+  LoginStore loginStore(Database database) {
+    return LoginStore.open(database);
+  }
 
   @Bean
   CallbackSecrets callbackSecrets(Access access) {

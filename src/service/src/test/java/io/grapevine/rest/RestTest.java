@@ -3,7 +3,6 @@ package io.grapevine.rest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.LoginStore;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.Spool;
@@ -11,10 +10,10 @@ import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.rest.access.LoginStore;
 import io.grapevine.starter.PeerAutoConfiguration;
-import io.grapevine.storage.jobs.SqlLoginStore;
 import io.grapevine.storage.sql.Database;
-import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.Databases;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeFiles;
 import io.grapevine.testing.PeerSettings;
@@ -182,12 +181,12 @@ public abstract class RestTest {
 
     @Bean
     Database database() {
-      return Database.open(DatabaseConfig.of(Database.MEMORY));
+      return Databases.inMemory("service");
     }
 
     @Bean
     LoginStore loginStore(Database database) {
-      return SqlLoginStore.open(database);
+      return LoginStore.open(database);
     }
 
     /** No other peer can be reached. */

@@ -3,10 +3,8 @@ package io.grapevine.starter;
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
-import io.grapevine.coordination.LoginStore;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ScheduleService;
-import io.grapevine.coordination.UsageStore;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.coordination.machine.Spool;
@@ -29,8 +27,6 @@ import io.grapevine.starter.settings.OutboxProperties;
 import io.grapevine.starter.settings.PeerProperties;
 import io.grapevine.starter.settings.StorageProperties;
 import io.grapevine.starter.settings.WorkerProperties;
-import io.grapevine.storage.jobs.SqlLoginStore;
-import io.grapevine.storage.jobs.SqlUsageStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.work.LongRunningHandler;
 import io.grapevine.work.WorkHandler;
@@ -105,18 +101,15 @@ public class PeerAutoConfiguration {
   }
 
   @Bean
-  Store grapevineStore(StorageProperties properties, JobProperties jobs) {
-    return Store.open(properties, jobs);
+  Store grapevineStore(
+      StorageProperties properties, JobProperties jobs, List<ModuleTables> modules) {
+    return Store.open(properties, jobs, modules);
   }
 
-  @Bean
-  UsageStore grapevineUsageStore(Store store) {
-    return new SqlUsageStore(store.database());
-  }
-
-  @Bean
-  LoginStore grapevineLoginStore(Store store) {
-    return SqlLoginStore.open(store.database());
+  /** The store closes the database, so Spring must not. */
+  @Bean(destroyMethod = "")
+  Database grapevineDatabase(Store store) {
+    return store.database();
   }
 
   @Bean

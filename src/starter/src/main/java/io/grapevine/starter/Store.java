@@ -16,7 +16,9 @@ import io.grapevine.storage.ledger.SqlOutcomeLedger;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.Dialect;
+import io.grapevine.storage.sql.StoreException;
 import java.time.InstantSource;
+import java.util.List;
 
 /** The database of a peer, with the retention limits for jobs and outcomes. */
 record Store(Database database, JournalConfig jobsKept, int outcomesKept) implements AutoCloseable {
@@ -33,9 +35,15 @@ record Store(Database database, JournalConfig jobsKept, int outcomesKept) implem
     }
   }
 
-  static Store open(StorageProperties properties, JobProperties jobs) {
-    return new Store(
-        Database.open(properties.toDatabase()), properties.toJournal(), jobs.outcomesKept());
+  static Store open(StorageProperties properties, JobProperties jobs, List<ModuleTables> modules) {
+    Database database = Database.open(properties.toDatabase());
+    try {
+      modules.forEach(tables -> database.migrate(tables.module()));
+    } catch (StoreException unusable) {
+      database.close();
+      throw unusable;
+    }
+    return new Store(database, properties.toJournal(), jobs.outcomesKept());
   }
 
   /** Opens another store, in memory. */

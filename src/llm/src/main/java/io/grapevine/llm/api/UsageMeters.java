@@ -1,6 +1,5 @@
 package io.grapevine.llm.api;
 
-import io.grapevine.coordination.UsageStore;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.HashSet;

@@ -1,11 +1,8 @@
 package io.grapevine.llm.api;
 
-import io.grapevine.coordination.UsageStore;
 import io.grapevine.llm.worker.InferenceProperties;
 import io.grapevine.llm.worker.RecentModels;
-import io.grapevine.storage.jobs.SqlUsageStore;
-import io.grapevine.storage.sql.Database;
-import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.Databases;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -16,7 +13,7 @@ import org.springframework.context.annotation.Import;
 class ModelsSlice {
   @Bean
   UsageStore usageStore() {
-    return new SqlUsageStore(Database.open(DatabaseConfig.of(Database.MEMORY)));
+    return new UsageStore(Databases.inMemory("llm"));
   }
 
   @Bean

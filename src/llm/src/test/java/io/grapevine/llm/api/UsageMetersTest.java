@@ -2,7 +2,6 @@ package io.grapevine.llm.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.UsageStore;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import org.junit.jupiter.api.Test;
 

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 import org.springframework.dao.DataAccessException;
 
 /** Translates database failures into the exceptions that the journal's interface declares. */
-final class JournalFailures {
+public final class JournalFailures {
   private JournalFailures() {}
 
   static Throwable cause(Throwable failure) {
@@ -35,7 +35,7 @@ final class JournalFailures {
     };
   }
 
-  static <T> T read(Supplier<T> query) {
+  public static <T> T read(Supplier<T> query) {
     try {
       return query.get();
     } catch (UncheckedIOException unreadable) {
@@ -65,7 +65,7 @@ final class JournalFailures {
    *
    * @throws JournalException if it has failed, or is not durable in time
    */
-  static <T> T await(CompletableFuture<T> write, Duration limit) {
+  public static <T> T await(CompletableFuture<T> write, Duration limit) {
     try {
       return write.copy().orTimeout(limit.toNanos(), TimeUnit.NANOSECONDS).join();
     } catch (CompletionException failed) {

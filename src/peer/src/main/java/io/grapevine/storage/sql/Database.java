@@ -3,7 +3,6 @@ package io.grapevine.storage.sql;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.grapevine.storage.sql.GroupWriter.ConnectionFactory;
-import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -31,16 +30,19 @@ public final class Database implements AutoCloseable {
   public static final String SCHEMA = "grapevine";
 
   /**
-   * The location of the migrations. Flyway's default, {@code db/migration}, is left to the
+   * The location of a module's migrations. Flyway's default, {@code db/migration}, is left to the
    * application that embeds the peer.
    */
-  static final String MIGRATIONS = "classpath:io/grapevine/storage/migration";
+  private static final String MIGRATIONS = "classpath:io/grapevine/%s/migration";
 
+  private static final String CORE = MIGRATIONS.formatted("storage");
+  private static final String CORE_HISTORY = "grapevine_schema";
   private static final Logger LOG = LoggerFactory.getLogger(Database.class);
   private static final Duration READER_WAIT = Duration.ofSeconds(5);
 
   private final Dialect dialect;
   private final String name;
+  private final Migrations migrations;
   private final GroupWriter writer;
   private final HikariDataSource pool;
   private final JdbcClient reads;
@@ -50,15 +52,23 @@ public final class Database implements AutoCloseable {
   /** The lock on the SQLite file, or the connection that keeps an in-memory database alive. */
   private final AutoCloseable held;
 
+  /** Applies the scripts at a location, and records them in a history table. */
+  @FunctionalInterface
+  private interface Migrations {
+    void apply(String location, String history);
+  }
+
   private Database(
       Dialect dialect,
       String name,
       ConnectionFactory writing,
       DataSource reading,
+      Migrations migrations,
       DatabaseConfig config,
       AutoCloseable held) {
     this.dialect = dialect;
     this.name = name;
+    this.migrations = migrations;
     this.writer = new GroupWriter(dialect, name, writing, config);
     this.pool = readers(config, reading, dialect);
     this.reads = JdbcClient.create(pool);
@@ -90,10 +100,11 @@ public final class Database implements AutoCloseable {
     if (config.url().startsWith(Postgres.URL)) {
       PGSimpleDataSource source = Postgres.source(config);
       String name = Postgres.name(source);
-      migrate(
-          Postgres.migrating(config), Dialect.POSTGRESQL, name, List.of(source.getCurrentSchema()));
+      List<String> schemas = List.of(source.getCurrentSchema());
+      Migrations migrations = flyway(Postgres.migrating(config), Dialect.POSTGRESQL, name, schemas);
+      migrations.apply(CORE, CORE_HISTORY);
       ConnectionFactory writing = wrapper.apply(source::getConnection);
-      return new Database(Dialect.POSTGRESQL, name, writing, source, config, () -> {});
+      return new Database(Dialect.POSTGRESQL, name, writing, source, migrations, config, () -> {});
     }
     throw new StoreException(
         "grapevine.storage.url begins with jdbc:sqlite: or jdbc:postgresql:, or is 'memory'");
@@ -103,10 +114,11 @@ public final class Database implements AutoCloseable {
     DataSource source = SqliteMemory.source();
     try {
       Connection first = source.getConnection();
-      SqliteMemory.createTables(first);
+      Migrations migrations = (location, _) -> SqliteMemory.createTables(first, location);
+      migrations.apply(CORE, CORE_HISTORY);
       return new Database(
-          Dialect.SQLITE, "in memory", source::getConnection, source, config, first);
-    } catch (IOException | SQLException failed) {
+          Dialect.SQLITE, "in memory", source::getConnection, source, migrations, config, first);
+    } catch (SQLException failed) {
       SqliteFile.requireSupportedPlatform();
       throw new StoreException(
           ("The store in memory cannot be opened: %s Check that programs may run from the directory"
@@ -123,10 +135,17 @@ public final class Database implements AutoCloseable {
     try {
       SqliteFile.prepare(file);
       DataSource source = SqliteFile.writing(file);
-      migrate(source, Dialect.SQLITE, file.toString(), List.of());
+      Migrations migrations = flyway(source, Dialect.SQLITE, file.toString(), List.of());
+      migrations.apply(CORE, CORE_HISTORY);
       ConnectionFactory writing = wrapper.apply(() -> SqliteFile.connect(source));
       return new Database(
-          Dialect.SQLITE, file.toString(), writing, SqliteFile.reading(file), config, lock);
+          Dialect.SQLITE,
+          file.toString(),
+          writing,
+          SqliteFile.reading(file),
+          migrations,
+          config,
+          lock);
     } catch (SQLException broken) {
       release(lock);
       throw new StoreException(
@@ -145,17 +164,26 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  private static void migrate(
+  private static Migrations flyway(
       DataSource source, Dialect dialect, String name, List<String> schemas) {
-    Flyway flyway =
-        Flyway.configure(Database.class.getClassLoader())
-            .dataSource(source)
-            .schemas(schemas.toArray(String[]::new))
-            .locations(MIGRATIONS)
-            .placeholders(dialect.placeholders())
-            .table("grapevine_schema")
-            .ignoreMigrationPatterns(new String[0])
-            .load();
+    return (location, history) ->
+        run(
+            Flyway.configure(Database.class.getClassLoader())
+                .dataSource(source)
+                .schemas(schemas.toArray(String[]::new))
+                .locations(location)
+                .placeholders(dialect.placeholders())
+                .table(history)
+                // The core refuses a schema that has other tables. A module must accept them.
+                .baselineOnMigrate(!history.equals(CORE_HISTORY))
+                .baselineVersion("0")
+                .ignoreMigrationPatterns(new String[0])
+                .load(),
+            dialect,
+            name);
+  }
+
+  private static void run(Flyway flyway, Dialect dialect, String name) {
     try {
       flyway.migrate();
     } catch (FlywayValidateException other) {
@@ -205,6 +233,17 @@ public final class Database implements AutoCloseable {
       readers.setConnectionInitSql("PRAGMA query_only = ON");
     }
     return new HikariDataSource(readers);
+  }
+
+  /**
+   * Brings the tables of a module up to date, with the scripts in {@code
+   * io/grapevine/<module>/migration}. Call it once for each module, before the database is in use:
+   * the scripts bypass the writer, and SQLite allows only one writing connection at a time.
+   *
+   * @throws StoreException if that fails; says what to do
+   */
+  public void migrate(String module) {
+    migrations.apply(MIGRATIONS.formatted(module), "grapevine_" + module + "_schema");
   }
 
   public Dialect dialect() {

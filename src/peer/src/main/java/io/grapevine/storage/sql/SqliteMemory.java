@@ -34,12 +34,12 @@ final class SqliteMemory {
    * Runs the migration scripts directly. A new database needs no schema history, and Flyway would
    * dominate its startup time.
    */
-  static void createTables(Connection connection) throws IOException, SQLException {
-    Resource[] scripts =
-        new PathMatchingResourcePatternResolver(SqliteMemory.class.getClassLoader())
-            .getResources(Database.MIGRATIONS + "/V*.sql");
-    Arrays.sort(scripts, Comparator.comparingInt(SqliteMemory::version));
+  static void createTables(Connection connection, String location) {
     try (Statement statement = connection.createStatement()) {
+      Resource[] scripts =
+          new PathMatchingResourcePatternResolver(SqliteMemory.class.getClassLoader())
+              .getResources(location + "/V*.sql");
+      Arrays.sort(scripts, Comparator.comparingInt(SqliteMemory::version));
       for (Resource script : scripts) {
         String sql = script.getContentAsString(StandardCharsets.UTF_8);
         for (var placeholder : Dialect.SQLITE.placeholders().entrySet()) {
@@ -47,6 +47,9 @@ final class SqliteMemory {
         }
         statement.executeUpdate(sql);
       }
+    } catch (IOException | SQLException failed) {
+      throw new StoreException(
+          "The store in memory cannot be set up: " + StoreException.reason(failed), failed);
     }
   }
 

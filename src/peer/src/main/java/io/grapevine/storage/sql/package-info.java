@@ -20,6 +20,9 @@
  * database and refuses a database that differs. Times are whole numbers, of nanoseconds since 1970
  * where they are compared with a job's times.
  *
+ * <p>A table that only another module uses belongs to that module, which has migrations of its own:
+ * see {@link io.grapevine.storage.sql.Database#migrate}.
+ *
  * <h2>Adding a write</h2>
  *
  * <p>Submit a {@link io.grapevine.storage.sql.Write}: {@code writer.submit(batch ->

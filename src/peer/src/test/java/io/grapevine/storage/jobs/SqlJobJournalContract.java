@@ -16,8 +16,6 @@ import io.grapevine.coordination.JobQuery.Scope;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.UsageStore;
-import io.grapevine.coordination.UsageStore.Use;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.coordination.journal.EventCodec;
@@ -38,7 +36,6 @@ import io.grapevine.storage.sql.StoreException;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -293,22 +290,6 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     assertThatThrownBy(() -> journal.admit(later, null, null).join())
         .hasCauseInstanceOf(IllegalStateException.class);
     assertThat(journal.find(job(1)).orElseThrow().status()).isEqualTo(JobStatus.REFUSED);
-  }
-
-  @Test
-  void usageAddsUpByDayAndClient() {
-    reopened();
-    UsageStore usage = new SqlUsageStore(database.orElseThrow());
-    LocalDate day = LocalDate.of(2026, 3, 1);
-    usage.add(day.minusDays(UsageStore.DAYS_KEPT), new Use("old", "v", "m", 1, 1, 1));
-    usage.add(day.minusDays(1), new Use("a", "v", "m", 1, 2, 3));
-    usage.add(day, new Use("a", "v", "m", 1, 20, 30));
-    usage.add(day, new Use("a", "v", "m", 1, 200, 300));
-    usage.add(day, new Use("b", "v", "m", 1, 0, 0));
-    database.orElseThrow().writer().submit(_ -> {}).join();
-    assertThat(usage.since(day, "a")).containsExactly(new Use("a", "v", "m", 2, 220, 330));
-    assertThat(usage.since(LocalDate.EPOCH, null))
-        .containsExactly(new Use("a", "v", "m", 3, 222, 333), new Use("b", "v", "m", 1, 0, 0));
   }
 
   @Test

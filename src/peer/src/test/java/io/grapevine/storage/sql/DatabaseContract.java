@@ -48,6 +48,20 @@ abstract class DatabaseContract {
   }
 
   @Test
+  void tablesOfAModuleAreCreatedOnceAndSurviveARestart() {
+    DatabaseConfig config = DatabaseConfig.of(url());
+    try (Database first = Database.open(config)) {
+      first.migrate("sample");
+      first.writer().submit(rows -> rows.add("INSERT INTO notes VALUES (?)", new byte[1])).join();
+    }
+
+    try (Database second = Database.open(config)) {
+      second.migrate("sample");
+      assertThat(second.reads().sql("SELECT text FROM notes").query().listOfRows()).hasSize(1);
+    }
+  }
+
+  @Test
   void committedRowIsReadable() {
     database.writer().submit(key("a")).join();
     assertThat(names()).containsExactly("a");

@@ -90,6 +90,7 @@ public class RunSlice {
     RunJobs jobs =
         new RunJobs(
             service, FakeRuns.journalOf(service), batches, channels, files, trees, machines);
+    database.migrate("run");
     RunStore store =
         new RunStore(database, machines.names().self(), data.resolve("own-runs"), files.store());
     return new Runs(store, jobs, new ProjectCache(data));

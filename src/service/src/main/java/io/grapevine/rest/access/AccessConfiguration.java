@@ -1,6 +1,5 @@
 package io.grapevine.rest.access;
 
-import io.grapevine.coordination.LoginStore;
 import io.grapevine.coordination.channel.PeerHttp;
 import java.net.InetAddress;
 import java.time.InstantSource;

@@ -3,7 +3,6 @@ package io.grapevine.rest.access;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
-import io.grapevine.coordination.LoginStore;
 import io.grapevine.job.data.Digest;
 import io.grapevine.rest.access.Access.HashedKey;
 import io.grapevine.rest.access.KeyAuthentication.Evidence;

@@ -2,9 +2,8 @@ package io.grapevine.rest.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.storage.jobs.SqlLoginStore;
 import io.grapevine.storage.sql.Database;
-import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.Databases;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -25,7 +24,7 @@ class KeyFilterTest {
   private static final String HERE = "127.0.0.1";
 
   @TempDir private Path data;
-  private final Database database = Database.open(DatabaseConfig.of(Database.MEMORY));
+  private final Database database = Databases.inMemory("service");
   private final Instant now = Instant.parse("2030-01-01T00:00:00Z");
 
   @AfterEach
@@ -77,7 +76,7 @@ class KeyFilterTest {
       var keys = Map.of("ann", new AccessProperties.Key(key, Right.SUBMIT, null));
       Path file = data.resolve("peer/access.key");
       access = new Access(new AccessProperties(false, false, file, keys), false, false);
-      tokens = new Tokens(access, SqlLoginStore.open(database), () -> now);
+      tokens = new Tokens(access, LoginStore.open(database), () -> now);
       var check = new KeyCheck(access, null, new JwtAuthenticationConverter());
       var problems = new AccessProblems(new AccessRules(List.of()));
       filter = new KeyFilter(access, check, tokens, guesses, (_, _) -> false, problems);

@@ -3,11 +3,9 @@ package io.grapevine.rest.access;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.LoginStore;
 import io.grapevine.rest.access.KeyAuthentication.Evidence;
-import io.grapevine.storage.jobs.SqlLoginStore;
 import io.grapevine.storage.sql.Database;
-import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.Databases;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,8 +23,8 @@ class TokensTest {
   private static final String KEY = "ann-0123456789abcdefgh";
 
   @TempDir private Path data;
-  private final Database database = Database.open(DatabaseConfig.of(Database.MEMORY));
-  private final LoginStore store = SqlLoginStore.open(database);
+  private final Database database = Databases.inMemory("service");
+  private final LoginStore store = LoginStore.open(database);
   private Instant now = Instant.parse("2030-01-01T00:00:00Z");
   private Tokens tokens;
   private KeyAuthentication ann;
@@ -101,7 +99,7 @@ class TokensTest {
     List<String> secrets = List.of(ofCommands, tokens.token(ann), link(ann));
     assertThat(tokens.redeem(ofCommands)).isPresent();
 
-    Tokens restarted = new Tokens(access(KEY), SqlLoginStore.open(database), () -> now);
+    Tokens restarted = new Tokens(access(KEY), LoginStore.open(database), () -> now);
 
     assertThat(secrets).allMatch(secret -> restarted.redeem(secret).isEmpty());
   }

@@ -1,7 +1,6 @@
-package io.grapevine.storage.jobs;
+package io.grapevine.llm.api;
 
 import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.UsageStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Write;
 import java.time.LocalDate;
@@ -10,8 +9,18 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.DataClassRowMapper;
 
-/** The usage of clients in SQL. Requesters on the same database share it. */
-public record SqlUsageStore(Database database) implements UsageStore {
+/**
+ * What the clients have used, by day. Requesters on the same database share it. Safe for use by
+ * many threads.
+ */
+public record UsageStore(Database database) {
+  /** Older days are deleted. */
+  public static final int DAYS_KEPT = 92;
+
+  /** What a client has used of one variant on one machine, in the units of the work type. */
+  public record Use(
+      String client, String variant, String machine, long requests, long input, long output) {}
+
   private static final String ADD =
       """
       INSERT INTO client_usage AS kept VALUES (?, ?, ?, ?, ?, ?, ?)
@@ -25,7 +34,7 @@ public record SqlUsageStore(Database database) implements UsageStore {
       GROUP BY client, variant, machine ORDER BY SUM(input + output) DESC LIMIT 1000
       """;
 
-  @Override
+  /** Adds usage to a day's total without blocking. The usage is lost if the write fails. */
   public void add(LocalDate day, Use use) {
     long number = day.toEpochDay();
     Object[] values = {
@@ -39,7 +48,12 @@ public record SqlUsageStore(Database database) implements UsageStore {
     var _ = database.writer().submit(write);
   }
 
-  @Override
+  /**
+   * Returns the 1 000 largest totals since the given day, for one client or, if it is null, for
+   * all.
+   *
+   * @throws JournalException if the store cannot be read
+   */
   public List<Use> since(LocalDate day, @Nullable String client) {
     try {
       return database

@@ -1,7 +1,8 @@
-package io.grapevine.storage.jobs;
+package io.grapevine.rest.access;
 
-import io.grapevine.coordination.LoginStore;
+import io.grapevine.coordination.JournalException;
 import io.grapevine.job.data.Digest;
+import io.grapevine.storage.jobs.JournalFailures;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Dialect;
@@ -10,14 +11,35 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
-/** The tokens of browsers in SQL. */
-public final class SqlLoginStore implements LoginStore {
+/**
+ * The tokens with which browsers are logged in. They are in the store, so that they work at all
+ * requesters that share it. Safe for use by many threads. Each method waits for the store, and
+ * throws a {@link JournalException} if that does not work.
+ */
+public final class LoginStore {
+  /**
+   * The maximum number of tokens per client. Adding one more evicts the token that expires first.
+   */
+  public static final int PER_CLIENT_MAX = 256;
+
+  /**
+   * What is kept of a token.
+   *
+   * @param id the digest of the token
+   * @param seal ties the token to the key that it stands for
+   * @param login the id of the token from which it was derived, and with which it ends; null if it
+   *     was issued for a key
+   */
+  public record Token(
+      Digest id, Digest seal, String client, @Nullable Digest login, Instant expiresAt) {}
+
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(10);
 
   private final Database database;
 
-  private SqlLoginStore(Database database) {
+  private LoginStore(Database database) {
     this.database = database;
   }
 
@@ -25,15 +47,15 @@ public final class SqlLoginStore implements LoginStore {
    * Opens the table. On SQLite this deletes all tokens, because another program may have taken the
    * port while the peer was off, and collected tokens from open browser tabs.
    */
-  public static SqlLoginStore open(Database database) {
-    SqlLoginStore logins = new SqlLoginStore(database);
+  public static LoginStore open(Database database) {
+    LoginStore logins = new LoginStore(database);
     if (database.dialect() == Dialect.SQLITE) {
       logins.write(batch -> batch.query("DELETE FROM login_tokens RETURNING id", (_, _) -> true));
     }
     return logins;
   }
 
-  @Override
+  /** Stores a new token. */
   public void add(Token token) {
     write(
         batch -> {
@@ -55,7 +77,7 @@ public final class SqlLoginStore implements LoginStore {
         });
   }
 
-  @Override
+  /** Finds a token, which may have expired. */
   public Optional<Token> find(Digest id) {
     return JournalFailures.read(
         () ->
@@ -74,7 +96,7 @@ public final class SqlLoginStore implements LoginStore {
                 .optional());
   }
 
-  @Override
+  /** Removes a token. Of several callers that race, exactly one gets true. */
   public boolean remove(Digest id) {
     AtomicBoolean isRemoved = new AtomicBoolean();
     String sql = "DELETE FROM login_tokens WHERE id = ? RETURNING id";
