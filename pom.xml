@@ -48,8 +48,8 @@
     <!-- Tests measure the live heap, so a full collection must leave no garbage. The export lets them count virtual threads. -->
     <testJvm>${quickJvm} -XX:ReservedCodeCacheSize=200m -XX:SweeperThreshold=100 -XX:MarkSweepDeadRatio=0 -XX:MetaspaceSize=256m
       --enable-native-access=ALL-UNNAMED --add-exports=java.base/jdk.internal.vm=ALL-UNNAMED</testJvm>
-    <!-- The quick set, as expressions of JUnit tags: docs/develop/tests.md. The profiles full and rest choose other sets. -->
-    <unitTests>quick | !slow</unitTests>
+    <!-- The quick set, as expressions of JUnit tags: docs/develop/tests.md. The profiles rest, nightly and full choose other sets. -->
+    <unitTests>quick | (!slow &amp; !nightly)</unitTests>
     <integrationTests>quick</integrationTests>
     <!-- The root of the repository, and the folder that gets grapevine.jar and the wheel. -->
     <root>${maven.multiModuleProjectDirectory}</root>
@@ -61,6 +61,7 @@
     <maven.compiler.proc>none</maven.compiler.proc>
     <spotlessPhase>none</spotlessPhase>
     <spotlessGoal>check</spotlessGoal>
+    <testNamesPhase>none</testNamesPhase>
   </properties>
 
   <dependencies>
@@ -176,6 +177,11 @@
             </configuration>
           </execution>
           <execution>
+            <!-- A misspelt -Dtest or -Dit.test fails here, before anything is compiled. -->
+            <id>test-names</id><phase>${testNamesPhase}</phase><goals><goal>exec</goal></goals>
+            <configuration><commandlineArgs>${quickJvm} src/build/java/CheckTestNames.java ${testNames}</commandlineArgs></configuration>
+          </execution>
+          <execution>
             <!-- Spotless knows no toolchains, and an older JDK cannot parse our sources. So a second Maven runs it on the JDK that compiles them. -->
             <id>spotless</id><phase>${spotlessPhase}</phase><goals><goal>exec</goal></goals>
             <configuration>
@@ -196,28 +202,47 @@
       <properties><unitTests/><integrationTests/><forkCount>4</forkCount><spotlessPhase>validate</spotlessPhase></properties>
     </profile>
     <profile>
-      <!-- What full has beyond the quick set. It compiles nothing, since .ci/run uses it after ./mvnw verify. -->
+      <!-- The second set of .ci/run. It follows ./mvnw verify, so it compiles nothing, and keeps grapevine.jar, its SBOM and the wheel. -->
       <id>rest</id>
       <properties>
-        <unitTests>slow &amp; !quick</unitTests><integrationTests>!quick</integrationTests><forkCount>4</forkCount>
+        <unitTests>slow &amp; !quick</unitTests><integrationTests>(slow | !nightly) &amp; !quick</integrationTests><forkCount>4</forkCount>
         <testReports>${root}/target/rest</testReports><maven.main.skip>true</maven.main.skip>
+        <cyclonedx.skip>true</cyclonedx.skip><exec.skip>true</exec.skip>
       </properties>
       <build>
         <pluginManagement>
-          <plugins><plugin><artifactId>maven-compiler-plugin</artifactId><configuration><skip>true</skip></configuration></plugin></plugins>
+          <plugins>
+            <plugin><artifactId>maven-compiler-plugin</artifactId><configuration><skip>true</skip></configuration></plugin>
+            <plugin><artifactId>maven-jar-plugin</artifactId><configuration><forceCreation>false</forceCreation></configuration></plugin>
+            <plugin><artifactId>maven-shade-plugin</artifactId><configuration><skip>true</skip></configuration></plugin>
+          </plugins>
         </pluginManagement>
       </build>
+    </profile>
+    <profile>
+      <!-- ./mvnw verify -Pnightly: the tests that .ci/run leaves out. It must follow rest, because .ci/nightly uses both and the later one wins. -->
+      <id>nightly</id>
+      <properties>
+        <unitTests>nightly &amp; !slow &amp; !quick</unitTests><integrationTests>${unitTests}</integrationTests><forkCount>4</forkCount>
+        <testReports>${root}/target/nightly</testReports>
+      </properties>
     </profile>
     <profile>
       <!-- A test that is named runs whatever its set, and no other test runs. -->
       <id>named-test</id>
       <activation><property><name>test</name></property></activation>
-      <properties><unitTests/><skipITs>true</skipITs></properties>
+      <properties>
+        <unitTests/><skipITs>true</skipITs>
+        <testNamesPhase>validate</testNamesPhase><testNames>src "${test}"</testNames>
+      </properties>
     </profile>
     <profile>
       <id>named-integration-test</id>
       <activation><property><name>it.test</name></property></activation>
-      <properties><integrationTests/></properties>
+      <properties>
+        <integrationTests/>
+        <testNamesPhase>validate</testNamesPhase><testNames>src/test "${it.test}"</testNames>
+      </properties>
       <build>
         <pluginManagement>
           <plugins><plugin><artifactId>maven-surefire-plugin</artifactId><configuration><skipTests>true</skipTests></configuration></plugin></plugins>

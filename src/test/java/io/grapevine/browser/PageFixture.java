@@ -59,6 +59,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContextInitializer;
@@ -69,6 +70,7 @@ import org.springframework.context.support.GenericApplicationContext;
  * A real browser in front of four whole peers, new for each test class. The laptop only requests.
  * The studio, the garage-pc and the attic-nas also work. The garage-pc asks for a key.
  */
+@Tag("nightly")
 public abstract class PageFixture {
   protected static final Duration PATIENCE = Duration.ofSeconds(60);
   protected static final String KEY = "a-key-that-lets-submit";

@@ -28,6 +28,7 @@ import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
@@ -41,6 +42,7 @@ class PageIT extends PageFixture {
   private static final int MANY = 9_900;
 
   @Test
+  @Tag("slow")
   void jobOfTheFormShowsItsResult() {
     browser.open(page("laptop") + "#/new?type=echo");
 

@@ -29,12 +29,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** A client of the HTTP API keeps its guarantees, whatever the disks of the two peers do. */
+@Tag("nightly")
 class JobDiskFaultIT {
   private static final String JOBS = "/api/v1/jobs";
   private static final String TREES = "/api/v1/trees";
@@ -93,6 +95,7 @@ class JobDiskFaultIT {
   }
 
   @Test
+  @Tag("slow")
   void smallJobHasOneOutcomeAndKeepsItsResult() throws Exception {
     faults.tryOut(8, _ -> copy(100));
   }

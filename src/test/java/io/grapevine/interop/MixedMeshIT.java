@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Timeout;
  * others. One of each kind is killed and started again while messages flow.
  */
 @Timeout(180)
+@Tag("nightly")
 class MixedMeshIT {
   private static final String TOPIC = "/grapevine-test/mixed-mesh";
   private static final Duration LIMIT = Duration.ofSeconds(30);

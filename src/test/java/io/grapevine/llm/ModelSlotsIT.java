@@ -23,6 +23,7 @@ import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +39,7 @@ import tools.jackson.databind.json.JsonMapper;
  * The model servers answer when the test lets them.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("nightly")
 class ModelSlotsIT {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final String CHAT = "/v1/chat/completions";
@@ -131,6 +133,7 @@ class ModelSlotsIT {
   }
 
   @Test
+  @Tag("slow")
   void conversationStaysAtItsServer() {
     for (int turn = 0; turn < 6; turn++) {
       answers.release();

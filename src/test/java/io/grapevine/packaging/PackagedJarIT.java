@@ -28,7 +28,6 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -54,7 +53,6 @@ class PackagedJarIT {
    * after an update of the library, add the missing classes to the filter in pom.xml.
    */
   @Test
-  @Tag("quick")
   void jarHasEveryClassOfBouncyCastleThatOurClassesCanReach() throws IOException {
     try (JarFile jar = new JarFile(PackagedJar.path().toFile())) {
       assumeTrue(jar.getEntry("io/libp2p/core/Host.class") == null, "jvm-libp2p needs all of it");
@@ -95,7 +93,6 @@ class PackagedJarIT {
   }
 
   @Test
-  @Tag("quick")
   void jarHasSqliteForTheDocumentedPlatforms() throws IOException {
     try (JarFile jar = new JarFile(PackagedJar.path().toFile())) {
       assertThat(jar.stream().map(JarEntry::getName))
@@ -115,7 +112,6 @@ class PackagedJarIT {
   }
 
   @Test
-  @Tag("quick")
   void versionOfTheJarIsThatOfTheWheelWithAChecksumUnlessItIsARelease() throws IOException {
     try (JarFile jar = new JarFile(PackagedJar.path().toFile())) {
       assertThat(jar.getManifest().getMainAttributes().getValue("Implementation-Version"))
@@ -125,7 +121,6 @@ class PackagedJarIT {
 
   /** The package grapevine-client has the folder grapevine/, and may be installed beside it. */
   @Test
-  @Tag("quick")
   void wheelHasTheJarAndSharesNoFileWithTheClient() throws IOException {
     String name = "grapevine_run-" + PythonArchives.VERSION + PythonArchives.WHEEL_SUFFIX;
     try (JarFile wheel = new JarFile(PackagedJar.path().resolveSibling(name).toFile())) {
@@ -139,7 +134,6 @@ class PackagedJarIT {
 
   /** A job needs the store, the handshake between peers, and signatures. */
   @Test
-  @Tag("quick")
   void peersFromTheJarRunAJob() throws Exception {
     Process peers = start("-Dspring.profiles.active=local");
     await().atMost(PATIENCE).until(() -> !peers.isAlive() || SERVICE.matcher(log()).find());

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("slow")
+@Tag("nightly")
 class WriteVersionTest {
   private static final Path SCRIPT = Path.of("src/build/java/WriteVersion.java").toAbsolutePath();
 

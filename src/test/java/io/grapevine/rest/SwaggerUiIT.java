@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
@@ -36,6 +37,7 @@ import tools.jackson.databind.json.JsonMapper;
     })
 @ActiveProfiles("local")
 @DirtiesContext
+@Tag("nightly")
 class SwaggerUiIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static Browser browser;

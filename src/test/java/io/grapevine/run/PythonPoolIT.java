@@ -43,6 +43,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -66,6 +67,7 @@ import tools.jackson.databind.JsonNode;
 @EnabledOnOs(OS.LINUX)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(300)
+@Tag("nightly")
 class PythonPoolIT {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -131,6 +133,7 @@ class PythonPoolIT {
   }
 
   @Test
+  @Tag("slow")
   void killedWorkerFailsOnlyItsCall() throws Exception {
     Notebook notebook = new Notebook("laptop");
     notebook.execute("pool = Executor(1); pool.submit(abs, 1).result()");

@@ -85,6 +85,7 @@ import tools.jackson.databind.JsonNode;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(300)
+@Tag("nightly")
 class RunCommandIT {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -147,7 +148,7 @@ class RunCommandIT {
 
   @Test
   @Order(1)
-  @Tag("quick")
+  @Tag("slow")
   void runFailsWithTheRemedyUntilTheMachineIsLent() throws Exception {
     Ended refused = run("run", "true");
     assertThat(refused.exitCode()).isEqualTo(125);
@@ -194,7 +195,7 @@ class RunCommandIT {
 
   @ParameterizedTest
   @EnumSource
-  @Tag("quick")
+  @Tag("slow")
   void commandRunsAsIfItRanHere(Client chosen) throws Exception {
     client = chosen;
     Files.writeString(folder.resolve("data.txt"), "file ");

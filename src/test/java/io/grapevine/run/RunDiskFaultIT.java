@@ -27,6 +27,7 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.context.support.GenericApplicationContext;
@@ -36,6 +37,7 @@ import org.springframework.context.support.GenericApplicationContext;
  * disk. The worker's journal and blocks are on its faulty disk; the directories of its commands are
  * not, since that file system has no named pipes.
  */
+@Tag("nightly")
 class RunDiskFaultIT implements DiskFaults.Workload {
   private static final String SCRIPT =
       "cat in/a in/b >changed; mkdir -p out/deep; cp in/a out/deep/new; echo done";

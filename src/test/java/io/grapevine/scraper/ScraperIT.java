@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -46,6 +47,7 @@ import tools.jackson.databind.json.JsonMapper;
     })
 @ActiveProfiles("local")
 @DirtiesContext
+@Tag("nightly")
 class ScraperIT {
   static final String ANN = "ann-0123456789abcdef";
   static final String BOB = "bob-0123456789abcdef";
@@ -70,6 +72,7 @@ class ScraperIT {
   }
 
   @Test
+  @Tag("slow")
   void scraperReadsThePageOfItsOwnPeer() throws Exception {
     JsonNode job = post("jobs", "{'type':'web-scrape','payload':{'url':'%s'}}".formatted(root()));
 

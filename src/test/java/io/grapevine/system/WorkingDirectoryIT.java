@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A peer that starts in a directory where an attacker has left files. That takes a process. */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "files have no modes there")
+@Tag("nightly")
 class WorkingDirectoryIT {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final String OPEN = "grapevine.access.open: true";

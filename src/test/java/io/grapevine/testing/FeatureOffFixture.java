@@ -6,6 +6,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import org.junit.jupiter.api.Tag;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.test.annotation.DirtiesContext;
@@ -26,6 +27,7 @@ import org.springframework.test.annotation.DirtiesContext;
       "grapevine.storage.url=memory"
     })
 @DirtiesContext
+@Tag("nightly")
 public abstract class FeatureOffFixture {
   protected static final String ADMIN = "owner-0123456789abcdef";
   protected static final String USER = "user-0123456789abcdef";

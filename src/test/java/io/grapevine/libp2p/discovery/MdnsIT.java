@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two mDNS responders on the loopback link. The protocol makes them wait for some seconds. */
+@Tag("nightly")
 class MdnsIT {
   private static final InetAddress LINK = InetAddress.getLoopbackAddress();
 

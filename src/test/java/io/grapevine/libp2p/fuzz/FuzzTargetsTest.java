@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /** Runs every target over its seeds and over mutations of them. A failure names its seed. */
-@Tag("slow")
+@Tag("nightly")
 class FuzzTargetsTest {
 
   @TestFactory

@@ -13,6 +13,7 @@ import org.apache.pdfbox.Loader;
 import org.apache.pdfbox.pdmodel.PDDocument;
 import org.apache.pdfbox.pdmodel.encryption.AccessPermission;
 import org.apache.pdfbox.pdmodel.encryption.StandardProtectionPolicy;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Many public documents are encrypted with an empty password, to forbid printing or copying. PDFBox
  * decrypts them with the ciphers of the JDK, so the jar needs no part of Bouncy Castle for them.
  */
+@Tag("nightly")
 class PackagedPdfIT {
   @TempDir private Path directory;
 

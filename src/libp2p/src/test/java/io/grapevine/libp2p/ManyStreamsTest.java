@@ -53,7 +53,7 @@ class ManyStreamsTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("nightly")
   void tenThousandStreamsInARowLeaveNothingBehindAndNoNoiseInTheLog() throws IOException {
     byte[] request = "request".getBytes(UTF_8);
     for (int i = 0; i < 10_000; i++) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Two peers dial each other at the same time. */
 @Timeout(60)
-@Tag("slow")
+@Tag("nightly")
 class SimultaneousDialTest {
 
   private static final int ROUNDS = 200;

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Bounds the costs that must not grow with the network. {@link ScaleSimulation} prints them all.
  */
+@Tag("slow")
 class ScaleTest {
   private final MessageSizes sizes = new MessageSizes();
 
@@ -24,7 +25,6 @@ class ScaleTest {
   }
 
   @Test
-  @Tag("slow")
   void burstAmongHundredsKeepsToTheLimitOfConnectionsAndAvoidsSlowMachines() {
     Result result = ScaleRun.of(sizes, 600, Arrivals.BURST, 1);
 

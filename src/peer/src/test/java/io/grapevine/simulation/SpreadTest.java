@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How well work spreads over unequal machines: the time until the last result. */
+@Tag("slow")
 class SpreadTest {
   private static final int WORLDS = Integer.getInteger("grapevine.simulation.worlds", 100);
   private static final double BOUND = 1.15;
@@ -73,7 +74,6 @@ class SpreadTest {
 
   /** Jobs that many clients send at once arrive in about the order of sending. */
   @Test
-  @Tag("slow")
   void mixedBurstOutOfOrderLeavesNoLongJobToTheSlowMachine() {
     int late = 0;
     for (long seed = 0; seed < 30; seed++) {
@@ -278,7 +278,6 @@ class SpreadTest {
    * goes through more of them.
    */
   @Test
-  @Tag("slow")
   void everyWorldEndsItsBurstsInTime() {
     DoubleSummaryStatistics ratios = new DoubleSummaryStatistics();
     for (long seed = 0; seed < WORLDS; seed++) {

@@ -3,6 +3,7 @@ package io.grapevine.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.http.HttpResponse;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -20,6 +21,7 @@ import org.springframework.test.context.TestPropertySource;
       "grapevine.access.keys.operator.key=" + AccessTest.OPERATOR,
       "grapevine.access.keys.operator.right=admin"
     })
+@Tag("slow")
 class AccessTest extends RestTest {
   static final String READER = "reader-0123456789";
   static final String CLIENT_KEY = "client-0123456789";

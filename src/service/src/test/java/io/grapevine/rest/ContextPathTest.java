@@ -3,6 +3,7 @@ package io.grapevine.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.http.HttpResponse;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,6 +17,7 @@ import tools.jackson.databind.JsonNode;
  * context of its own would take seconds.
  */
 @TestPropertySource(properties = {"server.servlet.context-path=/work", "management.server.port=0"})
+@Tag("slow")
 class ContextPathTest extends RestTest {
   private static final String JOB = "{\"type\":\"echo\",\"payload\":1}";
 

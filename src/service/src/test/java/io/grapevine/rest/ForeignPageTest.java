@@ -28,7 +28,7 @@ import org.springframework.core.annotation.Order;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /** A real browser whose user looks at a page of a stranger, while a peer runs on the machine. */
-@Tag("slow")
+@Tag("nightly")
 @Import(ForeignPageTest.Answers.class)
 class ForeignPageTest extends RestTest {
   private static final String PAGE =

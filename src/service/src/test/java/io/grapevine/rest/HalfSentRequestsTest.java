@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.test.context.TestPropertySource;
 
 /** Clients that begin requests and never end them, more of them than there are connections. */
-@Tag("slow")
+@Tag("nightly")
 @TestPropertySource(
     properties = {"server.tomcat.max-connections=24", "server.tomcat.connection-timeout=2s"})
 class HalfSentRequestsTest extends RestTest {

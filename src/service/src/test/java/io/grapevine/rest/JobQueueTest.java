@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Delays, keys, predecessors, retries and schedules over HTTP, with one real peer. */
+@Tag("slow")
 class JobQueueTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final String ADA = "ada-0123456789abcdef";

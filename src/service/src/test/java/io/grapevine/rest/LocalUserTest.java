@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -11,6 +12,7 @@ import org.springframework.test.context.TestPropertySource;
 
 /** A peer with the default access, and another user of its machine, who cannot read the key. */
 @TestPropertySource(properties = "grapevine.access.open=false")
+@Tag("slow")
 class LocalUserTest extends RestTest {
   private static final String INVITATIONS = "/api/v1/network/invitations";
 

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.web.server.LocalManagementPort;
 import org.springframework.test.context.TestPropertySource;
@@ -17,6 +18,7 @@ import org.springframework.test.context.TestPropertySource;
       "grapevine.access.open=false",
       "grapevine.access.keys.reader.key=" + ManagementPortTest.KEY
     })
+@Tag("slow")
 class ManagementPortTest extends RestTest {
   static final String KEY = "reader-0123456789";
 

@@ -8,11 +8,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 
 /** The service without the command line and the features, which this module's tests do not have. */
+@Tag("slow")
 class ServiceAloneTest {
   @Test
   void serviceRunsAJobAndServesItsPageContractAndMeters(@TempDir Path data) throws Exception {

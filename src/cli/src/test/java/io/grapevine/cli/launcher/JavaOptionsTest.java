@@ -23,6 +23,7 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Starts real programs, since only the process itself shows which options it has. */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a process cannot replace itself there")
+@Tag("slow")
 class JavaOptionsTest {
   @TempDir private Path directory;
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Starts and stops a small stand-in for the peer, as a real process in the background. */
-@Tag("slow")
+@Tag("nightly")
 class PeerServiceTest {
   private final Path folder;
   private final PeerService service;

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.xpath.XPathFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The files and the calls of each manager. No real one is called. */
 @DisabledOnOs(OS.WINDOWS)
+@Tag("slow")
 class ServiceManagersTest {
   private final Path home;
   private final FakeTerminal user;

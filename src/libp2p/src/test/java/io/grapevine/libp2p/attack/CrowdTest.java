@@ -22,7 +22,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** Many identities of one attacker, and invented peers. */
 @Timeout(120)
-@Tag("slow")
+@Tag("nightly")
 @Isolated
 class CrowdTest {
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** Forged messages, and floods of valid ones. */
 @Timeout(120)
-@Tag("slow")
+@Tag("nightly")
 @Isolated
 class ForgeryTest {
   private static final int PAIRS_AT_ONCE = 10;

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** Floods of every kind of entry in a gossip RPC. */
 @Timeout(120)
-@Tag("slow")
+@Tag("nightly")
 @Isolated
 class GossipFloodTest {
   private static final int ID_BYTES = 46;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** Attacks before and during the handshake. */
 @Timeout(120)
-@Tag("slow")
+@Tag("nightly")
 @Isolated
 class HandshakeAttackTest {
   private final Arena arena;

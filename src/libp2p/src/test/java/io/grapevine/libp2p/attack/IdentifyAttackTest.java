@@ -22,7 +22,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** False and excessive statements in Identify. */
 @Timeout(120)
-@Tag("slow")
+@Tag("nightly")
 @Isolated
 class IdentifyAttackTest {
   /** Addresses that a host keeps of one peer. */

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** Attacks with Yamux frames on a valid connection. */
 @Timeout(120)
-@Tag("slow")
+@Tag("nightly")
 @Isolated
 class MultiplexerAttackTest {
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** Peers that read slowly or not at all. */
 @Timeout(120)
-@Tag("slow")
+@Tag("nightly")
 @Isolated
 class SlowReaderTest {
   private static final int BODY = 20 << 20;

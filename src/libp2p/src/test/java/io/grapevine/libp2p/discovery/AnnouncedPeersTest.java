@@ -191,7 +191,7 @@ class AnnouncedPeersTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("nightly")
   void dialsToThousandsOfInventedPeersAreLimited() {
     int dials = 0;
     for (int second = 0; second < 600; second++) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Real hosts on loopback find each other. */
-@Tag("slow")
+@Tag("nightly")
 @Execution(ExecutionMode.CONCURRENT)
 class DiscoveryTest {
 

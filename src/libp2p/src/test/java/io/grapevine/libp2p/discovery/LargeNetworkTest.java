@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * connected only with the first of them. Each gets all announcements. Virtual time; dials take
  * none.
  */
-@Tag("slow")
+@Tag("nightly")
 class LargeNetworkTest {
   private static final int PEERS = 1_000;
   private static final int WORKERS = 900;

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
-@Tag("slow")
+@Tag("nightly")
 class TrimmingTest {
   private final Hosts hosts = new Hosts();
   private final CountingObserver observer = new CountingObserver();

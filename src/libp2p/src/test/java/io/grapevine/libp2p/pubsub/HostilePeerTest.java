@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** A peer against one that writes and reads its pubsub streams by hand. */
 @Timeout(60)
-@Tag("slow")
+@Tag("nightly")
 class HostilePeerTest {
 
   private static final String PROTOCOL = "/meshsub/1.1.0";

@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("slow")
+@Tag("nightly")
 class ReceiveWindowTest {
   private static final int FIRST = YamuxConfig.WINDOW_BYTES;
   private static final int LARGEST = YamuxConfig.DEFAULT.maxReceiveWindow();

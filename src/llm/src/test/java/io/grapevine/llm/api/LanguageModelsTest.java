@@ -37,6 +37,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -47,6 +48,7 @@ import tools.jackson.databind.JsonNode;
 
 /** OpenAI's and Ollama's calls, at a peer that knows two machines with models. */
 @Import(ModelsSlice.class)
+@Tag("slow")
 class LanguageModelsTest extends RestTest {
   private static final String CHAT = "/v1/chat/completions";
   private static final String DIGEST = "0123456789abcdef".repeat(4);

@@ -3,6 +3,7 @@ package io.grapevine.llm.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.rest.RestTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -13,6 +14,7 @@ import org.springframework.test.context.TestPropertySource;
 /** A peer with the default access, and programs on its machine that have no key. */
 @TestPropertySource(properties = "grapevine.access.open=false")
 @Import(ModelsSlice.class)
+@Tag("slow")
 class LocalProgramsTest extends RestTest {
   @ParameterizedTest
   @ValueSource(strings = {"/api/v1/jobs", "/api/%761/jobs", "/api/v1/usage", "/v1/files"})

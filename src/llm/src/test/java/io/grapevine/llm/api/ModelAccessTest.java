@@ -10,6 +10,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,6 +34,7 @@ import org.springframework.test.context.TestPropertySource;
       "grapevine.access.keys.operator.right=admin"
     })
 @Import(ModelsSlice.class)
+@Tag("slow")
 class ModelAccessTest extends RestTest {
   static final String READER = "reader-0123456789";
   static final String CLIENT_KEY = "client-0123456789";

@@ -60,7 +60,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("slow")
+@Tag("nightly")
 @Timeout(120)
 class BlockExchangeTest {
   private static final Duration SOON = Duration.ofSeconds(30);

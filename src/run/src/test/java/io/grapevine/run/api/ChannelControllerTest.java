@@ -36,6 +36,7 @@ import org.springframework.context.annotation.Import;
 /** Channels from a client through the real web server to a handler. */
 @Import(RunSlice.class)
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("slow")
 class ChannelControllerTest extends RestTest {
   private static final ChannelHandler ECHO =
       channel -> channel.input().transferTo(channel.output());
@@ -117,7 +118,6 @@ class ChannelControllerTest extends RestTest {
   }
 
   @Test
-  @Tag("slow")
   void clientThatWritesOnAfterTheHandlerHasReturnedGetsAnError() throws Exception {
     try (Client client = new Client(running(JobChannel::closeWrite), "port/80")) {
       assertThat(client.received.get()).isEmpty();

@@ -3,10 +3,12 @@ package io.grapevine.run.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.rest.RestTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.Import;
 
 @Import(RunSlice.class)
+@Tag("slow")
 class FileRulesCheckTest extends RestTest {
   @Test
   void checkNamesTheOutermostPathsThatStay() throws Exception {

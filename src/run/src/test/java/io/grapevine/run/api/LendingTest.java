@@ -11,6 +11,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,6 +19,7 @@ import org.springframework.context.annotation.Import;
 
 /** A peer that needs no key. */
 @Import(RunSlice.class)
+@Tag("slow")
 class LendingTest extends RestTest {
   private static final String PATH = "/api/v1/lending";
 

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,6 +26,7 @@ import org.springframework.context.annotation.Import;
 
 /** The archives as files. src/test/system/clients/check installs them with pip and uv. */
 @Import(RunSlice.class)
+@Tag("slow")
 class PythonPackageTest extends RestTest {
   private static final Path PROJECT = Path.of("src/run/src/main/python");
 

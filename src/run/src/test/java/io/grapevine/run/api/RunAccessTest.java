@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,6 +32,7 @@ import org.springframework.test.context.TestPropertySource;
       "grapevine.access.keys.runner.key=" + RunAccessTest.RUNNER,
       "grapevine.access.keys.runner.right=run"
     })
+@Tag("slow")
 class RunAccessTest extends RestTest {
   static final String CLIENT_KEY = "client-0123456789";
   static final String READER = "reader-0123456789";

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.rest.RestTest;
 import java.net.http.HttpResponse;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A peer at which the feature is off. */
+@Tag("slow")
 class RunsRefusedTest extends RestTest {
   @Test
   void commandIsRefusedWithTheSettingThatAllowsIt() throws Exception {

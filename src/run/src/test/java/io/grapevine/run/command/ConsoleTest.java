@@ -44,6 +44,7 @@ import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +56,7 @@ import org.springframework.context.annotation.Import;
  */
 @Import(RunSlice.class)
 @Timeout(180)
+@Tag("slow")
 class ConsoleTest extends RestTest {
   @Autowired private FakeFiles files;
   @Autowired private FakeChannels channels;

@@ -31,6 +31,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -38,6 +39,7 @@ import org.springframework.context.annotation.Import;
 
 /** The question before the first run, against the real controllers. The box says that it lends. */
 @Import(RunSlice.class)
+@Tag("slow")
 class TrustQuestionsTest extends RestTest {
   private static final PeerId BOX = Peers.numbered(77);
 

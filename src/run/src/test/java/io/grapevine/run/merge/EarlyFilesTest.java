@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Files come from a workspace "there", whose command is a series of scripts, to "here". */
 @EnabledOnOs(OS.LINUX)
 @SuppressWarnings("NullAway.Init") // Each test begins with send.
+@Tag("slow")
 class EarlyFilesTest {
   @TempDir Path top;
   private final Map<Digest, byte[]> stored = new ConcurrentHashMap<>();

@@ -37,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -49,6 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * naive: it reports every difference, as a hostile one could.
  */
 @EnabledOnOs(OS.LINUX)
+@Tag("slow")
 class FolderMergeTest {
   private static final String PROJECT =
       """

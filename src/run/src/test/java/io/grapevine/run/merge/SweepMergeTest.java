@@ -258,7 +258,7 @@ class SweepMergeTest implements SweepMerge.Contents {
   }
 
   /** The rounds, their order, and the points at which the process is killed are random. */
-  @Tag("slow")
+  @Tag("nightly")
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("seeds")
   void sweepWithKillsAndARetryLeavesWhatTheModelSaysAndCanBeUndone(int seed) throws IOException {

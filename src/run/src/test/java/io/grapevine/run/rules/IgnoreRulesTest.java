@@ -74,7 +74,7 @@ class IgnoreRulesTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("nightly")
   void randomRulesLeaveOutWhatGitIgnores() {
     Randomised.runs(Integer.getInteger("grapevine.ignore.runs", 2)).check(this::compareWithGit);
   }

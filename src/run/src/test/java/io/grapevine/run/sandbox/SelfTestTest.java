@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-@Tag("slow")
+@Tag("nightly")
 @Timeout(300)
 class SelfTestTest {
   @Test

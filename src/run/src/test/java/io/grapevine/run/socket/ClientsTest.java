@@ -87,14 +87,14 @@ class ClientsTest {
 
   @ParameterizedTest
   @EnumSource
-  @Tag("slow")
+  @Tag("nightly")
   void peerThatDoesNotGreetIsReported(Client client) throws Exception {
     assertThat(run(client)).contains("Your peer does not answer", "grapevine logs --peer");
   }
 
   @ParameterizedTest
   @EnumSource
-  @Tag("slow")
+  @Tag("nightly")
   void peerThatFallsSilentAfterItsGreetingIsReported(Client client) throws Exception {
     var _ = answerWith(address.proof());
 

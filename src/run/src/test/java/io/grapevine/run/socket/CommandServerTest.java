@@ -73,7 +73,7 @@ class CommandServerTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("nightly")
   void silentStrangerLosesItsConnection() throws IOException {
     try (var _ = new CommandServer(data(true), this::serve);
         RawClient stranger = new RawClient(data(true))) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 import tools.jackson.databind.node.ObjectNode;
 
-@Tag("slow")
+@Tag("nightly")
 @ParameterizedClass
 @EnumSource(SandboxLevel.class)
 class CommandScriptTest {

@@ -92,7 +92,7 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Runs real commands. The test's user counts as a normal one, also if it is root. */
-@Tag("slow")
+@Tag("nightly")
 @Timeout(120)
 class RunHandlerTest {
   private static final PeerId LAPTOP = PeerId.ofPublicKey(new byte[] {1});

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * of the documentation against the results. The attacks are in {@code attacks.py}, under the texts
  * of their rows.
  */
-@Tag("slow")
+@Tag("nightly")
 @Timeout(300)
 @ParameterizedClass
 @EnumSource(SandboxLevel.class)

@@ -36,7 +36,7 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The terminal of a command and the shells inside it, at each level of the sandbox. */
-@Tag("slow")
+@Tag("nightly")
 @Timeout(180)
 @ParameterizedClass
 @EnumSource(SandboxLevel.class)

@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * runs in one workspace, through the real snapshot, sync, collect, merge and undo. {@code
  * -Dgrapevine.round-trips=1000} tries more seeds, and {@code -Dgrapevine.seed=7} replays one.
  */
-@Tag("slow")
+@Tag("nightly")
 @EnabledOnOs(OS.LINUX)
 class RoundTripPropertyTest {
   private static final int SEEDS = Integer.getInteger("grapevine.round-trips", 25);

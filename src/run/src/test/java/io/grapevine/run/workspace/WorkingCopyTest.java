@@ -49,6 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @EnabledOnOs(OS.LINUX)
 @ParameterizedClass
 @ValueSource(booleans = {true, false})
+@Tag("nightly")
 class WorkingCopyTest {
   @Parameter boolean isWatched;
   @TempDir Path top;
@@ -523,7 +524,6 @@ class WorkingCopyTest {
   }
 
   @Test
-  @Tag("slow")
   void lostEventsLeadToAWalk() throws Exception {
     assumeTrue(isWatched);
     here("touch a");
@@ -567,7 +567,6 @@ class WorkingCopyTest {
   }
 
   @Test
-  @Tag("slow")
   void pythonSourceOfTheSameSizeGetsAnotherSecond() throws Exception {
     here("echo 1 > a.py; touch -d '+1 hour' a.py");
     send();
@@ -646,7 +645,6 @@ class WorkingCopyTest {
   }
 
   @Test
-  @Tag("slow")
   void randomCommandsAreCollectedExactlyAndUndone() {
     Randomised.runs(3)
         .check(

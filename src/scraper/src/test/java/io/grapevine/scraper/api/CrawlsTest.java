@@ -24,12 +24,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Import;
 import tools.jackson.databind.JsonNode;
 
 @Import(CrawlsApi.class)
+@Tag("slow")
 class CrawlsTest extends RestTest {
   private static final JobId ID = JobSamples.job(7);
   private static final String PATH = "/api/v1/crawls";

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three workers on loopback that keep one pace. */
-@Tag("slow")
+@Tag("nightly")
 class PaceKeepersTest {
   private static final WorkType TYPE = new WorkType("web-scrape");
   private static final Duration INTERVAL = Duration.ofMinutes(1);

@@ -290,7 +290,7 @@ class DocumentReaderTest {
         "application/json||["
       })
   @Timeout(60)
-  @Tag("slow")
+  @Tag("nightly")
   void costlyBodyIsRead(String type, String start, String unit) throws Exception {
     String body = (start == null ? "" : start) + unit.repeat((5 << 20) / unit.length());
     assertThat(read(type, body)).isNotNull();
@@ -309,14 +309,14 @@ class DocumentReaderTest {
         "<picture><source srcset='%s'>|<img>"
       })
   @Timeout(60)
-  @Tag("slow")
+  @Tag("nightly")
   void longValueCountsOnce(String start, String unit) throws Exception {
     String page = start.formatted("x/".repeat(3 << 19)) + unit.repeat(60_000);
     assertThat(read("text/html", page)).isNotNull();
   }
 
   @Test
-  @Tag("slow")
+  @Tag("nightly")
   void arbitraryBodyIsRead() {
     String[] types = {"", "text/html", "text/xml", "application/json", "text/markdown", "x/y"};
     String[] parts = {

@@ -36,7 +36,7 @@ class EncodingTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("nightly")
   void javaWithoutExtendedCharsetsReadsPagesAndNamesAnEncodingThatItLacks() {
     List<String> command = Programs.java("--limit-modules", "java.se");
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), Reader.class.getName()));

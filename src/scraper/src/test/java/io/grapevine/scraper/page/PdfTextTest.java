@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Starts a Java process for each document. */
-@Tag("slow")
+@Tag("nightly")
 class PdfTextTest {
   private static final int LENGTH_MAX = 1_000;
 

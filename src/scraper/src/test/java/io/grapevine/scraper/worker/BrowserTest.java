@@ -107,7 +107,7 @@ class BrowserTest extends ScrapeFixture {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("nightly")
   void scriptsRunButReachOnlyWhatTheWorkerMayFetch(@TempDir Path folder) throws Exception {
     InetSocketAddress loopback = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0);
     try (DatagramChannel udp = DatagramChannel.open().bind(loopback);
@@ -146,7 +146,7 @@ class BrowserTest extends ScrapeFixture {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("nightly")
   void workerUnderRootDoesNotOfferToRender() throws Exception {
     assumeTrue("root".equals(System.getProperty("user.name")), "needs root");
     for (Path browser : List.of(Path.of(""), chromium())) {

@@ -291,7 +291,7 @@ class CrawlPlanTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("nightly")
   void lengthOfAllLinksIsLimited() {
     Crawl crawl = new Crawl(9, CrawlPlan.PAGES_MAX, CrawlScope.HOST, SITE);
     String path = "a".repeat(2_000);

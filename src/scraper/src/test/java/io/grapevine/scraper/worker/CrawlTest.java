@@ -53,7 +53,7 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Crawls over several workers, also when the requester dies. */
-@Tag("slow")
+@Tag("nightly")
 @Execution(ExecutionMode.CONCURRENT)
 class CrawlTest {
   private static final WorkType PAGE = new WorkType("page");

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Targets that are slow, huge, broken or not there. */
-@Tag("slow")
+@Tag("nightly")
 class HostileTargetTest extends ScrapeFixture {
   @Test
   void closedPortIsReported() throws Exception {

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A target with a certificate for good.example, to whose address every name leads. */
-@Tag("slow")
+@Tag("nightly")
 class PageFetcherTlsTest {
   private static final SharedPace NO_PACE = (type, site, interval) -> Duration.ZERO;
 

@@ -11,12 +11,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Where a page leads its reader, and what a site learns on the way. */
+@Tag("slow")
 class RedirectTest extends ScrapeFixture {
   private static final NameResolver EVERY_NAME =
       host -> List.of(InetAddress.ofLiteral("127.0.0.1"));

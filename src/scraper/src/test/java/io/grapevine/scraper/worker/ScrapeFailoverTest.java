@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A page that one worker cannot fetch, among real peers on loopback. */
-@Tag("slow")
+@Tag("nightly")
 class ScrapeFailoverTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 

@@ -252,7 +252,7 @@ class ScrapedPageTest {
         "<meta content=x name=y>"
       })
   @Timeout(60)
-  @Tag("slow")
+  @Tag("nightly")
   void deeplyNestedPageIsRead(String unit) throws Exception {
     int tags = (int) unit.chars().filter(character -> character == '<').count();
     Result page = html(unit.repeat(DocumentReader.TAGS_MAX / tags) + "end");

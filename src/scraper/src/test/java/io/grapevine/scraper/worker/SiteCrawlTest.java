@@ -44,7 +44,7 @@ import tools.jackson.databind.json.JsonMapper;
 /**
  * Crawls a site on loopback with {@code web-scrape}, whose results must have what a crawl reads.
  */
-@Tag("slow")
+@Tag("nightly")
 class SiteCrawlTest {
   private static final WorkType TYPE = new WorkType("web-scrape");
   private static final Duration PATIENCE = Duration.ofSeconds(40);

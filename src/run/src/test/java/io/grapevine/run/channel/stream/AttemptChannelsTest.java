@@ -51,7 +51,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Channels between real hosts, from a requester to the handler of a running attempt. */
-@Tag("slow")
+@Tag("nightly")
 @Timeout(180)
 @SuppressWarnings("NullAway.Init") // Each test starts the hosts that it needs.
 class AttemptChannelsTest {

@@ -152,7 +152,7 @@ class MainContentTest {
         "<div itemscope itemprop=a>x"
       })
   @Timeout(60)
-  @Tag("slow")
+  @Tag("nightly")
   void hostilePageTakesLinearTime(String unit) {
     int tags = (int) unit.chars().filter(character -> character == '<').count();
     HtmlContent content = read(unit.repeat(250_000 / tags));
