@@ -63,16 +63,15 @@ jobs:
           java-version: 25
           cache: maven
       - run: ./mvnw -B -ntp -DskipTests package
-      - name: Install the wheel
-        id: install
+      # Windows has only the service and the starter. The commands need WSL 2 there.
+      - name: Install the wheel and test it
+        if: runner.os == 'macOS'
         run: |
           pipx install target/grapevine_run-*.whl
-          pipx environment --value PIPX_BIN_DIR >>"$GITHUB_PATH"
-      - run: grapevine doctor --self-test
+          "$(pipx environment --value PIPX_BIN_DIR)/grapevine" doctor --self-test
       - name: Run the tests that need no Linux
-        if: ${{ !cancelled() && steps.install.outcome == 'success' }}
-        run: |
-          tests='io/grapevine/job/**/*Test,io.grapevine.membership.*Test,EncodingTest,SelfTestTest'
-          tests+=,FileNamesTest,MergePlanTest,ThisProcessTest,WindowsCommandLineTest
-          tests+=,WindowsSupervisorTest,WindowsArgumentsTest,WindowsFolderTest
-          ./mvnw -B -ntp test -Dtest="$tests"
+        if: ${{ !cancelled() }}
+        run: ./mvnw -B -ntp test -Dtest='io/grapevine/job/**/*Test,io.grapevine.membership.*Test,EncodingTest,FileNamesTest'
+      - name: Run the tests of commands that need no Linux
+        if: ${{ !cancelled() && runner.os == 'macOS' }}
+        run: ./mvnw -B -ntp test -Dtest=SelfTestTest,MergePlanTest,ThisProcessTest

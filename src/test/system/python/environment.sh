@@ -16,7 +16,7 @@ wanted=$(echo "$python" && cat requirements.txt)
 if [ "$(cat "$venv/installed" 2>/dev/null)" != "$wanted" ]; then
   "$python" -m venv --clear "$venv"
   if ! "$venv/bin/pip" install -q --no-compile -r requirements.txt; then
-    # As in .ci/run, root and GitHub must have all that the tests need.
+    # As in .ci/nightly, root and GitHub must have all that the tests need.
     if [ "$(id -u)" = 0 ] || [ -n "${GITHUB_ACTIONS:-}" ]; then exit 1; fi
     echo "Skipped: pip cannot install src/test/system/python/requirements.txt."
     exit 0

@@ -1,0 +1,105 @@
+# The functions that .ci/run and .ci/nightly share. Both source this file in the root of the repository.
+#
+# As root they install the programs that the checks need. Where ../shared/tools is, it makes the Docker engine, helm, model servers and
+# Kubernetes; elsewhere the machine's own are used.
+tools=../shared/tools
+image=grapevine:ci
+failed=() skipped=()
+
+is_root() { [ "$(id -u)" = 0 ]; }
+
+has() { command -v "$1" >/dev/null; }
+
+has_tool() { is_root && [ -x "$tools/$1" ]; }
+
+has_postgres() { command -v initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb'; }
+
+has_sandbox() { bwrap --unshare-user --unshare-pid --ro-bind / / --proc /proc true; }
+
+# Whether this machine has something, or ought to: expected NAME COMMAND...
+expected() {
+  local name=$1
+  shift
+  if is_root || [ -n "${GITHUB_ACTIONS:-}" ] || "$@" >/dev/null 2>&1; then return; fi
+  echo "==> skipping what needs $name"
+  return 1
+}
+
+maven() { ./mvnw -B -ntp "$@" 2>&1 | tee -a target/maven.log; }
+
+# Runs tests on the classes that an earlier build has compiled. Maven continues after a failed test, and the summary reports it.
+maven_rest() { maven -Prest -Dmaven.test.failure.ignore "$@"; }
+
+# Runs a command and notes whether it failed: step NAME COMMAND... A command that sets skip_reason and fails counts as skipped.
+# The shell ignores "set -e" in a step, so a function with several commands has to join them with &&.
+step() {
+  local name=$1 began=$SECONDS skip_reason=
+  shift
+  echo "==> $name"
+  if "$@"; then
+    echo "==> $name: done after $((SECONDS - began)) s"
+  elif [ -n "$skip_reason" ]; then
+    skipped+=("$name: $skip_reason")
+    echo "==> $name: skipped, $skip_reason"
+  else
+    failed+=("$name")
+    echo "==> $name: FAILED after $((SECONDS - began)) s"
+  fi
+}
+
+start_engine() {
+  if has_tool docker; then "$tools/docker"; fi
+  docker info >/dev/null
+}
+
+install_helm() {
+  if ! command -v helm >/dev/null && [ -x "$tools/helm" ]; then "$tools/helm" "$HOME/.local/bin"; fi
+}
+
+# Installs these Debian packages and those that the JUnit tests need. Any other system has to have Chromium or Chrome with its driver
+# already, and PostgreSQL or Docker.
+install_programs() {
+  local packages=("$@")
+  has chromedriver || packages+=(chromium chromium-driver chromium-headless-shell fonts-liberation)
+  has fusermount3 || packages+=(fuse3)
+  has node || packages+=(nodejs)
+  has bwrap || packages+=(bubblewrap)
+  has ip || packages+=(iproute2)
+  has jq || packages+=(jq)
+  has_postgres >/dev/null || packages+=(postgresql)
+  if [ ${#packages[@]} -gt 0 ] && has apt-get; then
+    apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${packages[@]}"
+  fi
+}
+
+# The tests of the Python package, of callbacks and of the tutorials look for these libraries in target/python.
+install_python_libraries() {
+  python3 -m pip install -q --upgrade --target target/python cloudpickle==3.1.3 joblib==1.6.0 standardwebhooks==1.4.2 uv==0.13.15
+}
+
+build_image() {
+  local docker=docker base=()
+  touch target/grapevine.jar # A reproducible build dates every jar alike, and Docker would take a new one of the same size for the old one.
+  docker buildx version >/dev/null 2>&1 || docker=/usr/bin/docker # Debian's has BuildKit built in.
+  if docker image inspect local/jdk:25 >/dev/null 2>&1; then
+    base=(--build-arg JDK_IMAGE=local/jdk:25 --build-arg JRE_IMAGE=local/jdk:25)
+  fi
+  DOCKER_BUILDKIT=1 "$docker" build --build-arg JAR=from-target --tag "$image" "${base[@]}" \
+    --build-arg "VERSION=$(sed -n 's/^build.version=//p' src/app/target/classes/META-INF/build-info.properties)" \
+    --build-arg "REVISION=$(git rev-parse HEAD 2>/dev/null || echo unknown)" .
+}
+
+# Counts the tests in these folders of reports, and fails if a test failed or a named class did not run: summarise CLASSES FOLDER...
+summarise() {
+  "${JAVA_HOME:+$JAVA_HOME/bin/}java" src/build/java/TestSummary.java --must-run "$@" | tee target/summary.log
+}
+
+# A JVM that crashes leaves no report of its tests, so the summary alone would not name the cause.
+repeat_errors() {
+  grep -h -A 1 '^# Problematic frame' hs_err_pid*.log 2>/dev/null || true
+  grep '^\[ERROR\]' target/maven.log | grep -vE '^\[ERROR\]\s*(at |$)' | cut -c 1-300 | head -n 25 || true
+}
+
+print_verdict() {
+  if [ ${#failed[@]} -gt 0 ]; then echo "FAILED after $SECONDS s: ${failed[*]}"; else echo "PASSED after $SECONDS s"; fi
+}
