@@ -23,6 +23,7 @@
     <module>src/libp2p</module>
     <module>src/protocol</module>
     <module>src/peer</module>
+    <module>src/files</module>
     <module>src/starter</module>
     <module>src/service</module>
     <module>src/cli</module>

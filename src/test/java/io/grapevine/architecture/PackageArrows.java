@@ -110,7 +110,48 @@ class PackageArrows {
   static final ArchRule jobSeesPeer =
       only("job", "libp2p.peer", "libp2p.openssl", "tools.jackson.core");
 
-  @ArchTest static final ArchRule filesSeeJob = only("files", "job", "libp2p.peer");
+  @ArchTest
+  static final ArchRule filesAreAnAdapterOnLibp2p =
+      only(
+          "files",
+          with(
+              STACK,
+              "coordination",
+              "network",
+              "worker",
+              "job",
+              "com.google.protobuf",
+              "org.slf4j"));
+
+  /** The command line uses the block store, and would start slowly with the network's classes. */
+  @ArchTest
+  static final ArchRule blockStoreSeesJobAndTheDisk =
+      classes()
+          .that()
+          .resideInAPackage(BASE + "files")
+          .should()
+          .onlyDependOnClassesThat()
+          .resideInAnyPackage(
+              BASE + "files",
+              BASE + "coordination",
+              named("coordination.machine"),
+              named("job"),
+              named("libp2p.peer"),
+              named("limits"),
+              named("os"),
+              "java..",
+              "org.jspecify..",
+              "com.google.errorprone.annotations..");
+
+  @ArchTest
+  static final ArchRule starterHasNoBlockStore =
+      noClasses()
+          .that()
+          .resideInAnyPackage(named("starter"), named("client"), named("observability"))
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage(named("files"));
+
   @ArchTest static final ArchRule ledgerSeesJob = only("ledger", "job", "libp2p.peer");
 
   @ArchTest static final ArchRule schedulerSeesJob = only("scheduler", "job", "libp2p.peer");
@@ -122,7 +163,6 @@ class PackageArrows {
       only(
           "coordination",
           "job",
-          "files",
           "scheduler",
           "worker",
           "ledger",
@@ -170,7 +210,6 @@ class PackageArrows {
               "worker",
               "job",
               "membership",
-              "files",
               "com.google.protobuf",
               "org.apache.hc",
               "org.slf4j"));

@@ -2,10 +2,12 @@ package io.grapevine.benchmark;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.Tree;
+import io.grapevine.files.exchange.BlockExchange;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.ProtocolBinding;
@@ -15,7 +17,6 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.network.NetworkObserver;
-import io.grapevine.network.blocks.BlockExchange;
 import io.grapevine.testing.TcpRelay;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -114,7 +115,7 @@ final class TransferPeer implements NetworkObserver {
     PeerId source = host.connect(address, SOON);
     AtomicLong longest = new AtomicLong();
     Thread prober = Thread.ofVirtual().start(() -> probe(host, source, longest));
-    files.fetch(tree, tree, List.of(source), FileExchange.Listener.NONE);
+    files.fetch(tree, tree, List.of(source), JobFiles.Listener.NONE);
     prober.interrupt();
     return Duration.ofNanos(longest.get()).toMillis();
   }

@@ -1,6 +1,5 @@
 package io.grapevine.coordination;
 
-import io.grapevine.files.FileExchange;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobSpec;
@@ -40,8 +39,7 @@ public interface NetworkEvents {
    *
    * @throws java.nio.file.NoSuchFileException if the worker does not have them
    */
-  default void fetchFiles(
-      JobSpec job, Content result, PeerId worker, FileExchange.Listener listener)
+  default void fetchFiles(JobSpec job, Content result, PeerId worker, JobFiles.Listener listener)
       throws IOException, InterruptedException {}
 
   /**

@@ -2,7 +2,7 @@ package io.grapevine.coordination;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.files.Disk;
+import io.grapevine.coordination.machine.Disk;
 import io.grapevine.limits.Comparables;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,10 +1,10 @@
 package io.grapevine.network;
 
-import static io.grapevine.files.FileExchange.Listener.until;
+import static io.grapevine.coordination.JobFiles.Listener.until;
 
+import io.grapevine.coordination.JobFiles;
+import io.grapevine.coordination.machine.DiskException;
 import io.grapevine.coordination.machine.Spool;
-import io.grapevine.files.DiskException;
-import io.grapevine.files.FileExchange;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -85,7 +85,7 @@ final class IncomingAttempt {
 
   private final CountDownLatch ended = new CountDownLatch(1);
   private final NetworkContext context;
-  private final FileExchange files;
+  private final JobFiles files;
   private final PeerId requester;
   private final Assignment assignment;
   private final WorkMessage.Award award;
@@ -262,7 +262,7 @@ final class IncomingAttempt {
   private void fetch(WorkMessage.Payload payload, Bytes reference) {
     var listener = until(this::isOver, this::payloadArriving);
     try {
-      FileExchange.Fetched fetched =
+      JobFiles.Fetched fetched =
           files.fetchContent(reference, payload.size(), requester, true, listener);
       received(payload, spool().adopt(fetched.bytes(), fetched.release()));
     } catch (DiskException failed) {
@@ -453,7 +453,7 @@ final class IncomingAttempt {
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
     } finally {
-      files.release(this);
+      files.releaseContent(this);
     }
   }
 

@@ -1,9 +1,9 @@
 package io.grapevine.network;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.coordination.monitoring.JobTracing;
-import io.grapevine.files.Blobs;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.job.data.Bytes;
@@ -32,13 +32,16 @@ record NetworkContext(
    * cached, and the local worker needs no copy.
    */
   boolean allowsBlocks(PeerId other, WorkType type, boolean isLive) {
-    return !isLive && !other.equals(host().peerId()) && !config.hasSecrets().test(type);
+    return config.files().hasBlocks()
+        && !isLive
+        && !other.equals(host().peerId())
+        && !config.hasSecrets().test(type);
   }
 
   /** Reads the reference to a blob that follows a message, if the content may come in blocks. */
   Bytes readReference(AttemptExchange channel, long size, boolean isAllowed, Spool.Scope spool)
       throws IOException {
     WireFields.require(isAllowed && fitsBlocks(size), "blocks are not allowed here");
-    return channel.readContent(Blobs.ID_SIZE, spool, () -> {});
+    return channel.readContent(JobFiles.REFERENCE_SIZE, spool, () -> {});
   }
 }

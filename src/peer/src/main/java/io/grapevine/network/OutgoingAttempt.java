@@ -1,14 +1,15 @@
 package io.grapevine.network;
 
-import static io.grapevine.files.FileExchange.Listener.until;
+import static io.grapevine.coordination.JobFiles.Listener.until;
 import static io.grapevine.network.wire.WireFields.require;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.machine.Spool;
-import io.grapevine.files.FileExchange;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
@@ -84,7 +85,7 @@ final class OutgoingAttempt {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private final NetworkContext context;
-  private final FileExchange files;
+  private final JobFiles files;
   private final SchedulerEffect.Dial award;
   private final JobSpec job;
   private final boolean takesBlocks;
@@ -194,7 +195,7 @@ final class OutgoingAttempt {
     } catch (IOException | InterruptedException failed) {
       fail(new IOException("the payload cannot be read: " + failed.getMessage(), failed));
     } finally {
-      files.release(this);
+      files.releaseContent(this);
     }
   }
 
@@ -281,6 +282,14 @@ final class OutgoingAttempt {
         receiveOutput(open, output);
       }
       case WorkMessage.Output output when confirmed && job.batch() != null -> receiveLines(output);
+      case WorkMessage.Result result
+          when confirmed && job.batch() == null && files.isTooLarge(result.size()) -> {
+        // A worker with a block store does not know the limit of this peer.
+        lastReceived = true;
+        Failure failure = JobFiles.resultTooLarge(result.size());
+        reportLast(new AttemptEvent.WorkFailed(award.attempt(), failure, true, Duration.ZERO));
+        open.reset();
+      }
       case WorkMessage.Result result when confirmed -> receiveResult(open, result, onLast);
       case WorkMessage.WorkFailure failed when confirmed -> {
         lastReceived = true;
@@ -451,7 +460,7 @@ final class OutgoingAttempt {
       return open.readContent(result.size(), spool(), onProgress);
     }
     Bytes reference = context.readReference(open, result.size(), takesBlocks, spool());
-    FileExchange.Fetched fetched =
+    JobFiles.Fetched fetched =
         files.fetchContent(
             reference, result.size(), award.worker(), false, until(this::isOver, onProgress));
     return spool().adopt(fetched.bytes(), fetched.release());

@@ -3,10 +3,9 @@ package io.grapevine.network;
 import static io.grapevine.network.RawPeer.NEVER_BID;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.coordination.monitoring.JobTracing;
-import io.grapevine.files.Blobs;
-import io.grapevine.files.FileExchange.Listener;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
@@ -21,7 +20,6 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.testing.FakeCoordinationService.Peers;
-import io.grapevine.testing.NoFiles;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect;
@@ -37,13 +35,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Each end of an attempt whose blocks move as slowly as the test wants. */
-class BlockAttemptTest extends NoFiles {
+class BlockAttemptTest implements JobFiles {
   private static final Duration LIMIT = Duration.ofSeconds(30);
   private static final Duration LEASE = Duration.ofMillis(400);
   private static final PeerId OTHER = Peers.numbered(1);
   private static final AttemptId ATTEMPT = OutgoingFixture.attempt(1);
   private static final Assignment ASSIGNMENT = new Assignment(OTHER, ATTEMPT, NEVER_BID);
-  private static final Bytes REFERENCE = Bytes.wrap(new byte[Blobs.ID_SIZE]);
+  private static final Bytes REFERENCE = Bytes.wrap(new byte[REFERENCE_SIZE]);
   private static final Content LARGE =
       new Content(
           "text/plain",
@@ -250,7 +248,12 @@ class BlockAttemptTest extends NoFiles {
   }
 
   @Override
-  public void release(Object owner) {
+  public boolean hasBlocks() {
+    return true;
+  }
+
+  @Override
+  public void releaseContent(Object owner) {
     released.complete(owner);
   }
 

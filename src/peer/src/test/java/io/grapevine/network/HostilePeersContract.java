@@ -243,7 +243,7 @@ abstract class HostilePeersContract {
         RawPeer.award(attempt, placed.bid().reservation(), PAYLOAD.size(), PAYLOAD);
     Stream first = hostile.open(worker.id(), Topics.WORK_PROTOCOL);
     RawPeer.send(first, award);
-    assertThat(RawPeer.read(first)).isEqualTo(new WorkMessage.Confirmation(true));
+    assertThat(RawPeer.read(first)).isEqualTo(new WorkMessage.Confirmation(false));
     RawPeer.send(first, new WorkMessage.Payload("text/plain", PAYLOAD.size(), null, false));
     first.output().write(PAYLOAD.bytes().array());
     first.output().flush();
@@ -254,7 +254,7 @@ abstract class HostilePeersContract {
 
     Stream second = hostile.open(worker.id(), Topics.WORK_PROTOCOL);
     RawPeer.send(second, award);
-    assertThat(RawPeer.read(second)).isEqualTo(new WorkMessage.Confirmation(true));
+    assertThat(RawPeer.read(second)).isEqualTo(new WorkMessage.Confirmation(false));
     WorkMessage.Result result = (WorkMessage.Result) RawPeer.read(second);
     assertThat(second.input().readNBytes((int) result.size())).isEqualTo(PAYLOAD.bytes().array());
     Receipt receipt = ReceiptCodec.open(result.receipt().array());

@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.libp2p.discovery.DiscoveryConfig;
 import io.grapevine.libp2p.gossip.config.GossipConfig;
@@ -8,7 +9,6 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
-import io.grapevine.testing.NoFiles;
 import io.grapevine.testing.PeerSettings;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -21,7 +21,7 @@ import java.util.Set;
 public interface Networks {
   /** The limits of a peer without settings, which takes no blocks. */
   NetworkConfig CONFIG =
-      new NetworkConfig(PeerSettings.spool(), new NoFiles(), _ -> true, Set.of());
+      new NetworkConfig(PeerSettings.spool(), JobFiles.NONE, _ -> true, Set.of());
 
   /** On the own stack. */
   Networks OWN = () -> own(KeyPair.generate(new SecureRandom()));

@@ -14,8 +14,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Runs a script on a virtual thread of its own; what the script throws is a failure. */
-final class ScriptedRunner implements JobRunner {
-  static final WorkType ECHO = new WorkType("echo");
+public final class ScriptedRunner implements JobRunner {
+  public static final WorkType ECHO = new WorkType("echo");
 
   static final int SLOTS = 64;
 
@@ -23,15 +23,15 @@ final class ScriptedRunner implements JobRunner {
 
   /** What a worker does. */
   @FunctionalInterface
-  interface Script {
+  public interface Script {
     Content run(Content payload) throws Exception;
   }
 
-  ScriptedRunner(Script script) {
+  public ScriptedRunner(Script script) {
     this.script = script;
   }
 
-  SortedMap<WorkType, Integer> concurrency() {
+  public SortedMap<WorkType, Integer> concurrency() {
     return new TreeMap<>(Map.of(ECHO, SLOTS));
   }
 

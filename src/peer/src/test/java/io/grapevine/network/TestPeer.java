@@ -3,6 +3,7 @@ package io.grapevine.network;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
@@ -12,7 +13,6 @@ import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.coordination.peer.PeerCoordination;
-import io.grapevine.files.BlockStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -20,27 +20,24 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeQuery;
+import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.GossipService;
 import io.grapevine.libp2p.pubsub.TopicReader;
 import io.grapevine.libp2p.pubsub.TopicSnapshot;
-import io.grapevine.network.blocks.BlockExchange;
 import io.grapevine.testing.PeerComponentsBuilder;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Settings;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.FileSystemUtils;
 
 /** A whole peer on a port of its own on loopback. */
 public final class TestPeer implements AutoCloseable {
@@ -57,25 +54,28 @@ public final class TestPeer implements AutoCloseable {
   /** When dials of discovery failed, by {@link System#nanoTime}. */
   final List<Long> unreached = new CopyOnWriteArrayList<>();
 
-  /** What the disk of its blocks seems to have free. */
-  volatile long freeBytes = 1L << 40;
-
   /** Whether it takes all payloads for secret. */
-  volatile boolean hasSecrets;
-
-  /** Made by the first block that comes. */
-  private final Path blocks = Path.of("target", "blocks-" + UUID.randomUUID());
+  public volatile boolean hasSecrets;
 
   private TestPeer(Networks networks, UnaryOperator<PeerComponentsBuilder> change)
       throws IOException {
+    this(networks, _ -> JobFiles.NONE, change);
+  }
+
+  /** A peer that may have a block store. */
+  public TestPeer(
+      Networks networks,
+      Function<Swarm, JobFiles> filesOfHost,
+      UnaryOperator<PeerComponentsBuilder> change)
+      throws IOException {
     network = networks.start();
     PeerNetwork watched = new PeerNetwork(network.host(), new WatchedGossip(), network.discovery());
-    BlockStore store = new BlockStore(blocks, 1L << 30, () -> freeBytes, InstantSource.system());
-    var files = new BlockExchange(network.host(), store, new Complaints());
+    JobFiles files = filesOfHost.apply(network.host());
     var config = new NetworkConfig(PeerSettings.spool(), files, _ -> hasSecrets, Set.of());
     exchange = new Libp2pJobNetwork(watched, config, new Complaints(), JobTracing.NONE);
     PeerComponentsBuilder setup =
-        new PeerComponentsBuilder(exchange, new InMemoryJobJournal(), new EmptyCatalog());
+        new PeerComponentsBuilder(exchange, new InMemoryJobJournal(), new EmptyCatalog())
+            .files(files);
     coordination =
         PeerCoordination.start(change.apply(setup.bounds(draining(DRAIN_LIMIT))).build());
     network.discovery().ifPresent(discovery -> discovery.start(new Complaints()::peerDialled));
@@ -178,7 +178,6 @@ public final class TestPeer implements AutoCloseable {
   public void close() {
     coordination.close();
     kill();
-    FileSystemUtils.deleteRecursively(blocks.toFile());
   }
 
   private final class Complaints implements NetworkObserver {
@@ -195,7 +194,8 @@ public final class TestPeer implements AutoCloseable {
     }
   }
 
-  private static final class EmptyCatalog implements WorkCatalog {
+  /** Knows no work type, and accepts every payload. */
+  public static final class EmptyCatalog implements WorkCatalog {
     @Override
     public List<WorkTypeDescription> all() {
       return List.of();

@@ -1,6 +1,7 @@
 package io.grapevine.testing;
 
 import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JobRunner;
@@ -11,13 +12,10 @@ import io.grapevine.coordination.machine.LoadProbe;
 import io.grapevine.coordination.machine.MachineLoad;
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.coordination.monitoring.CoordinationListener;
-import io.grapevine.coordination.peer.JobFiles;
 import io.grapevine.coordination.peer.PeerComponents;
-import io.grapevine.files.FileExchange;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.worker.WorkerConfig;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +35,7 @@ public final class PeerComponentsBuilder {
   private MonotonicClock clock = new MonotonicClock();
   private RandomGenerator random = new SecureRandom();
   private ResultStore results = new FakeResultStore();
-  private FileExchange files = new NoFiles();
+  private JobFiles files = JobFiles.NONE;
 
   public PeerComponentsBuilder(JobNetwork network, JobJournal journal, WorkCatalog catalog) {
     this.network = network;
@@ -93,8 +91,8 @@ public final class PeerComponentsBuilder {
     return this;
   }
 
-  /** Needed only for work types with files. */
-  public PeerComponentsBuilder files(FileExchange value) {
+  /** Gives the peer a block store. */
+  public PeerComponentsBuilder files(JobFiles value) {
     files = value;
     return this;
   }
@@ -115,7 +113,7 @@ public final class PeerComponentsBuilder {
         "unknown",
         new PeerNames(network.self(), network.self().toShortString(), new NoArchive()),
         results,
-        new JobFiles(network.self(), files, catalog, Duration.ofDays(1)),
+        files,
         (_, _) -> Optional.empty());
   }
 }

@@ -2,6 +2,7 @@ package io.grapevine.run;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.Job;
@@ -96,7 +97,7 @@ public final class CheckpointExchange implements Checkpoints, AutoCloseable {
       return Optional.empty();
     }
     BlobId tree = tree(answer);
-    files.fetchChecked(owner, tree, List.of(requester), FileExchange.Listener.NONE);
+    files.fetchChecked(owner, tree, List.of(requester), JobFiles.Listener.NONE);
     return Optional.of(tree);
   }
 
@@ -138,7 +139,7 @@ public final class CheckpointExchange implements Checkpoints, AutoCloseable {
     if (words.length == 2) {
       Kept next = new Kept(tree(words[1]), new Object());
       try {
-        files.fetchChecked(next, next.tree(), List.of(worker), FileExchange.Listener.NONE);
+        files.fetchChecked(next, next.tree(), List.of(worker), JobFiles.Listener.NONE);
         // The job may have gone to another worker meanwhile.
         SecretFile.replace(folder.resolve(nameOf(words[0], worker)), words[1].getBytes(UTF_8));
         keep(name, next);

@@ -5,6 +5,7 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.coordination.monitoring.Finding;
+import io.grapevine.files.FileExchange;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.os.BaseDirectory;
 import io.grapevine.rest.access.Access;
@@ -120,13 +121,13 @@ class RunConfiguration {
       Peer peer,
       JobChannels channels,
       BatchService batches,
+      FileExchange files,
       Trees trees,
       Machines machines,
       Access access) {
     Path data = access.keyFile().resolveSibling("");
     RunJobs jobs =
-        new RunJobs(
-            peer.coordination(), peer.journal(), batches, channels, peer.files(), trees, machines);
+        new RunJobs(peer.coordination(), peer.journal(), batches, channels, files, trees, machines);
     RunStore store =
         new RunStore(
             peer.journal().database(), peer.peerId(), data.resolve("own-runs"), jobs.store());
@@ -200,18 +201,18 @@ class RunConfiguration {
   CheckpointExchange grapevineCheckpoints(
       Peer peer,
       PeerNames names,
+      FileExchange files,
       IdentityProperties identity,
       RunHandler handler,
       ChannelProtocol channels) {
     CheckpointExchange checkpoints =
         new CheckpointExchange(
             peer.host(),
-            peer.files(),
+            files,
             identity.keyFile().resolveSibling("checkpoints"),
             id -> peer.journal().find(id).filter(job -> job.spec().type().equals(Lending.TYPE)));
     handler.start(
-        new RunPeer(
-            peer.peerId(), names.own(), peer.files(), checkpoints, channels.of(peer).worker()));
+        new RunPeer(peer.peerId(), names.own(), files, checkpoints, channels.of(peer).worker()));
     return checkpoints;
   }
 }

@@ -23,7 +23,12 @@ import org.springframework.context.annotation.Import;
  * counterpart for a peer inside another application.
  */
 @Configuration(proxyBeanMethods = false)
-@Import({AddressPublisher.class, DoctorConfiguration.class, ReadyMessage.class})
+@Import({
+  AddressPublisher.class,
+  DoctorConfiguration.class,
+  FilesConfiguration.class,
+  ReadyMessage.class
+})
 public class ServiceConfiguration {
   @Bean
   ModuleTables serviceTables() {

@@ -1,5 +1,6 @@
 package io.grapevine.testing;
 
+import io.grapevine.coordination.JobFiles.Listener;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Node;
 import io.grapevine.job.data.BlobId;

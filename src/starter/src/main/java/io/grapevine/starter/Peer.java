@@ -1,10 +1,10 @@
 package io.grapevine.starter;
 
 import io.grapevine.callback.CallbackSender;
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.peer.Schedules;
-import io.grapevine.files.FileExchange;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.Swarm;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param schedules make jobs by the clock
  * @param http connects to the HTTP API of other peers
  * @param observer counts what happens on the network, also on the streams of features
- * @param files moves trees of files between peers
+ * @param files moves files and large payloads between peers, if this one has a block store
  * @param runner runs the attempts that this peer has won
  * @param journal the peer's jobs
  * @param callbacks notifies clients that their jobs have ended; absent without the HTTP API
@@ -40,7 +40,7 @@ public record Peer(
     Schedules schedules,
     PeerHttp http,
     NetworkObserver observer,
-    FileExchange files,
+    JobFiles files,
     HandlerRunner runner,
     SqlJobJournal journal,
     @Nullable CallbackSender callbacks,

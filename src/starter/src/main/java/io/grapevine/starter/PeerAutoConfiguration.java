@@ -8,8 +8,6 @@ import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.coordination.machine.Spool;
-import io.grapevine.files.BlockStore;
-import io.grapevine.files.FileExchange;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
@@ -38,13 +36,11 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
-import org.springframework.util.FileSystemUtils;
 
 /**
  * Starts a peer in a Spring Boot application, which is either Grapevine's own service or an
@@ -112,20 +108,6 @@ public class PeerAutoConfiguration {
     return store.database();
   }
 
-  @Bean
-  BlockStore grapevineBlockStore(IdentityProperties identity) throws IOException {
-    Path folder = identity.keyFile().toAbsolutePath().resolveSibling("");
-    if (!Files.exists(folder) || Files.isWritable(folder)) {
-      return new BlockStore(folder.resolve("blocks"));
-    }
-    // The data directory is read-only. A later start cannot find this one, so it is deleted at
-    // exit.
-    Path temporary = Files.createTempDirectory("blocks");
-    SpringApplication.getShutdownHandlers()
-        .add(() -> FileSystemUtils.deleteRecursively(temporary.toFile()));
-    return new BlockStore(temporary);
-  }
-
   /** Large payloads are spooled to the data directory, since /tmp is often a tmpfs in memory. */
   @Bean
   Spool grapevineSpool(IdentityProperties identity) {
@@ -148,10 +130,9 @@ public class PeerAutoConfiguration {
       PeerFactory factory,
       KeyPair identity,
       Store store,
-      BlockStore blocks,
       PeerNames names,
       PeerObservers observers) {
-    return factory.start(identity, store, blocks, names, observers);
+    return factory.start(identity, store, names, observers);
   }
 
   /** The peer closes this service, so Spring must not. */
@@ -175,11 +156,6 @@ public class PeerAutoConfiguration {
   @Bean(destroyMethod = "")
   ScheduleService grapevineSchedules(Peer peer) {
     return peer.schedules();
-  }
-
-  @Bean
-  FileExchange grapevineFileExchange(Peer peer) {
-    return peer.files();
   }
 
   @Bean
@@ -235,8 +211,7 @@ public class PeerAutoConfiguration {
       KeyPair key = KeyFile.loadOrCreate(identity.keyFile().resolveSibling(name + ".key"));
       Store own = store.inMemory();
       databases.add(own.database());
-      BlockStore blocks = new BlockStore(identity.keyFile().resolveSibling(name + "-blocks"));
-      workers.add(factory.startLocalWorker(peer, key, own, blocks, name));
+      workers.add(factory.startLocalWorker(peer, key, own, name));
     }
     return new LocalNetwork(List.copyOf(workers), List.copyOf(databases));
   }

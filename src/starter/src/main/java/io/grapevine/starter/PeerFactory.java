@@ -3,18 +3,16 @@ package io.grapevine.starter;
 import io.grapevine.callback.CallbackSender;
 import io.grapevine.callback.WebhookClient;
 import io.grapevine.coordination.CallbackAdmission;
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.Pause;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.machine.LoadProbe;
 import io.grapevine.coordination.machine.MachineLoad;
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.coordination.machine.Spool;
-import io.grapevine.coordination.peer.JobFiles;
 import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.peer.Schedules;
-import io.grapevine.files.BlockStore;
-import io.grapevine.files.FileExchange;
 import io.grapevine.job.Version;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
@@ -38,7 +36,6 @@ import io.grapevine.network.NetworkConfig;
 import io.grapevine.network.PeerNetwork;
 import io.grapevine.network.StackProvider;
 import io.grapevine.network.Topics;
-import io.grapevine.network.blocks.BlockExchange;
 import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.starter.settings.CallbackProperties;
@@ -96,6 +93,7 @@ final class PeerFactory {
   private final Spool spool;
   private final List<PeerExtension> extensions;
   private final Path pauseFile;
+  private final @Nullable JobFilesFactory filesFactory;
   private final boolean isEmbedded;
 
   private final LoadProbe probe = new MachineLoad();
@@ -124,6 +122,7 @@ final class PeerFactory {
       HandlerCatalog catalog,
       Spool spool,
       IdentityProperties files,
+      @Nullable JobFilesFactory filesFactory,
       List<PeerExtension> extensions,
       @Nullable EmbeddedDefaults embedded) {
     this.isEmbedded = embedded != null;
@@ -137,6 +136,7 @@ final class PeerFactory {
     this.worker = worker;
     this.catalog = catalog;
     this.spool = spool;
+    this.filesFactory = filesFactory;
     this.extensions = extensions;
     this.pauseFile = files.keyFile().resolveSibling("paused-until");
   }
@@ -146,8 +146,7 @@ final class PeerFactory {
    *
    * @throws StartupException if a setting is wrong, or if the peer cannot listen
    */
-  Peer start(
-      KeyPair identity, Store store, BlockStore blocks, PeerNames names, PeerObservers observers) {
+  Peer start(KeyPair identity, Store store, PeerNames names, PeerObservers observers) {
     Set<Multiaddr> bootstrap = new LinkedHashSet<>(network.bootstrap());
     bootstrap.addAll(membership.addresses());
     Location location =
@@ -157,11 +156,11 @@ final class PeerFactory {
             discovery(
                 bootstrap.stream().limit(DiscoveryConfig.BOOTSTRAP_MAX).toList(), network.mdns()),
             true);
-    return start(identity, store, blocks, names, location, peer.roles(), observers);
+    return start(identity, store, null, names, location, peer.roles(), observers);
   }
 
   /** Starts a worker that listens on loopback and joins the first peer of this process. */
-  Peer startLocalWorker(Peer first, KeyPair identity, Store store, BlockStore blocks, String name) {
+  Peer startLocalWorker(Peer first, KeyPair identity, Store store, String name) {
     List<Multiaddr> bootstrap =
         first.addresses().stream()
             .map(address -> address.withPeer(first.peerId().toMultihash()))
@@ -169,7 +168,7 @@ final class PeerFactory {
     return start(
         identity,
         store,
-        blocks,
+        name,
         store.names(identity.peerId(), name),
         new Location(
             List.of(Multiaddr.ofTcp(InetAddress.getLoopbackAddress(), 0)),
@@ -184,19 +183,20 @@ final class PeerFactory {
   private Peer start(
       KeyPair identity,
       Store store,
-      BlockStore blocks,
+      @Nullable String localWorker,
       PeerNames names,
       Location location,
       Set<Role> roles,
       PeerObservers observers) {
     WorkerConfig work =
-        worker.toConfig(names.own(), workTypes(roles, location), catalog.longRunning());
+        worker.toConfig(
+            names.own(), workTypes(roles, location), catalog.longRunning(), filesFactory != null);
     SqlJobJournal journal = openJournal(store, identity.peerId());
     OutcomeLedger ledger = store.ledger(identity.peerId());
 
     PeerNetwork peers = listen(identity, location, observers);
     Swarm host = peers.host();
-    FileExchange files = new BlockExchange(host, blocks, observers.network());
+    JobFiles files = files(localWorker, host, store, observers);
     var limits = new NetworkConfig(spool, files, catalog::hasSecrets, jobs.allowedWorkers());
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
     HandlerRunner runner = runner(identity.peerId(), work, location, observers);
@@ -219,7 +219,7 @@ final class PeerFactory {
                 Version.CURRENT,
                 names,
                 store.results(identity.peerId()),
-                new JobFiles(identity.peerId(), files, catalog, store.jobsKept().keptFor()),
+                files,
                 Objects.requireNonNullElse(sender, CallbackAdmission.NONE)));
     spool.addPeer(coordination::usesSpoolFor);
     Schedules schedules = new Schedules(journal.schedules(), coordination, InstantSource.system());
@@ -254,6 +254,14 @@ final class PeerFactory {
       peers.discovery().ifPresent(discovery -> others.forEach(discovery::introduce));
     }
     return started;
+  }
+
+  private JobFiles files(
+      @Nullable String localWorker, Swarm host, Store store, PeerObservers observers) {
+    return filesFactory == null
+        ? JobFiles.NONE
+        : filesFactory.create(
+            localWorker, host, observers.network(), catalog, store.jobsKept().keptFor());
   }
 
   private SqlJobJournal openJournal(Store store, PeerId self) {

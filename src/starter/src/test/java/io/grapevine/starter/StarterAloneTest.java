@@ -1,8 +1,10 @@
 package io.grapevine.starter;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.client.JobClient;
+import io.grapevine.client.JobRejectedException;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
@@ -32,6 +34,7 @@ class StarterAloneTest {
   @ValueSource(
       strings = {
         "io.grapevine.cli.CommandLine",
+        "io.grapevine.files.BlockStore",
         "io.grapevine.rest.Contract",
         "io.grapevine.scraper.ScraperAutoConfiguration",
         "jakarta.servlet.Servlet",
@@ -39,12 +42,13 @@ class StarterAloneTest {
         "org.jsoup.Jsoup",
         "org.springframework.web.servlet.DispatcherServlet"
       })
-  void starterBringsNoScraperCommandLineOrWebServer(String className) {
+  void starterBringsNoBlockStoreScraperCommandLineOrWebServer(String className) {
     assertThat(ClassUtils.isPresent(className, null)).isFalse();
   }
 
   @Test
-  void applicationWithoutSpringMvcRunsAJobAndHasMeters(@TempDir Path data) throws Exception {
+  void applicationWithoutSpringMvcRunsAJobRefusesALargeOneAndHasMeters(@TempDir Path data)
+      throws Exception {
     try (var application =
         SpringApplication.run(
             Application.class,
@@ -57,6 +61,10 @@ class StarterAloneTest {
 
       assertThat(jobs.await(jobs.submit("echo", 7), Duration.ofMinutes(1)).as(Integer.class))
           .isEqualTo(7);
+      assertThatThrownBy(() -> jobs.submit("echo", "x".repeat(32 << 20)))
+          .isInstanceOf(JobRejectedException.class)
+          .hasMessageContainingAll(
+              "payload has 33554434 bytes", "32 MiB", "Store the data elsewhere");
       assertThat(application.getBean(MeterRegistry.class).getMeters())
           .anyMatch(meter -> meter.getId().getName().startsWith("grapevine.jobs"));
     }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
-import io.grapevine.files.Disk;
+import io.grapevine.coordination.machine.Disk;
 import io.grapevine.os.OperatingSystem;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

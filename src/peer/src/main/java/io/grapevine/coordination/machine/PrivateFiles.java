@@ -4,7 +4,6 @@ import static java.nio.file.attribute.PosixFilePermission.GROUP_WRITE;
 import static java.nio.file.attribute.PosixFilePermission.OTHERS_READ;
 import static java.nio.file.attribute.PosixFilePermission.OTHERS_WRITE;
 
-import io.grapevine.files.Disk;
 import io.grapevine.libp2p.identity.OwnerAcl;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;

@@ -1,11 +1,11 @@
 package io.grapevine.coordination.peer;
 
+import io.grapevine.coordination.JobFiles.Listener;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
-import io.grapevine.files.FileExchange.Listener;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobSpec;

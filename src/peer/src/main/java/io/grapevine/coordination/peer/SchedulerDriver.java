@@ -1,6 +1,7 @@
 package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JournalException;

@@ -1,5 +1,6 @@
 package io.grapevine.coordination.peer;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.PeerNames;
@@ -277,6 +278,10 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   @Override
   public void completed(
       Assignment assignment, Content result, Usage usage, @Nullable Failure failure) {
+    if (files.isTooLarge(result.size())) {
+      failed(assignment, JobFiles.resultTooLarge(result.size()));
+      return;
+    }
     try {
       offerFiles(assignment, result);
     } catch (IOException lost) {

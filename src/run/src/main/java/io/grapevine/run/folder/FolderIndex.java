@@ -2,7 +2,7 @@ package io.grapevine.run.folder;
 
 import static java.nio.file.StandardOpenOption.APPEND;
 
-import io.grapevine.files.Disk;
+import io.grapevine.coordination.machine.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.job.data.BlobId;

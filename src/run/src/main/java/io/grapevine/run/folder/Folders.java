@@ -1,8 +1,8 @@
 package io.grapevine.run.folder;
 
+import io.grapevine.coordination.machine.Disk;
+import io.grapevine.coordination.machine.DiskFullException;
 import io.grapevine.files.BlockStore;
-import io.grapevine.files.Disk;
-import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import java.io.File;

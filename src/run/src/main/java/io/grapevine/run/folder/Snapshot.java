@@ -1,9 +1,9 @@
 package io.grapevine.run.folder;
 
+import io.grapevine.coordination.machine.Disk;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Blocks;
-import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Node;
 import io.grapevine.files.TransferProgress;

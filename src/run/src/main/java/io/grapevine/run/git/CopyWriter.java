@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
 
-import io.grapevine.files.Disk;
+import io.grapevine.coordination.machine.Disk;
 import io.grapevine.files.FileNames;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

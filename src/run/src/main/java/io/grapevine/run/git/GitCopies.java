@@ -3,8 +3,8 @@ package io.grapevine.run.git;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.grapevine.coordination.machine.Disk;
 import io.grapevine.coordination.machine.PrivateFiles;
-import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.job.data.Digest;
 import java.io.IOException;

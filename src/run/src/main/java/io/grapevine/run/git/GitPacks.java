@@ -2,7 +2,7 @@ package io.grapevine.run.git;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.files.Disk;
+import io.grapevine.coordination.machine.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.grapevine.run.git;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.grapevine.coordination.machine.Disk;
 import io.grapevine.coordination.machine.PrivateFiles;
-import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import java.io.IOException;
 import java.nio.file.Files;

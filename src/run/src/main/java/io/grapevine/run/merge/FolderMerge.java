@@ -2,8 +2,9 @@ package io.grapevine.run.merge;
 
 import static io.grapevine.run.merge.MergePlan.isFolder;
 
+import io.grapevine.coordination.machine.Disk;
 import io.grapevine.files.Blocks;
-import io.grapevine.files.Disk;
+import io.grapevine.files.BulkSync;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Change;
@@ -115,7 +116,7 @@ public final class FolderMerge {
    * @param undo a directory outside the root for what the run replaces
    */
   public FolderMerge(Path root, FolderIndex index, String run, Path undo) throws IOException {
-    this(Disk.createDirectories(root), index, run, undo, Disk::sync);
+    this(Disk.createDirectories(root), index, run, undo, BulkSync::sync);
   }
 
   /**

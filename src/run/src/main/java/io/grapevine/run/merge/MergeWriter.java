@@ -5,8 +5,8 @@ import static io.grapevine.run.merge.MergePlan.isMetadataOnly;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.grapevine.coordination.machine.Disk;
 import io.grapevine.files.Blocks;
-import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree.Change;
 import io.grapevine.files.Tree.Entry;

@@ -3,7 +3,7 @@ package io.grapevine.run.merge;
 import static io.grapevine.run.merge.MergePlan.isFolder;
 
 import io.grapevine.files.Blocks;
-import io.grapevine.files.Disk;
+import io.grapevine.files.BulkSync;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Change;
@@ -145,7 +145,7 @@ public final class SweepMerge {
    */
   public SweepMerge(
       Path root, FolderIndex index, Layout layout, Tree sent, long sentNanos, Contents contents) {
-    this(root, index, layout, sent, sentNanos, contents, Disk::sync);
+    this(root, index, layout, sent, sentNanos, contents, BulkSync::sync);
   }
 
   SweepMerge(

@@ -1,9 +1,9 @@
 package io.grapevine.run.receive;
 
 import io.grapevine.cli.client.CommandException;
+import io.grapevine.coordination.JobFiles;
+import io.grapevine.coordination.machine.DiskException;
 import io.grapevine.files.Blocks;
-import io.grapevine.files.DiskException;
-import io.grapevine.files.FileExchange;
 import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.Job;
@@ -105,7 +105,7 @@ public final class EarlyFetch implements Closeable {
             .orElseThrow(() -> new IOException("the attempt is over"))
             .worker();
     long[] shown = {0, 0};
-    FileExchange.Listener listener =
+    JobFiles.Listener listener =
         (present, total) -> {
           if (isClosed) {
             throw new InterruptedIOException("the download was ended");

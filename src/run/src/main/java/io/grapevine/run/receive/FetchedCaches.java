@@ -3,7 +3,7 @@ package io.grapevine.run.receive;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import io.grapevine.cli.client.Json;
-import io.grapevine.files.Disk;
+import io.grapevine.coordination.machine.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree.Change;
 import io.grapevine.run.rules.FileRules;

@@ -2,7 +2,7 @@ package io.grapevine.run.receive;
 
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.Words;
-import io.grapevine.files.Disk;
+import io.grapevine.coordination.machine.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.result.Remark;

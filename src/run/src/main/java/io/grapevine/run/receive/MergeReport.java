@@ -1,7 +1,7 @@
 package io.grapevine.run.receive;
 
 import io.grapevine.cli.client.Words;
-import io.grapevine.files.Disk;
+import io.grapevine.coordination.machine.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Change;

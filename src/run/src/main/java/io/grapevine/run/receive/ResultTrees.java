@@ -1,7 +1,7 @@
 package io.grapevine.run.receive;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.files.Blocks;
-import io.grapevine.files.FileExchange;
 import io.grapevine.files.Tree;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
@@ -51,7 +51,7 @@ final class ResultTrees {
     PeerId.ofText(worker).ifPresent(sources::add);
     Object owner = new Object();
     try {
-      jobs.files().fetch(owner, tree, sources, FileExchange.Listener.NONE);
+      jobs.files().fetch(owner, tree, sources, JobFiles.Listener.NONE);
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("The peer is stopping.");

@@ -5,7 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.commands.Command;
-import io.grapevine.files.Disk;
+import io.grapevine.coordination.machine.Disk;
+import io.grapevine.files.BulkSync;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Change;
@@ -285,7 +286,7 @@ public final class SweepLanding extends Landing {
     List<Path> paths = new ArrayList<>(rows.stream().flatMap(this::logsOf).toList());
     if (!paths.isEmpty()) {
       paths.addAll(List.of(logs.folder(), run.resultFolder()));
-      Disk.sync(paths);
+      BulkSync.sync(paths);
     }
   }
 

@@ -1,6 +1,6 @@
 package io.grapevine.run.send;
 
-import io.grapevine.files.Disk;
+import io.grapevine.coordination.machine.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.run.rules.Project;
 import io.grapevine.run.rules.Selection;

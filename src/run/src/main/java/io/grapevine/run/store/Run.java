@@ -5,7 +5,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Words;
 import io.grapevine.cli.commands.Arguments;
-import io.grapevine.files.Disk;
+import io.grapevine.coordination.machine.Disk;
 import io.grapevine.files.Tree;
 import io.grapevine.job.JobId;
 import io.grapevine.job.StopSignal;

@@ -2,8 +2,8 @@ package io.grapevine.run.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.files.DiskException;
-import io.grapevine.files.DiskFullException;
+import io.grapevine.coordination.machine.DiskException;
+import io.grapevine.coordination.machine.DiskFullException;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;

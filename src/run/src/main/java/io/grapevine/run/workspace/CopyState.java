@@ -1,6 +1,6 @@
 package io.grapevine.run.workspace;
 
-import io.grapevine.files.Disk;
+import io.grapevine.files.BulkSync;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.run.folder.FileStamp;
@@ -104,7 +104,7 @@ final class CopyState {
         }
       }
       if (!files.isEmpty()) {
-        Disk.sync(files);
+        BulkSync.sync(files);
         index.save();
       }
       synced.save();

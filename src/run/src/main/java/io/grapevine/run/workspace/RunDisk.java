@@ -4,7 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 
-import io.grapevine.files.DiskFullException;
+import io.grapevine.coordination.machine.DiskFullException;
 import io.grapevine.run.system.Linux;
 import java.io.IOException;
 import java.io.OutputStream;

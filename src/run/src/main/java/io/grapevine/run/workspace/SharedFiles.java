@@ -3,7 +3,7 @@ package io.grapevine.run.workspace;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.files.Blocks;
-import io.grapevine.files.Disk;
+import io.grapevine.files.BulkSync;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.data.Digest;
@@ -149,7 +149,7 @@ public final class SharedFiles {
             open.setModified(draft, file.modifiedNanos());
             open.setMode(draft, readOnly(file.mode()));
           });
-      Disk.sync(files.stream().map(file -> folder.resolve(nameOf(file) + DRAFT)).toList());
+      BulkSync.sync(files.stream().map(file -> folder.resolve(nameOf(file) + DRAFT)).toList());
       for (Entry file : files) {
         open.move(nameOf(file) + DRAFT, open, nameOf(file));
       }

@@ -181,7 +181,8 @@ public final class WorkingCopy {
    *
    * @param keepsCaches whether caches, and the secrets and repositories that commands have made,
    *     stay; otherwise everything that the tree lacks is deleted
-   * @throws io.grapevine.files.DiskFullException before it writes a file, if they do not fit
+   * @throws io.grapevine.coordination.machine.DiskFullException before it writes a file, if they do
+   *     not fit
    * @throws IOException if a block is missing, or this system cannot have a name
    */
   public void sync(Inputs inputs, boolean keepsCaches, Room room) throws IOException {

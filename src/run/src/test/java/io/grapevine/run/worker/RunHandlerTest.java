@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Tree;
@@ -34,7 +35,6 @@ import io.grapevine.run.sandbox.SandboxLevel;
 import io.grapevine.run.sandbox.SandboxLevels;
 import io.grapevine.run.sandbox.SandboxProbe;
 import io.grapevine.run.supervisor.LinuxSupervisor;
-import io.grapevine.run.supervisor.ListeningSockets.Listener;
 import io.grapevine.run.supervisor.Runner;
 import io.grapevine.run.supervisor.Supervisor;
 import io.grapevine.run.system.ContainerEngine;
@@ -1318,7 +1318,7 @@ class RunHandlerTest {
     public void shareTree(Object owner, BlobId tree) {}
 
     @Override
-    public long fetch(Object owner, BlobId tree, List<PeerId> sources, Listener listener) {
+    public long fetch(Object owner, BlobId tree, List<PeerId> sources, JobFiles.Listener listener) {
       return 0;
     }
 

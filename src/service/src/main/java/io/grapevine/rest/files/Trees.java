@@ -1,9 +1,9 @@
 package io.grapevine.rest.files;
 
+import io.grapevine.coordination.machine.DiskException;
+import io.grapevine.coordination.machine.DiskFullException;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
-import io.grapevine.files.DiskException;
-import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.Node;
 import io.grapevine.files.Tree;

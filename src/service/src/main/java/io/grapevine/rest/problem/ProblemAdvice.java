@@ -3,9 +3,9 @@ package io.grapevine.rest.problem;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.machine.DiskException;
+import io.grapevine.coordination.machine.DiskFullException;
 import io.grapevine.coordination.machine.Spool;
-import io.grapevine.files.DiskException;
-import io.grapevine.files.DiskFullException;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.DamagedDataException;

@@ -1,5 +1,6 @@
 package io.grapevine.starter.settings;
 
+import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.Pause;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Attributes;
@@ -80,17 +81,23 @@ public record WorkerProperties(
    *
    * @param name of the peer
    * @param known work types with their concurrency; empty if the peer is no worker
+   * @param hasBlocks whether the peer has a block store, without which it accepts smaller payloads
    * @throws StartupException if a work type is unknown, or an attribute is malformed
    */
   public WorkerConfig toConfig(
-      String name, SortedMap<WorkType, Integer> known, Set<WorkType> longRunning) {
+      String name,
+      SortedMap<WorkType, Integer> known,
+      Set<WorkType> longRunning,
+      boolean hasBlocks) {
     int used = processors == 0 ? Runtime.getRuntime().availableProcessors() : processors;
     return new WorkerConfig(
         used,
         chosen(known),
         longRunning,
         RESERVATION,
-        payloadSizeMax.toBytes(),
+        Math.min(
+            payloadSizeMax.toBytes(),
+            hasBlocks ? Long.MAX_VALUE : JobFiles.SIZE_MAX_WITHOUT_BLOCKS),
         resultRetention,
         RESULTS_MAX,
         allowedRequesters,

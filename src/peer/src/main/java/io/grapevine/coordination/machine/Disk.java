@@ -1,0 +1,158 @@
+package io.grapevine.coordination.machine;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.grapevine.os.OperatingSystem;
+import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Makes files durable, so that they survive a loss of power. A file is durable when its content and
+ * the entry in its directory are.
+ *
+ * <p>A sync that fails throws a {@link DiskException}. The caller must then treat what it wrote as
+ * lost, and write it again: Linux reports such an error once, and a second sync of the same data
+ * succeeds although nothing was written.
+ */
+public final class Disk {
+  private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
+
+  /** The longest pause between retries. The pauses double up to it, and total 1.3 seconds. */
+  private static final long PAUSE_MILLIS_MAX = 640;
+
+  @FunctionalInterface
+  private interface FileCall<T> {
+    T call() throws IOException;
+  }
+
+  private Disk() {}
+
+  /**
+   * Renames a file or a directory atomically, and replaces a file that has the new name. On Windows
+   * it waits a moment for other programs to close both.
+   */
+  public static void rename(Path from, Path to) throws IOException {
+    Path _ = patiently(() -> Files.move(from, to, ATOMIC_MOVE));
+  }
+
+  /**
+   * Deletes a file or an empty directory as Unix does: also one that is read-only, or that another
+   * program has open for a moment.
+   */
+  public static void delete(Path path) throws IOException {
+    Path _ =
+        patiently(
+            () -> {
+              try {
+                Files.delete(path);
+              } catch (AccessDeniedException denied) {
+                if (!IS_WINDOWS) {
+                  throw denied;
+                }
+                Files.delete(Files.setAttribute(path, "dos:readonly", false, NOFOLLOW_LINKS));
+              }
+              return path;
+            });
+  }
+
+  /**
+   * Whether a call may have failed only because another program has the file open, which happens
+   * only on Windows. Java reports a sharing violation as a plain {@link FileSystemException}.
+   */
+  public static boolean mayBeInUse(IOException failure) {
+    return IS_WINDOWS
+        && (failure instanceof AccessDeniedException
+            || failure.getClass() == FileSystemException.class);
+  }
+
+  /**
+   * Retries a call after a sharing violation on Windows, where virus scanners and the search
+   * indexer briefly open each new file.
+   */
+  private static <T> T patiently(FileCall<T> call) throws IOException {
+    for (long pauseMillis = 10; ; pauseMillis *= 2) {
+      try {
+        return call.call();
+      } catch (IOException failed) {
+        if (!mayBeInUse(failed) || pauseMillis > PAUSE_MILLIS_MAX) {
+          throw failed;
+        }
+        LockSupport.parkNanos(pauseMillis * 1_000_000);
+      }
+    }
+  }
+
+  /** Fsyncs the content of a file or the entries of a directory. */
+  public static void sync(Path path) throws IOException {
+    boolean isDirectory = Files.isDirectory(path);
+    if (isDirectory && IS_WINDOWS) {
+      return; // Java cannot open a directory there.
+    }
+    try (FileChannel channel = patiently(() -> FileChannel.open(path, IS_WINDOWS ? WRITE : READ))) {
+      channel.force(true);
+    } catch (FileSystemException | ClosedByInterruptException notSynced) {
+      throw notSynced;
+    } catch (IOException failed) {
+      // Some network file systems cannot fsync a directory, and return EINVAL.
+      if (!isDirectory || !"Invalid argument".equals(failed.getMessage())) {
+        throw DiskException.of(path, failed);
+      }
+    }
+  }
+
+  /**
+   * Writes a small file durably. After a loss of power it has its old content or the new one. Its
+   * directory must exist.
+   */
+  public static void replace(Path file, byte[] content) throws IOException {
+    Path draft =
+        file.resolveSibling(
+            ".grapevine-" + Long.toHexString(ThreadLocalRandom.current().nextLong()));
+    try {
+      sync(Files.write(draft, content, CREATE_NEW, WRITE));
+      rename(draft, file);
+    } finally {
+      Files.deleteIfExists(draft);
+    }
+    sync(parent(file));
+  }
+
+  /** Creates a directory and its parents durably, if they are missing. It returns the directory. */
+  public static Path createDirectories(Path directory, FileAttribute<?>... attributes)
+      throws IOException {
+    List<Path> changed = new ArrayList<>();
+    for (Path at = directory.toAbsolutePath();
+        at.getParent() != null && !Files.isDirectory(at);
+        at = parent(at)) {
+      changed.add(parent(at));
+    }
+    if (!changed.isEmpty()) {
+      Files.createDirectories(directory, attributes);
+      for (Path parent : changed) {
+        sync(parent);
+      }
+    }
+    return directory;
+  }
+
+  /** The absolute path of the parent directory. The root is its own parent. */
+  public static Path parent(Path path) {
+    Path absolute = path.toAbsolutePath();
+    return Objects.requireNonNullElse(absolute.getParent(), absolute);
+  }
+}
