@@ -90,20 +90,6 @@ class OtherSystemsTest(unittest.TestCase):
         environment = {**os.environ, "PYTHONPATH": os.pathsep.join(map(os.path.abspath, sys.path))}
         return subprocess.check_output([sys.executable, "-B", "-c", script], env=environment, text=True).strip()
 
-    def test_client_imports_nothing_that_windows_lacks(self) -> None:
-        self.run_python(
-            "import os, signal, socket, sys, subprocess, concurrent.futures, tempfile, uuid, cloudpickle\n"
-            "sys.modules.update(fcntl=None, resource=None, pwd=None, termios=None)\n"
-            "for it in (os, signal, socket):\n"
-            "    for name in ('fork', 'register_at_fork', 'pread', 'SIGKILL', 'SIGUSR2', 'AF_UNIX'):\n"
-            "        vars(it).pop(name, None)\n"
-            "from grapevine import Executor"
-        )
-
-    def test_paths_of_a_caller_on_windows_lead_into_the_workspace(self) -> None:
-        layout = Layout(((r"C:\shop", "."),))
-        self.assertEqual([layout.place(it) for it in (r"C:\shop\api\a.py", r"C:\shopping")], ["./api/a.py", None])
-
 
 class CodeTest(unittest.TestCase):
     def check(self, scenario: str) -> None:

@@ -66,7 +66,7 @@ def connect(data: str) -> socket.socket:
         OSError: No peer of this user listens there. It is a `socket.timeout` if the peer hangs.
     """
     with open(os.path.join(data, "commands", "address"), "rb") as file:
-        if sys.platform != "win32" and os.fstat(file.fileno()).st_uid != os.geteuid():
+        if os.fstat(file.fileno()).st_uid != os.geteuid():
             raise PermissionError("The peer belongs to another user.")
         port, key, proof = [*file.read().split(), b"0", b"", b""][:3]
     connection = socket.socket(socket.AF_UNIX if port == b"0" else socket.AF_INET)
@@ -101,16 +101,9 @@ def _receive(connection: socket.socket, count: int) -> bytes:
     return b"".join(pieces)
 
 
-def _encode(text: str) -> bytes:
-    return text.encode("utf-8", "replace") if sys.platform == "win32" else os.fsencode(text)
-
-
 def user_environment() -> dict[str, str]:
     """In the locale C, Python sets LC_CTYPE for itself (PEP 538). A run must get the locale that the user has."""
     variables = dict(os.environ)
-    if sys.platform == "win32":
-        # Windows has neither, and programs on Unix would fall back to ASCII without colours.
-        return {"LANG": "C.UTF-8", "TERM": "xterm-256color", **variables}
     if "LC_CTYPE" in variables and os.path.exists("/proc/self/environ"):
         del variables["LC_CTYPE"]
         with open("/proc/self/environ", "rb") as file:
@@ -139,8 +132,7 @@ class Call:
         self._fields += [f"variable={name}={value}" for name, value in environment.items()]
         if directory:
             found = os.stat(directory)
-            inode = "" if sys.platform == "win32" else f"{found.st_dev}:{found.st_ino}"
-            self._fields += [f"directory={directory}", f"inode={inode}"]
+            self._fields += [f"directory={directory}", f"inode={found.st_dev}:{found.st_ino}"]
             self.describe(MAY_WRITE=os.access(directory, os.W_OK))
 
     def describe(self, *fields: str, **traits: object) -> None:
@@ -165,7 +157,7 @@ class Call:
             time.sleep(0.25)
 
     def _converse(self, connection: socket.socket) -> int:
-        fields = [*map(_encode, self._fields), b"bookmark=" + self.bookmark, b""]
+        fields = [*map(os.fsencode, self._fields), b"bookmark=" + self.bookmark, b""]
         connection.sendall(_frame(b"Q", b"\0".join(fields)))
         self._connection = connection
         while not self._has_hung_up:
@@ -237,7 +229,7 @@ def _is_readable(connection: socket.socket, seconds: float) -> bool:
 def _ask(question: bytes) -> bytes:
     """Asks at the terminal itself, since stdin may be meant for the command."""
     try:
-        with open("CONIN$" if sys.platform == "win32" else "/dev/tty", "rb", buffering=0) as terminal:
+        with open("/dev/tty", "rb", buffering=0) as terminal:
             os.write(2, b"grapevine: " + question + b" [y/N] ")
             line = terminal.read(4096)
     except OSError:
@@ -349,78 +341,49 @@ class _Terminal:
         except OSError:
             self._send(b"S", b"HUP")
 
-    if sys.platform == "win32":
+    def _take(self) -> bool:
+        import termios
+        import tty
 
-        def _take(self) -> bool:
-            with self._lock:
-                if self._is_wanted and self._saved is None:
-                    # Without echo, line editing and Ctrl+C as a signal, but with escape sequences for keys.
-                    self._saved = _change_console(0, remove=0x7, add=0x200)
-                return self._is_wanted
+        with self._lock:
+            if not self._is_wanted or not _is_in_foreground():
+                return False
+            try:
+                settings = termios.tcgetattr(0)
+                # The shell has restored its own settings if this process was stopped meanwhile.
+                if self._saved is None or settings[3] & termios.ISIG:
+                    self._saved = self._saved or settings
+                    tty.setraw(0, termios.TCSANOW)
+            except termios.error as gone:
+                raise OSError(*gone.args) from None
+            return True
 
-        def _read(self) -> bytes:
-            import msvcrt
-
-            time.sleep(0.01)
-            keys = ""
-            while msvcrt.kbhit():
-                keys += msvcrt.getwch()
-            return keys.encode("utf-16", "surrogatepass").decode("utf-16", "replace").encode()
-
-        def restore(self) -> None:
-            with self._lock:
-                if self._saved is not None:
-                    _change_console(0, remove=-1, add=self._saved)
-                self._saved = None
-
-        def suspend(self) -> None:
-            """Windows has no job control."""
-
-    else:
-
-        def _take(self) -> bool:
-            import termios
-            import tty
-
-            with self._lock:
-                if not self._is_wanted or not _is_in_foreground():
-                    return False
-                try:
-                    settings = termios.tcgetattr(0)
-                    # The shell has restored its own settings if this process was stopped meanwhile.
-                    if self._saved is None or settings[3] & termios.ISIG:
-                        self._saved = self._saved or settings
-                        tty.setraw(0, termios.TCSANOW)
-                except termios.error as gone:
-                    raise OSError(*gone.args) from None
-                return True
-
-        def _read(self) -> bytes:
-            if not select.select([0], [], [], 0.1)[0]:
+    def _read(self) -> bytes:
+        if not select.select([0], [], [], 0.1)[0]:
+            return b""
+        with self._lock:
+            if self._saved is None or not _is_in_foreground():
                 return b""
-            with self._lock:
-                if self._saved is None or not _is_in_foreground():
-                    return b""
-                if keys := os.read(0, 4096):
-                    return keys
-            raise OSError("The terminal is gone.")
+            if keys := os.read(0, 4096):
+                return keys
+        raise OSError("The terminal is gone.")
 
-        def restore(self) -> None:
-            with self._lock:
-                if self._saved is not None and _is_in_foreground():
-                    import termios
+    def restore(self) -> None:
+        with self._lock:
+            if self._saved is not None and _is_in_foreground():
+                import termios
 
-                    try:
-                        termios.tcsetattr(0, termios.TCSADRAIN, self._saved)
-                    except termios.error:
-                        pass
-                self._saved = None
+                try:
+                    termios.tcsetattr(0, termios.TCSADRAIN, self._saved)
+                except termios.error:
+                    pass
+            self._saved = None
 
-        def suspend(self) -> None:
-            with self._lock:
-                self.restore()
-                os.kill(0, signal.SIGTSTP)
-                time.sleep(0.1)  # The signal may stop another thread first.
+    def suspend(self) -> None:
+        with self._lock:
+            self.restore()
+            os.kill(0, signal.SIGTSTP)
+            time.sleep(0.1)  # The signal may stop another thread first.
 
 
 def _is_in_foreground() -> bool:
@@ -439,32 +402,8 @@ def _window() -> str:
     return ""
 
 
-if sys.platform == "win32":
-    import ctypes
-
-    _kernel = ctypes.WinDLL("kernel32")
-    _kernel.GetStdHandle.restype = ctypes.c_void_p
-
-    def _change_console(descriptor: int, remove: int = 0, add: int = 0) -> int | None:
-        """Returns the mode that the console had; None if the stream is no console."""
-        handle, mode = ctypes.c_void_p(_kernel.GetStdHandle(-10 - descriptor)), ctypes.c_uint32()
-        if not _kernel.GetConsoleMode(handle, ctypes.byref(mode)):
-            return None
-        _kernel.SetConsoleMode(handle, mode.value & ~remove | add)
-        return mode.value
-
-    def _is_terminal(descriptor: int) -> bool:
-        """It also lets an output obey escape sequences. `os.isatty` would take NUL for a terminal."""
-        return _change_console(descriptor, add=0x5 if descriptor else 0) is not None
-
-    def _is_null(descriptor: int) -> bool:
-        return os.isatty(descriptor) and not _is_terminal(descriptor)
-
-else:
-    _is_terminal = os.isatty
-
-    def _is_null(descriptor: int) -> bool:
-        return os.path.samestat(os.fstat(descriptor), os.stat(os.devnull))
+def _is_null(descriptor: int) -> bool:
+    return os.path.samestat(os.fstat(descriptor), os.stat(os.devnull))
 
 
 class _Command(Call):
@@ -472,38 +411,33 @@ class _Command(Call):
 
     def __init__(self, data: str, arguments: Sequence[str], build: str) -> None:
         super().__init__(data, arguments, _directory(), user_environment())
-        self._terminals = [_is_terminal(it) for it in range(3)]
+        self._terminals = [os.isatty(it) for it in range(3)]
         self._terminal = _Terminal(self.send)
         self._input: _Input | None = None
         self._failed: set[int] = set()
         self._interrupts = 0
         self._is_raw = False
-        # On Windows, such a file turns UTF-8 into the characters of the console.
-        self._files: dict[int, Any] = {it: open(it, "wb", buffering=0, closefd=False) for it in (1, 2)}  # noqa: SIM115
-        is_posix = sys.platform != "win32"
         mask = os.umask(0o077)
         os.umask(mask)
         self.describe(
             f"build={build}",
             f"window={_window()}",
-            f"umask={mask:04o}" if is_posix else "umask=",
+            f"umask={mask:04o}",
             HAS_JAVA=True,
             STDIN_TERMINAL=self._terminals[0],
             STDOUT_TERMINAL=self._terminals[1],
             STDERR_TERMINAL=self._terminals[2],
-            INTERACTIVE=self._terminals[2] and (not is_posix or os.environ.get("TERM", "dumb") != "dumb"),
+            INTERACTIVE=self._terminals[2] and os.environ.get("TERM", "dumb") != "dumb",
             STDIN_NULL=_is_null(0),
             # What goes to /dev/null is read from the log later, where the two should stay apart.
-            SHARED_OUTPUT=is_posix and os.path.sameopenfile(1, 2) and not _is_null(1),
+            SHARED_OUTPUT=os.path.sameopenfile(1, 2) and not _is_null(1),
         )
 
     def main(self, connection: socket.socket) -> int:
-        names = ("SIGINT", "SIGQUIT", "SIGTERM", "SIGHUP")
-        numbers = [getattr(signal, it) for it in names if hasattr(signal, it)]
+        numbers = (signal.SIGINT, signal.SIGQUIT, signal.SIGTERM, signal.SIGHUP)
         earlier = {it: signal.signal(it, self._forward) for it in numbers if signal.getsignal(it) != signal.SIG_IGN}
         # A job in the shell's background is not stopped for its input.
-        stops = [getattr(signal, it) for it in ("SIGTTIN", "SIGTTOU") if hasattr(signal, it)]
-        earlier.update((it, signal.signal(it, signal.SIG_IGN)) for it in stops)
+        earlier.update((it, signal.signal(it, signal.SIG_IGN)) for it in (signal.SIGTTIN, signal.SIGTTOU))
         try:
             return self.run(connection)
         except OSError:
@@ -534,14 +468,14 @@ class _Command(Call):
         rest = memoryview(output)
         try:
             while rest and descriptor not in self._failed:
-                count = self._files[descriptor].write(rest)
-                if count is None:  # Another program has made the descriptor non-blocking.
+                try:
+                    rest = rest[os.write(descriptor, rest) :]
+                except BlockingIOError:  # Another program has made the descriptor non-blocking.
                     select.select([], [descriptor], [])
-                rest = rest[count:]
         except OSError as failed:
             self._failed.add(descriptor)
             if not self._terminals[descriptor]:  # A closed terminal ends no run.
-                is_unread = isinstance(failed, (BrokenPipeError, ConnectionError)) or sys.platform == "win32"
+                is_unread = isinstance(failed, (BrokenPipeError, ConnectionError))
                 self.send(b"S", b"PIPE" if is_unread else b"FULL")
 
     def handle(self, kind: bytes, body: bytes) -> None:

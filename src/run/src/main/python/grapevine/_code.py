@@ -37,17 +37,11 @@ class Layout(NamedTuple):
 
     def place(self, path: str) -> str | None:
         """Returns the path from where a worker starts, or None if a worker does not have that path."""
-        path = _with_slashes(path)
         for there, here in self.places:
-            there = _with_slashes(there).rstrip("/")
+            there = there.rstrip("/")
             if (path + "/").startswith(there + "/"):
                 return here + path[len(there) :]
         return None
-
-
-def _with_slashes(path: str) -> str:
-    """Turns an absolute path of a caller on Windows into one that any system can split."""
-    return path if path.startswith("/") else path.replace("\\", "/")
 
 
 class Code(NamedTuple):

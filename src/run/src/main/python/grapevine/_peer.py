@@ -6,6 +6,7 @@ import base64
 import collections
 import contextlib
 import http.client
+import fcntl
 import io
 import json
 import os
@@ -318,14 +319,8 @@ def _address(data: Path) -> str | None:
 
 def _is_held_by_own_peer(file: io.FileIO) -> bool:
     try:
-        if sys.platform == "win32":
-            file.seek(_LOCKED_BYTE)
-            file.read(1)
-        else:
-            import fcntl
-
-            if os.fstat(file.fileno()).st_uid == os.geteuid():
-                fcntl.lockf(file, fcntl.LOCK_SH | fcntl.LOCK_NB, 1, _LOCKED_BYTE)
+        if os.fstat(file.fileno()).st_uid == os.geteuid():
+            fcntl.lockf(file, fcntl.LOCK_SH | fcntl.LOCK_NB, 1, _LOCKED_BYTE)
         return False
     except (BlockingIOError, PermissionError):
         return True

@@ -85,8 +85,7 @@ class Project:
                 reason = f"The files of {self._root} stay here, since {answer['omitted']}. Your modules go along."
                 warnings.warn(f"{reason} Name the data that calls need: Executor(files=[…])", stacklevel=4)
         script = os.path.abspath(getattr(sys.modules["__main__"], "__file__", None) or "")
-        # On Windows, the command's paths have both kinds of separator.
-        files = [*map(os.path.normpath, answer["files"]), *(it.file for it in self._modules.values())]
+        files = [*answer["files"], *(it.file for it in self._modules.values())]
         stamps = {it: stamp(it) for it in files if it != script and not it.endswith(_UNWATCHED)}
         outputs = {stamp(descriptor) for descriptor in (1, 2)}
         self._stamps: dict[str, Stamp] = {

@@ -24,15 +24,14 @@ else:
 
 def main() -> None:
     """Runs the command with the arguments of this process, and does not return."""
+    if sys.platform == "win32":
+        sys.exit("grapevine: On Windows, use this command in WSL 2, which also has the sandbox.")
     try:
         code = _client.main(sys.argv[1:], "".join(_lines(os.path.join(_HERE, "build"))).partition("-")[0])
         if code != _client.IN_JAVA:
             os._exit(code)
         words = _launcher()
-        if sys.platform == "win32":
-            sys.exit(_run_on_windows(words))
-        else:
-            os.execve(words[0], [*words, *sys.argv[1:]], _client.user_environment())
+        os.execve(words[0], [*words, *sys.argv[1:]], _client.user_environment())
     except OSError as failed:
         sys.exit(f"grapevine: Java could not be started ({failed}). Delete {_folder()} and try again.")
     except KeyboardInterrupt:
@@ -87,34 +86,3 @@ def _set_up(runtime: str, stamp: str) -> None:
     words.append("io.grapevine.cli.launcher.WheelSetup")
     if subprocess.call(words, env=variables, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL):
         sys.exit(1)
-
-
-def _after_words(line: str, count: int) -> str:
-    """Returns what follows the first words of a Windows command line. They are paths and options of Python."""
-    for _ in range(count):
-        line = line.lstrip(" \t")
-        end, is_quoted = 0, False
-        while end < len(line) and (is_quoted or line[end] not in " \t"):
-            is_quoted ^= line[end] == '"'
-            end += 1
-        line = line[end:]
-    return line
-
-
-if sys.platform == "win32":
-
-    def _run_on_windows(words: list[str]) -> int:
-        """Windows has no exec. The arguments pass as they were typed, so that only Java parses them."""
-        import ctypes
-        import signal
-        import subprocess
-
-        command_line = ctypes.WinDLL("kernel32").GetCommandLineW
-        command_line.restype = ctypes.c_wchar_p
-        arguments = _after_words(command_line(), len(sys.orig_argv) - len(sys.argv) + 1)
-        # Ctrl+C and Ctrl+Break reach each process of the console, and Java decides what they mean.
-        signal.signal(signal.SIGINT, signal.SIG_IGN)
-        signal.signal(signal.SIGBREAK, signal.SIG_IGN)
-        status = subprocess.call(subprocess.list2cmdline(words) + arguments, close_fds=False)
-        # An exit code has 32 bits, and Python takes it as a signed number.
-        return ctypes.c_int32(status).value

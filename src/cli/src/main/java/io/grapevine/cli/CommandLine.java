@@ -47,10 +47,10 @@ public final class CommandLine {
    * @return only if a peer is to be started: its settings
    */
   public static String[] runInProcess(String... words) {
-    Terminal terminal = Terminal.ofProcess();
-    if (WindowsLauncher.isUsed()) {
-      launchOnWindows(terminal, words);
-    }
+if (OperatingSystem.WINDOWS.isCurrent()) {
+return requireOnlySettings(words);
+}
+Terminal terminal = Terminal.ofProcess();
     boolean startsPeer = startsPeer(words);
     if (startsPeer && Installer.jar().isPresent()) {
       // First of all, since only a folder without data is known to be the user's own.
@@ -107,7 +107,7 @@ public final class CommandLine {
     }
     if (Installer.jar().isPresent() || StartMode.usesKeptSettings(words)) {
       Path data = new PeerClient(new Settings(settings, terminal.environment())).data();
-      new PeerProcess(data, OperatingSystem.CURRENT).claim();
+new PeerProcess(data).claim();
     }
 
     if (Arguments.asksForJson(words)
@@ -117,20 +117,14 @@ public final class CommandLine {
     return settings;
   }
 
-  /** Does the two things that {@code grapevine.sh} does elsewhere before it starts Java. */
-  private static void launchOnWindows(Terminal terminal, String... words) {
-    if (words.length == 0) {
-      System.exit(new CommandLine(terminal).run(ServiceCommand.HELP.word()));
-    }
-    try {
-      if (startsPeer(words)) {
-        WindowsLauncher.runInPeerFolder(ThisProcess.arguments(List.of(words)), terminal);
-      }
-    } catch (IOException failed) {
-      terminal.say(CommandException.explain(failed));
-      System.exit(ServiceCommand.START.exitCode(failed));
-    }
-  }
+/** Only the service runs on Windows, so any word but a setting ends the process. */
+private static String[] requireOnlySettings(String... words) {
+if (Arguments.settingsAmong(words).size() < words.length) {
+System.err.println("grapevine: On Windows, use this command in WSL 2, which also has the sandbox.");
+System.exit(1);
+}
+return words;
+}
 
   /** The command that the first word names, even if the other words are wrong. */
   private static Optional<Command> first(List<String> words) {

@@ -1,5 +1,10 @@
 package io.grapevine.run;
 
+import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Condition;
+import io.grapevine.os.OperatingSystem;
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerNames;
@@ -56,8 +61,17 @@ import org.springframework.core.env.PropertySource;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnBean(Peer.class)
 @ConditionalOnBooleanProperty(name = "grapevine.run.enabled", matchIfMissing = true)
+@Conditional(RunConfiguration.NotOnWindows.class)
 @Import(RunApi.class)
 class RunConfiguration {
+/** Commands need a POSIX system, so the feature is always off on Windows. */
+static final class NotOnWindows implements Condition {
+@Override
+public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+return !OperatingSystem.WINDOWS.isCurrent();
+}
+}
+ 
   @Bean
   ModuleTables grapevineRunTables() {
     return new ModuleTables("run");

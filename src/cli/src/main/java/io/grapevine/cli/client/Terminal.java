@@ -37,7 +37,6 @@ public record Terminal(
     JsonLines json) {
 
   private static final String DEVICE = "/dev/tty";
-  private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 
   /** A terminal that prints text, and no JSON. */
   public Terminal(
@@ -52,9 +51,6 @@ public record Terminal(
 
   /** That of this process. */
   public static Terminal ofProcess() {
-    if (IS_WINDOWS) {
-      WindowsConsole.useUtf8();
-    }
     return new Terminal(
         userEnvironment(),
         Path.of("").toAbsolutePath(),
@@ -65,9 +61,6 @@ public record Terminal(
   }
 
   private static boolean isStderrShown() {
-    if (IS_WINDOWS) {
-      return WindowsConsole.mode(2).isPresent();
-    }
     // The script knows, and the console takes long to start.
     return System.getProperty("grapevine.terminal") == null
         ? Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent()
@@ -89,9 +82,6 @@ public record Terminal(
    * stdin nor stdout is a pipe, so this asks the shell, which takes some milliseconds.
    */
   public Terminal withStderrChecked() {
-    if (IS_WINDOWS) {
-      return this;
-    }
     try {
       Process test =
           new ProcessBuilder("/bin/sh", "-c", "test -t 2").redirectError(Redirect.INHERIT).start();
@@ -151,9 +141,6 @@ public record Terminal(
   }
 
   private static Optional<String> readLine() throws IOException {
-    if (IS_WINDOWS) {
-      return WindowsConsole.readLine();
-    }
     try (BufferedReader answers = Files.newBufferedReader(Path.of(DEVICE))) {
       return Optional.ofNullable(answers.readLine());
     }
@@ -161,9 +148,6 @@ public record Terminal(
 
   /** Whether this process has a terminal, and still has it. */
   public static boolean isOpen() {
-    if (IS_WINDOWS) {
-      return WindowsConsole.exists();
-    }
     try (var _ = Files.newInputStream(Path.of(DEVICE))) {
       return true;
     } catch (IOException none) {

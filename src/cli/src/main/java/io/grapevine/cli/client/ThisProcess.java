@@ -20,30 +20,13 @@ import java.util.TreeMap;
  * <p>Java decodes arguments and variables by the locale, and replaces each byte that does not fit.
  * This class reads them again from {@code /proc}, in the form of {@link FileNames#fromBytes}, which
  * loses nothing.
- *
- * <p>On Windows, java.exe reads its arguments in the ANSI code page and expands wildcards in them,
- * so this class splits the command line again. It expands nothing: PowerShell removes the quotes of
- * {@code '*.txt'}, and nothing tells a file pattern from a regular expression after that.
  */
 public final class ThisProcess {
   private ThisProcess() {}
 
   /** The exact form of the arguments that Java has passed to {@code main}. */
   public static List<String> arguments(List<String> decoded) {
-    if (OperatingSystem.WINDOWS.isCurrent()) {
-      return afterJavaOptions(WindowsCommandLine.ofThisProcess()).orElse(decoded);
-    }
     return areAscii(decoded) ? decoded : arguments(decoded, read("cmdline"));
-  }
-
-  /** The words that follow the jar or the main class. Empty if an @file names that. */
-  static Optional<List<String>> afterJavaOptions(List<String> words) {
-    for (int i = 1; i < words.size(); i++) {
-      if (words.get(i - 1).equals("-jar") || words.get(i).matches("io(\\.\\w+)+")) {
-        return Optional.of(words.subList(i + 1, words.size()));
-      }
-    }
-    return Optional.empty();
   }
 
   /** The arguments of {@code main} end the command line, unless Java read them from an @file. */
@@ -63,14 +46,6 @@ public final class ThisProcess {
 
   /** The environment variables, with the exact form of their values. */
   static Map<String, String> environment() {
-    if (OperatingSystem.WINDOWS.isCurrent()) {
-      Map<String, String> variables = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-      variables.putAll(System.getenv());
-      // Windows has neither, and programs on Unix would fall back to ASCII without colours.
-      variables.putIfAbsent("LANG", "C.UTF-8");
-      variables.putIfAbsent("TERM", "xterm-256color");
-      return variables;
-    }
     Map<String, String> variables = new HashMap<>(System.getenv());
     if (!areAscii(variables.values())) {
       // If a name occurs twice, the first one counts.

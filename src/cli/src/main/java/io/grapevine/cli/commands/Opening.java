@@ -30,11 +30,7 @@ final class Opening {
     boolean hasScreen =
         terminal.variable("DISPLAY").or(() -> terminal.variable("WAYLAND_DISPLAY")).isPresent();
     String program =
-        switch (OperatingSystem.CURRENT) {
-          case MACOS -> "open";
-          case WINDOWS -> terminal.variable("SystemRoot").orElse("C:/Windows") + "/explorer.exe";
-          case LINUX, OTHER -> hasScreen ? "xdg-open" : "";
-        };
+OperatingSystem.MACOS.isCurrent() ? "open" : hasScreen ? "xdg-open" : "";
     if (terminal.isInteractive() && !program.isEmpty()) {
       startBrowser(program, link, terminal);
     }

@@ -52,9 +52,6 @@ public final class StartMode {
 
   /** Whether a person reads the output of this process, and the process may end. */
   public static boolean hasTerminal(Terminal terminal) {
-    if (OperatingSystem.WINDOWS.isCurrent()) {
-      return terminal.withStderrChecked().isInteractive();
-    }
     // A script in a terminal may redirect only stdout, where it expects the log.
     ProcessBuilder test = new ProcessBuilder("/bin/sh", "-c", "test -t 1 && test -t 2");
     try {

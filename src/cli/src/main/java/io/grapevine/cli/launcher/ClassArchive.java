@@ -22,30 +22,15 @@ public final class ClassArchive {
   /** Set by the launcher: the archive that the command uses, or that it lists classes for. */
   private static final String ARCHIVE = "io.grapevine.archive";
 
-  /** Set by the launcher: the list that Java writes. In its name, %p is the id of the process. */
+/** Set by the launcher: the list that Java writes. */
   private static final String LIST = "io.grapevine.classes";
 
-  private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
-
-  /** A command leaves its list behind if it is killed, and always on Windows. */
-  private static final long LIST_MILLIS = TimeUnit.MINUTES.toMillis(IS_WINDOWS ? 10 : 24 * 60);
+/** A command leaves its list behind if it is killed. */
+private static final long LIST_MILLIS = TimeUnit.DAYS.toMillis(1);
 
   private static final long DUMP_MINUTES = 5;
 
   private ClassArchive() {}
-
-  /** The options with which {@link WindowsLauncher} starts a jar, as its archives are now. */
-  static List<String> options(Path jar) {
-    String archive = jar + ".jsa";
-    List<String> options = new ArrayList<>(List.of("-D" + ARCHIVE + "=" + archive));
-    if (Files.exists(Path.of(archive))) {
-      options.add("-XX:SharedArchiveFile=" + archive);
-      return options;
-    }
-    Path list = jar.resolveSibling("%p.list");
-    options.addAll(List.of("-XX:DumpLoadedClassList=" + list, "-D" + LIST + "=" + list));
-    return options;
-  }
 
   /**
    * Ends a command.
@@ -61,15 +46,12 @@ public final class ClassArchive {
       }
       // Java refuses an archive that was made for another jar, or by another Java.
       if (!System.getProperty("java.vm.info").contains("sharing")) {
-        discard(archive);
+ProgramFiles.delete(Path.of(archive));
       }
       if (list == null) {
         return;
       }
       Path own = Path.of(list).toAbsolutePath();
-      if (own.endsWith("%p.list")) {
-        own = own.resolveSibling("pid" + ProcessHandle.current().pid() + ".list");
-      }
       deleteOldLists(own.resolveSibling(""));
       if (isTypical && Files.notExists(Path.of(archive)) && claim(Path.of(archive + ".begun"))) {
         startMaker(own, archive);
@@ -81,17 +63,8 @@ public final class ClassArchive {
     }
   }
 
-  private static void discard(String archive) throws IOException {
-    if (Files.exists(Path.of(archive))) {
-      ProgramFiles.delete(Path.of(archive));
-      if (IS_WINDOWS) {
-        WindowsLauncher.refresh(Installer.jar().orElseThrow());
-      }
-    }
-  }
-
   private static void startMaker(Path list, String archive) throws IOException {
-    List<String> command = new ArrayList<>(IS_WINDOWS ? List.of() : List.of("nice"));
+List<String> command = new ArrayList<>(List.of("nice"));
     command.addAll(List.of(Installer.java(), "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
     command.addAll(List.of(ClassArchive.class.getName(), list.toString(), archive));
@@ -109,17 +82,10 @@ public final class ClassArchive {
     List<String> java = new ArrayList<>(List.of(Installer.java(), "-cp", jar.toString()));
     java.addAll(List.of("-XX:+UseSerialGC", "-XX:+AOTClassLinking"));
     java.addAll(List.of("-XX:SharedClassListFile=" + list, "-XX:SharedArchiveFile=" + draft));
-    if (IS_WINDOWS) {
-      java.add(WindowsLauncher.NATIVE_ACCESS);
-    }
     try {
-      if (!dump(java)) {
-        return;
-      }
-      Files.move(draft, archive, ATOMIC_MOVE);
-      if (IS_WINDOWS) {
-        WindowsLauncher.refresh(jar);
-      }
+if (dump(java)) {
+Files.move(draft, archive, ATOMIC_MOVE);
+}
     } finally {
       ProgramFiles.delete(list);
       ProgramFiles.delete(draft);

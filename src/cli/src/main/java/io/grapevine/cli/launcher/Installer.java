@@ -19,17 +19,13 @@ import java.util.Optional;
 /**
  * Installs the jar and its launcher in the user's own folders.
  *
- * <p>The launcher decides how Java starts. It is the script {@code grapevine.sh} on POSIX systems,
- * and {@link WindowsLauncher} on Windows. The wheel has no launcher of its own: {@link WheelSetup}
- * installs the same one.
+ * <p>The launcher is the script {@code grapevine.sh}, and decides how Java starts. The wheel has no launcher of its own: {@link WheelSetup} installs the same one.
  */
 public final class Installer {
   static final String MAIN_CLASS = "io.grapevine.GrapevineApplication";
 
-  /** Set by the launcher: the absolute path of the script, or on Windows of the argument file. */
+/** Set by the launcher: the absolute path of the script. */
   static final String LAUNCHER = "io.grapevine.launcher";
-
-  private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 
   private Installer() {}
 
@@ -47,18 +43,18 @@ public final class Installer {
   }
 
   static String java(Path javaHome) {
-    return javaHome.resolve("bin").resolve(IS_WINDOWS ? "java.exe" : "java").toString();
+return javaHome.resolve("bin/java").toString();
   }
 
   /**
    * The words that start this program again, for a service or a background process. If this process
    * came from the installed command, they survive an upgrade and then start the new version. They
-   * never lead into a Python environment. On Windows the first word is a {@code java.exe}.
+* never lead into a Python environment.
    */
   public static List<String> command() {
     Optional<Path> launcher = launcher();
     if (launcher.isPresent()) {
-      return command(java(), launcher.get());
+return command(launcher.get());
     }
     String classes = jar().map(Path::toString).orElse(System.getProperty("java.class.path"));
     return List.of(
@@ -77,11 +73,9 @@ public final class Installer {
     return jar.isPresent() ? List.of(java(), "-jar", jar.get().toString()) : command();
   }
 
-  static List<String> command(String java, Path launcher) {
-    return IS_WINDOWS
-        ? List.of(java, "@" + launcher, MAIN_CLASS)
-        : List.of("/bin/sh", launcher.toString());
-  }
+static List<String> command(Path launcher) {
+return List.of("/bin/sh", launcher.toString());
+}
 
   /** The launcher that has started this process; empty after {@code java -jar}. */
   static Optional<Path> launcher() {
@@ -91,27 +85,17 @@ public final class Installer {
   /** Installs the command and its completions. The wheel's command adds only the completions. */
   public static void install(Path source, Terminal terminal, Optional<ThinClient> client)
       throws IOException {
-    if (!IS_WINDOWS) {
       for (Map.Entry<String, Path> file : completions(terminal).entrySet()) {
         ProgramFiles.write(file.getValue(), ProgramFiles.resource(file.getKey()).getBytes(UTF_8));
       }
-    }
     PrintStream out = terminal.out();
     Optional<Path> wheel = WheelSetup.folder();
     Path command = commandFile(terminal);
     terminal.json().line("installed").with("path", wheel.orElse(command)).print();
     if (wheel.isPresent()) {
-      out.println(
-          IS_WINDOWS
-              ? "The wheel grapevine-run has installed the command already."
-              : "Installed completion for bash, zsh and fish.");
+out.println("Installed completion for bash, zsh and fish.");
     } else {
-      if (IS_WINDOWS) {
-        Path launcher = WindowsLauncher.install(source, program(terminal));
-        WindowsLauncher.writeBatchFile(command, command(java(), launcher), terminal.home());
-      } else {
-        installScript(source, program(terminal), command, java(), terminal, client);
-      }
+installScript(source, program(terminal), command, java(), terminal, client);
       out.printf("Installed %s. Begin with: grapevine help%n", command);
       pathAdvice(terminal).ifPresent(out::println);
     }
@@ -151,15 +135,13 @@ public final class Installer {
 
   private static Optional<String> pathAdvice(Terminal terminal) {
     Path bin = bin(terminal);
-    String path = terminal.variable("PATH").or(() -> terminal.variable("Path")).orElse("");
+String path = terminal.variable("PATH").orElse("");
     String shell = terminal.variable("SHELL").orElse("");
     if (List.of(path.split(File.pathSeparator)).contains(bin.toString())) {
       return Optional.empty();
     }
     String remedy =
-        IS_WINDOWS
-            ? "Add %s to Path under \"Edit environment variables for your account\".".formatted(bin)
-            : shell.endsWith("fish")
+shell.endsWith("fish")
                 ? "Run: fish_add_path ~/.local/bin"
                 : "Add to ~/.%s: export PATH=\"$HOME/.local/bin:$PATH\""
                     .formatted(shell.endsWith("zsh") ? "zshrc" : "bashrc");
@@ -180,14 +162,14 @@ public final class Installer {
     Path command = commandFile(terminal);
     if (Files.isRegularFile(command, NOFOLLOW_LINKS)
         && new String(Files.readAllBytes(command), UTF_8)
-            .contains(IS_WINDOWS ? MAIN_CLASS : LAUNCHER)) {
+.contains(LAUNCHER)) {
       paths.add(command);
     }
     Optional<Path> wheel = WheelSetup.folder();
     wheel.ifPresent(paths::add);
     for (Path path : paths) {
       if (!ProgramFiles.delete(path)) {
-        terminal.out().printf("%s is in use. Delete it when this command has ended.%n", path);
+terminal.out().printf("%s could not be deleted. Delete it yourself.%n", path);
       }
     }
     terminal
@@ -206,9 +188,9 @@ public final class Installer {
         own.resolve("grapevine.jar"), own.resolve("program"), own.resolveSibling("grapevine-run"));
   }
 
-  /** The installed jar, or on Windows the folder that has it. */
-  private static Path program(Terminal terminal) {
-    return terminal.installation().resolve(IS_WINDOWS ? "program" : "grapevine.jar");
+/** The installed jar. */
+private static Path program(Terminal terminal) {
+return terminal.installation().resolve("grapevine.jar");
   }
 
   private static Path bin(Terminal terminal) {
@@ -216,7 +198,7 @@ public final class Installer {
   }
 
   private static Path commandFile(Terminal terminal) {
-    return bin(terminal).resolve(IS_WINDOWS ? "grapevine.cmd" : "grapevine");
+return bin(terminal).resolve("grapevine");
   }
 
   /** The place of each shell's completion, by the name of its resource. */

@@ -54,9 +54,7 @@ public final class ProgramFiles {
     Files.deleteIfExists(fresh);
     Files.copy(content, fresh);
     Disk.sync(fresh);
-    if (!OperatingSystem.WINDOWS.isCurrent()) {
       Files.setPosixFilePermissions(fresh, PosixFilePermissions.fromString(mode));
-    }
     Files.move(fresh, file, ATOMIC_MOVE);
   }
 
@@ -72,24 +70,18 @@ public final class ProgramFiles {
   /**
    * Deletes as much of a file or a folder as it can, and follows no symlink.
    *
-   * @return whether it is gone; Windows keeps the files that a process has open
+* @return whether it is gone
    */
   public static boolean delete(Path path) {
     try {
-      // A junction of Windows counts as a directory, and as "other".
-      if (Files.isDirectory(path, NOFOLLOW_LINKS)
-          && !Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS).isOther()) {
+if (Files.isDirectory(path, NOFOLLOW_LINKS)) {
         // A workspace may have read-only directories, such as those of Go's modules.
         path.toFile().setWritable(true);
         list(path, "*").forEach(ProgramFiles::delete);
       }
-      if (OperatingSystem.WINDOWS.isCurrent()) {
-        // Java makes its archives of classes read-only, and Windows deletes no such file.
-        path.toFile().setWritable(true);
-      }
       Files.deleteIfExists(path);
       return true;
-    } catch (IOException inUse) {
+} catch (IOException denied) {
       return false;
     }
   }

@@ -25,7 +25,7 @@ public final class Signals {
         install(name, Class.forName(HANDLER).getField("SIG_IGN").get(null));
       }
     } catch (ReflectiveOperationException noSuchSignal) {
-      // Windows has none of them.
+// The signal stays as it is.
     }
   }
 

@@ -44,11 +44,7 @@ final class BackgroundProcess implements ServiceManager {
 
   @Override
   public String start() throws IOException {
-    List<String> words = new ArrayList<>();
-    // On Windows, Java gives a child whose streams are all redirected a hidden console of its own.
-    if (!OperatingSystem.WINDOWS.isCurrent()) {
-      words.addAll(List.of("/bin/sh", "-c", DETACH, "sh"));
-    }
+List<String> words = new ArrayList<>(List.of("/bin/sh", "-c", DETACH, "sh"));
     words.addAll(launch.peerCommand());
     ProcessBuilder builder = new ProcessBuilder(words).directory(launch.folder().toFile());
     builder.environment().clear();
@@ -61,10 +57,7 @@ final class BackgroundProcess implements ServiceManager {
             .redirectErrorStream(true)
             .redirectOutput(Redirect.appendTo(launch.log().toFile()))
             .start();
-    String runs = PeerService.runs("until this machine restarts");
-    return OperatingSystem.WINDOWS.isCurrent()
-        ? runs
-        : runs
+return PeerService.runs("until this machine restarts")
             + "\nTo start it after each reboot, add this line with crontab -e:\n"
             + crontabLine();
   }

@@ -24,32 +24,26 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The peer writes its process id to a file, and locks the file for its whole life, also while it
  * starts and drains. The system releases the lock however the process ends, so a stale id is never
- * signalled. Windows has no SIGTERM; there the peer watches for a file that asks it to stop.
+* signalled.
  */
 public final class PeerProcess {
   /** The time that a peer gets for draining and for storing its classes, before it is killed. */
   static final Duration STOP_LIMIT = Duration.ofSeconds(100);
 
-  /** The locks are on the bytes after these, since Windows does not let others read locked ones. */
+/** The longest content of the file. The locks are on the bytes after it. */
   private static final int BYTES_MAX = 32;
-
-  private static final Duration WATCH_PAUSE = Duration.ofMillis(500);
 
   /** The garbage collector would close a channel without a reference, and release its locks. */
   @SuppressWarnings("unused")
   private static @Nullable FileChannel claimed;
 
   private final Path file;
-  private final Path stopRequest;
-  private final boolean hasSignals;
 
   /**
    * @param data the directory with the peer's keys
    */
-  public PeerProcess(Path data, OperatingSystem system) {
+public PeerProcess(Path data) {
     file = data.resolve("process");
-    stopRequest = data.resolve("process.stop");
-    hasSignals = system != OperatingSystem.WINDOWS;
   }
 
   /**
@@ -66,26 +60,11 @@ public final class PeerProcess {
         return;
       }
       claimed = channel;
-      Files.deleteIfExists(stopRequest);
       byte[] id = Long.toString(ProcessHandle.current().pid()).getBytes(US_ASCII);
       channel.truncate(0).write(ByteBuffer.wrap(id));
       channel.lock(BYTES_MAX, 1, false);
-      if (!hasSignals) {
-        Thread.ofPlatform().daemon().name("grapevine-stop-request").start(this::exitOnRequest);
-      }
     } catch (IOException unwritable) {
       // The peer may still work, as with its keys in a read-only volume.
-    }
-  }
-
-  private void exitOnRequest() {
-    try {
-      while (!Files.exists(stopRequest)) {
-        Polling.pause(WATCH_PAUSE);
-      }
-      System.exit(0);
-    } catch (IOException interrupted) {
-      // The process ends already.
     }
   }
 
@@ -112,9 +91,7 @@ public final class PeerProcess {
     }
     // The id of a peer in a container means another process here.
     Optional<ProcessHandle> process = ProcessHandle.of(id.get()).filter(PeerProcess::isJava);
-    if (!hasSignals) {
-      Files.write(stopRequest, new byte[0]);
-    } else if (!process.map(ProcessHandle::destroy).orElse(false) && id().isPresent()) {
+if (!process.map(ProcessHandle::destroy).orElse(false) && id().isPresent()) {
       throw new CommandException(
           "The peer runs in a container or as another user. Stop it where it was started.");
     }
@@ -127,6 +104,6 @@ public final class PeerProcess {
   }
 
   private static boolean isJava(ProcessHandle process) {
-    return process.info().command().orElse("").matches(".*[/\\\\]java[^/\\\\]*");
+return process.info().command().orElse("").matches(".*/java[^/]*");
   }
 }

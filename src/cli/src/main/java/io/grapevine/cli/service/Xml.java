@@ -1,6 +1,6 @@
 package io.grapevine.cli.service;
 
-/** Writes the elements of launchd's property lists and of Windows's task definitions. */
+/** Writes the elements of launchd's property lists. */
 final class Xml {
   private Xml() {}
 

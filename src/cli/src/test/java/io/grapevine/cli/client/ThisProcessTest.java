@@ -15,15 +15,6 @@ class ThisProcessTest {
   }
 
   @Test
-  void argumentsOnWindowsFollowTheJarOrTheMainClass() {
-    assertThat(ThisProcess.afterJavaOptions(List.of("java", "-jar", "a.jar", "run", "-jar", "*")))
-        .contains(List.of("run", "-jar", "*"));
-    assertThat(ThisProcess.afterJavaOptions(List.of("java", "@options", "io.grapevine.Main", "*")))
-        .contains(List.of("*"));
-    assertThat(ThisProcess.afterJavaOptions(List.of("java", "@all", "run"))).isEmpty();
-  }
-
-  @Test
   void argumentsStayIfTheCommandLineDoesNotHaveThem() {
     assertThat(ThisProcess.arguments(DECODED, "")).isEqualTo(DECODED);
     assertThat(ThisProcess.arguments(DECODED, "java\0-Da\0-Db\0@file\0")).isEqualTo(DECODED);

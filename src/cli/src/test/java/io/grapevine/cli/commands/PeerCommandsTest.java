@@ -171,7 +171,6 @@ class PeerCommandsTest {
   }
 
   @Test
-  @DisabledOnOs(OS.WINDOWS)
   void uninstallKeepsASymlinkOfTheUserAndWhatIsBehindIt() throws IOException {
     Path project = home.resolve("project");
     new PeerFolders(user.in(project)).remember();

@@ -37,7 +37,6 @@ class InstallerTest {
   }
 
   @Test
-  @DisabledOnOs(OS.WINDOWS)
   void folderWithALineBreakDoesNotMakeAnotherOneKnown() throws IOException {
     Files.createFile(Files.createDirectories(folder.resolve("clone/data")).resolve("peer.key"));
     PeerFolders folders = new PeerFolders(new FakeTerminal(folder).in(folder.resolve("clone\nb")));

@@ -30,7 +30,6 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Starts real programs, since only the process itself shows which options it has. */
-@DisabledOnOs(value = OS.WINDOWS, disabledReason = "a process cannot replace itself there")
 @Tag("slow")
 class JavaOptionsTest {
   @TempDir private Path directory;

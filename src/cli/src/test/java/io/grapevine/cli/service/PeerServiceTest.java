@@ -26,7 +26,6 @@ class PeerServiceTest {
   private final Path folder;
   private final PeerService service;
 
-  /** Ends by a signal and, as on Windows, by a file. */
   static final class SmallPeer {
     public static void main(String[] arguments) throws Exception {
       Path data = Path.of("data");
@@ -34,7 +33,7 @@ class PeerServiceTest {
         System.out.println("APPLICATION FAILED TO START\n***\n\nDescription:\n\nIt is wrong.\n");
         return;
       }
-      new PeerProcess(data, OperatingSystem.WINDOWS).claim();
+new PeerProcess(data).claim();
       HttpServer server =
           HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
       server.start();
@@ -81,17 +80,6 @@ class PeerServiceTest {
     assertThat(service.processId()).isEmpty();
     assertThat(service.stop()).isFalse();
     assertThat(KeptSettings.read(folder).options()).containsExactly("--grapevine.name=box");
-  }
-
-  @Test
-  void peerStopsWithoutASignalAsOnWindows() throws IOException {
-    service.start(List.of());
-    assertThat(service.processId()).isPresent();
-    PeerProcess process = new PeerProcess(folder.resolve("data"), OperatingSystem.WINDOWS);
-
-    process.stop();
-
-    assertThat(process.id()).isEmpty();
   }
 
   @Test

@@ -28,7 +28,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The files and the calls of each manager. No real one is called. */
-@DisabledOnOs(OS.WINDOWS)
 @Tag("slow")
 class ServiceManagersTest {
   private final Path home;
@@ -140,21 +139,18 @@ class ServiceManagersTest {
 
   @ParameterizedTest
   @CsvSource({
-    "'100% R&D', true, true, true",
-    "'a\nExecStartPre=evil', false, false, false",
-    "'a\rb', false, false, false",
-    "'a\\', false, true, true",
-    "'a ', false, true, true",
-    "'%TEMP%', true, true, false"
-  })
-  void managerIsNotUsedForAFolderThatItsFileCannotName(
-      String name, boolean bySystemd, boolean byLaunchd, boolean byTask) {
+"'100% R&D', true, true",
+"'a\nExecStartPre=evil', false, false",
+"'a\rb', false, false",
+"'a\\', false, true",
+"'a ', false, true"
+})
+void managerIsNotUsedForAFolderThatItsFileCannotName(
+String name, boolean bySystemd, boolean byLaunchd) {
     Launch odd = new Launch("grapevine", home.resolve(name), launch.program(), Map.of());
 
     assertThat(new Systemd(odd, terminal, this::answer).isAvailable()).isEqualTo(bySystemd);
     assertThat(new Launchd(odd, terminal, this::answer).isAvailable()).isEqualTo(byLaunchd);
-    assertThat(new ScheduledTask(odd, terminal, this::answer, systemd()).isAvailable())
-        .isEqualTo(byTask);
   }
 
   @Test
@@ -212,33 +208,6 @@ class ServiceManagersTest {
     launchd.remove();
     assertThat(calls).contains("launchctl bootout gui/501/io.grapevine.peer");
     assertThat(file).doesNotExist();
-  }
-
-  @Test
-  void taskBelongsToOneUserAndHasNoWindow() throws Exception {
-    user.environment.putAll(
-        Map.of("USERNAME", "Zoë", "USERDOMAIN", "WORKGROUP", "COMPUTERNAME", "PC"));
-    List<byte[]> definitions = new ArrayList<>();
-    duringCall =
-        words -> {
-          if (words.contains("/XML")) {
-            definitions.add(read(Path.of(words.getLast())));
-          }
-        };
-    ScheduledTask task = new ScheduledTask(launch, terminal, this::answer, systemd());
-
-    task.start();
-    task.remove();
-
-    byte[] xml = definitions.getFirst();
-    assertThat(new String(xml, UTF_16)).startsWith("<?xml");
-    assertThat(xpath(xml, "//LogonTrigger/UserId")).isEqualTo("PC\\Zoë");
-    assertThat(xpath(xml, "//RunLevel")).isEqualTo("LeastPrivilege");
-    assertThat(xpath(xml, "concat(//Command, ' ', //Arguments)"))
-        .endsWith(
-            "\\conhost.exe --headless /bin/sh \"/opt/$my tools/grapevine\" start --background");
-    assertThat(xpath(xml, "//WorkingDirectory")).isEqualTo(launch.folder().toString());
-    assertThat(calls).endsWith("schtasks /Delete /F /TN grapevine-Zoë");
   }
 
   @Test

@@ -26,6 +26,6 @@ public final class RunsRefused implements SubmissionPolicy {
   public JobRequest admit(JobRequest request, @Nullable Authentication client) {
     throw ProblemException.of(
         ProblemType.RIGHT_MISSING,
-        "Commands are switched off at this peer. Start it with grapevine.run.enabled=true.");
+"Commands are switched off at this peer. Start it with grapevine.run.enabled=true, on Linux or macOS.");
   }
 }

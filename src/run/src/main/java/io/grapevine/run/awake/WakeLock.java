@@ -30,7 +30,7 @@ interface WakeLock {
   /** The mechanisms that this operating system offers, in order of preference. */
   static List<WakeLock> ofThisSystem() {
     return switch (OperatingSystem.CURRENT) {
-      case WINDOWS -> List.of(new ExecutionState());
+case WINDOWS -> List.of();
       case MACOS -> List.of(new Wrapper(List.of("/usr/bin/caffeinate", "-i")));
       // Desktops ignore an "idle" lock, but polkit refuses a "sleep" lock outside of a session.
       case LINUX, OTHER -> List.of(systemd("sleep:idle"), systemd("idle"));
@@ -104,29 +104,6 @@ interface WakeLock {
           said[length++] = (byte) next;
         }
       }
-    }
-  }
-
-  /** The Windows mechanism, {@code SetThreadExecutionState}, which applies per thread. */
-  record ExecutionState() implements WakeLock {
-    private static final int ES_CONTINUOUS = 0x80000000;
-    private static final int ES_SYSTEM_REQUIRED = 1;
-
-    @Override
-    public String name() {
-      return "SetThreadExecutionState";
-    }
-
-    @Override
-    public Runnable acquire() throws IOException {
-      if (!set(ES_CONTINUOUS | ES_SYSTEM_REQUIRED)) {
-        throw new IOException("Windows refuses it");
-      }
-      return () -> set(ES_CONTINUOUS);
-    }
-
-    private boolean set(int flags) {
-      return Kernel32.call(name(), flags).isTrue();
     }
   }
 }

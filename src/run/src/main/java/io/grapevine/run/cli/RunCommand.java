@@ -184,9 +184,7 @@ public enum RunCommand implements Command {
   public List<String> ignoredSignals() {
 
     // A closed terminal ends no run, and one in the shell's background is not stopped for input.
-    // On Windows, Java reports a closed window as TERM, and nothing else does.
-    String closed = OperatingSystem.WINDOWS.isCurrent() ? "TERM" : "HUP";
-    return startsRun() ? List.of(closed, "TTIN", "TTOU") : List.of();
+return startsRun() ? List.of("HUP", "TTIN", "TTOU") : List.of();
   }
 
   @Override

@@ -24,9 +24,6 @@ public final class FileBlocks {
   /** A file that keeps changing is read so often, or half as often if it is cut into chunks. */
   private static final int READS_MAX = 8;
 
-  private static final int SHEBANG = '#' << 8 | '!';
-  private static final int ELF = 0x7f454c46;
-  private static final int MACH_O = 0xcffaedfe;
 
   private FileBlocks() {}
 
@@ -72,24 +69,12 @@ public final class FileBlocks {
             && (stamp.equals(folder.stamp(name))
                 || content.equals(
                     read(channel, size, new Blobs.Output(Digest::of), TransferProgress.NONE)))) {
-          int mode = FileStamp.IS_UNIX ? stamp.mode() : modeOf(channel);
-          return new Hashed(stamp, content, mode, stamp.modified());
+return new Hashed(stamp, content);
         }
         reads += size > Blobs.UNCUT_MAX ? 2 : 1;
       }
     }
     return null;
-  }
-
-  /**
-   * The mode of a file on a system that stores none. As in Cygwin, its first bytes tell whether it
-   * is executable: those of a script, or of a program that a run on Linux or macOS has built.
-   */
-  private static int modeOf(FileChannel channel) throws IOException {
-    ByteBuffer start = ByteBuffer.allocate(Integer.BYTES);
-    int _ = channel.read(start, 0);
-    int magic = start.getInt(0);
-    return magic >>> 16 == SHEBANG || magic == ELF || magic == MACH_O ? 0755 : 0644;
   }
 
   /** The blob is shorter if the file has shrunk. */

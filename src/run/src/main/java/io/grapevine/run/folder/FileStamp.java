@@ -18,13 +18,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the system says of a file without reading it. While the stamp is the same, so is the file.
  *
- * @param mode type and permissions, as on Unix. On Windows a file has 0644 and a folder 0755
+* @param mode type and permissions
  * @param changed when the inode last changed, in nanoseconds; a program cannot set it
  */
 public record FileStamp(int mode, long size, long modified, long changed, long inode, int links) {
-  public static final boolean IS_UNIX =
-      FileSystems.getDefault().supportedFileAttributeViews().contains("unix");
-
   private static final int TYPE = 0170000;
   private static final int FILE = 0100000;
   private static final int FOLDER = 0040000;
@@ -33,7 +30,6 @@ public record FileStamp(int mode, long size, long modified, long changed, long i
   /** Does not follow a link. Null if there is no such file. */
   public static @Nullable FileStamp of(Path path) throws IOException {
     try {
-      if (IS_UNIX) {
         Map<String, Object> found =
             Files.readAttributes(
                 path, "unix:mode,size,lastModifiedTime,ctime,ino,nlink", NOFOLLOW_LINKS);
@@ -44,29 +40,8 @@ public record FileStamp(int mode, long size, long modified, long changed, long i
             number(found, "ctime"),
             number(found, "ino"),
             (int) number(found, "nlink"));
-      }
-      BasicFileAttributes it =
-          Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS);
-      int type = it.isDirectory() ? FOLDER | 0755 : FILE | 0644;
-      int mode =
-          it.isSymbolicLink() ? LINK | 0777 : it.isOther() && leadsElsewhere(path) ? 0600 : type;
-      long modified = it.lastModifiedTime().to(NANOSECONDS);
-      return new FileStamp(mode, it.size(), modified, modified, 0, 1);
     } catch (NoSuchFileException absent) {
       return null;
-    }
-  }
-
-  /**
-   * Tells a junction, which is never followed, from the reparse points that stand for ordinary
-   * files, as those of OneDrive do.
-   */
-  private static boolean leadsElsewhere(Path path) {
-    try {
-      Path folder = path.toAbsolutePath().resolveSibling("").toRealPath();
-      return !path.toRealPath().equals(folder.resolve(path.getFileName()));
-    } catch (IOException dangling) {
-      return true;
     }
   }
 
@@ -110,15 +85,15 @@ public record FileStamp(int mode, long size, long modified, long changed, long i
     return (mode & TYPE) == FOLDER;
   }
 
-  /** Whether it has these permission bits. That is always so on a system without any. */
-  public boolean hasMode(int permissions) {
-    return !IS_UNIX || (mode & 0777) == permissions;
-  }
+/** Whether it has these permission bits. */
+public boolean hasMode(int permissions) {
+return (mode & 0777) == permissions;
+}
 
-  /** Whether it has this modification time, which NTFS stores in steps of 100 nanoseconds. */
-  public boolean hasTime(long nanos) {
-    return IS_UNIX ? modified == nanos : Math.abs(modified - nanos) < 100;
-  }
+/** Whether it has this modification time. */
+public boolean hasTime(long nanos) {
+return modified == nanos;
+}
 
   /** Whether its owner may read and write it, and enter it if it is a folder. */
   public boolean isUsable() {

@@ -146,8 +146,6 @@ public final class FolderScan {
           visitContent(inner, entry, depth, visitor);
         }
       }
-    } catch (ImpossibleNameException reserved) {
-      visitor.skipped(path, "has a name that Windows reserves");
     } catch (FileSystemException | IllegalArgumentException unreadable) {
       visitor.skipped(path, "cannot be read");
     }

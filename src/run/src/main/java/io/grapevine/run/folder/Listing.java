@@ -65,7 +65,7 @@ public final class Listing {
     } else if (entry.stamp().type() == null) {
       return leaveOut(
           path,
-          FileStamp.IS_UNIX ? "is a pipe, a socket or a device" : "is a junction or a socket");
+"is a pipe, a socket or a device");
     } else if (entry.size() > BlobId.SIZE_MAX) {
       return leaveOut(path, "has more than 512 GiB");
     } else if (target != null && !Tree.Entry.staysInside(path, target)) {

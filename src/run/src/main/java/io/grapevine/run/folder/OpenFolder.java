@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A folder below a root that was reached without passing a link. Its files are opened, moved and
  * deleted relative to its descriptor, so a command that swaps a folder for a link leads nothing
- * outside. Where Java has no such calls (Windows), each step is checked before it is taken.
+* outside. Where Java has no such calls, each step is checked before it is taken.
  */
 public final class OpenFolder implements Closeable {
   /** Begins the names of drafts. */
@@ -75,15 +75,10 @@ public final class OpenFolder implements Closeable {
     return open;
   }
 
-  /**
-   * Whether a system can have an entry of a tree. On Windows a symlink needs a privilege, so none
-   * is created there, as in git.
-   */
-  public static boolean isPossible(OperatingSystem system, Tree.Entry entry) {
-    return system == OperatingSystem.LINUX
-        || (FileNames.isPossibleOn(system, FileNames.name(entry.path()))
-            && (entry.target() == null || system != OperatingSystem.WINDOWS));
-  }
+/** Whether a system can have the name of an entry. macOS, for example, takes only valid UTF-8. */
+public static boolean isPossible(OperatingSystem system, Tree.Entry entry) {
+return system == OperatingSystem.LINUX || FileNames.isPossibleOn(system, FileNames.name(entry.path()));
+}
 
   public OpenFolder enter(String name) throws IOException {
     Path child = FileNames.toPath(name);
@@ -148,7 +143,7 @@ public final class OpenFolder implements Closeable {
   /** The umask applies. */
   public FileChannel create(String name, boolean isExecutable) throws IOException {
     Set<OpenOption> options = Set.of(CREATE_NEW, WRITE, NOFOLLOW_LINKS);
-    return isExecutable && FileStamp.IS_UNIX
+return isExecutable
         ? open(
             name,
             options,
@@ -159,12 +154,7 @@ public final class OpenFolder implements Closeable {
   /** Only the owner can read it, until it gets its mode. */
   public FileChannel createPrivate(String name) throws IOException {
     Set<OpenOption> options = Set.of(CREATE_NEW, WRITE, SPARSE, NOFOLLOW_LINKS);
-    return FileStamp.IS_UNIX
-        ? open(
-            name,
-            options,
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))
-        : open(name, options);
+return open(name, options, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
   }
 
   private FileChannel open(String name, Set<OpenOption> options, FileAttribute<?>... mode)
@@ -185,11 +175,8 @@ public final class OpenFolder implements Closeable {
     view.setTimes(FileTime.from(nanos, TimeUnit.NANOSECONDS), null, null);
   }
 
-  /** Sets the permission bits, whatever the umask. It does nothing where there are none. */
+/** Sets the permission bits, whatever the umask. */
   public void setMode(String name, int mode) throws IOException {
-    if (!FileStamp.IS_UNIX) {
-      return;
-    }
     Path file = FileNames.toPath(name);
     Class<PosixFileAttributeView> posix = PosixFileAttributeView.class;
     PosixFileAttributeView view =

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * is read and hashed once.
  *
  * <p>Each file is as it was at some moment. One that has vanished since it was found is simply
- * absent. One that is rewritten without a pause, or that a program on Windows has locked, is
+* absent. One that is rewritten without a pause is
  * {@linkplain #unsteady unsteady}.
  */
 public final class Snapshot {

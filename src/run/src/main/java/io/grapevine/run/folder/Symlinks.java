@@ -21,9 +21,6 @@ public final class Symlinks {
   /** The text of a symlink, with its bytes kept as {@link FileNames} keeps them. */
   public static String read(Path link) throws IOException {
     Path target = Files.readSymbolicLink(link);
-    if (!FileStamp.IS_UNIX) {
-      return (target.getRoot() == null ? "" : "/") + FileNames.of(target);
-    }
     // The plain text has all slashes, and only FileNames has all bytes of the names between them.
     Iterator<String> names = List.of(FileNames.of(target).split("/+", -1)).iterator();
     return Stream.of(target.toString().split("/", -1))
@@ -37,7 +34,7 @@ public final class Symlinks {
    * @param link an absolute path
    */
   public static void create(Path link, String text) throws IOException {
-    if (!FileStamp.IS_UNIX || !(text.endsWith("/") || text.contains("//"))) {
+if (!text.endsWith("/") && !text.contains("//")) {
       Files.createSymbolicLink(link, FileNames.toPath(text));
     } else if (symlink(text, "/" + FileNames.of(link)) != 0) {
       throw new FileSystemException(link.toString(), null, "the symlink cannot be created");

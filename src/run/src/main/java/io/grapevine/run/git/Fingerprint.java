@@ -35,10 +35,9 @@ final class Fingerprint {
           }
         }
       } else {
-        boolean isUnix = path.getFileSystem().supportedFileAttributeViews().contains("unix");
         Map<String, Object> stamp =
             Files.readAttributes(
-                path, isUnix ? "unix:size,lastModifiedTime,ctime,ino" : "size,lastModifiedTime");
+path, "unix:size,lastModifiedTime,ctime,ino");
         stamps.append(path).append(new TreeMap<>(stamp));
       }
     } catch (FileSystemException absent) {

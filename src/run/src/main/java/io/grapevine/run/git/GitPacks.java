@@ -151,8 +151,6 @@ final class GitPacks {
     Pack pack = new Pack("pack-" + checksum.strip(), isSealed, sizes);
     for (String suffix : SUFFIXES) {
       Path file = scratch.resolve(pack.name() + suffix);
-      // Git makes its packs read-only, and Windows does not delete such a file.
-      file.toFile().setWritable(true);
       Files.move(file, packs.resolve(pack.name() + suffix), StandardCopyOption.REPLACE_EXISTING);
     }
     StringBuilder list = new StringBuilder();

@@ -19,10 +19,8 @@ public record Conflict(String path, Reason reason, @Nullable String copy) {
     SYMLINK,
     /** This disk cannot tell the name from another one, as {@code README} from {@code Readme}. */
     CASE,
-    /** This system cannot have the name, as Windows cannot have {@code 12:30.log}. */
+/** This system cannot have the name, as macOS cannot have one that is not UTF-8. */
     IMPOSSIBLE_NAME,
-    /** It is a symlink, and this is Windows. The copy is a text file with its target. */
-    IMPOSSIBLE_LINK,
     /** The directory is gone there, but has files here that were not sent or have changed. */
     NOT_EMPTY,
     /** The path is a secret that exists here. */

@@ -50,9 +50,7 @@ import org.jspecify.annotations.Nullable;
  * run moves {@code src/a} to {@code lib/a} and removes {@code src}, while the user edits {@code
  * src/a}. Then {@code src/a} and {@code src} stay, and the run's file becomes {@code lib/a.run-7}.
  *
- * <p>What this system cannot have is treated as a conflict, so it is neither lost nor in the way.
- * On Windows, {@code 12:30.log} becomes {@code 12_30.log.run-7}, and the symlink {@code latest}
- * becomes a text file {@code latest.run-7} with its target.
+* <p>A name that this system cannot have is treated as a conflict, so the file is neither lost nor in the way. Its copy gets a similar name.
  *
  * <p>An undo is the same plan for the inverse changes, without copies.
  */
@@ -88,7 +86,7 @@ final class MergePlan {
     /** Whether the disk stores permission bits. */
     boolean hasModes();
 
-    /** It decides which names are possible, and whether symlinks are. */
+/** It decides which names are possible. */
     OperatingSystem system();
   }
 
@@ -127,7 +125,6 @@ final class MergePlan {
   private final Map<String, Reason> held = new TreeMap<>();
   private final Map<String, String> renames = new TreeMap<>();
   private final Map<String, String> copies = new HashMap<>();
-  private final Map<String, String> linkTargets = new HashMap<>();
   private final Set<String> takenByCopies = new HashSet<>();
   private final SequencedMap<String, Change> steps = new TreeMap<>();
 
@@ -212,12 +209,6 @@ final class MergePlan {
         && before.mode() != after.mode();
   }
 
-  /** The content of the file at a path if it stands for a symlink; else null. No result has it. */
-  byte @Nullable [] linkText(String path) {
-    String target = linkTargets.get(path);
-    return target == null ? null : FileNames.toBytes(target);
-  }
-
   /** The old path of each renamed file, by its new path. */
   Map<String, String> renames() {
     return renames;
@@ -272,8 +263,7 @@ final class MergePlan {
     Entry before = change.before();
     Entry after = change.after();
     if (after != null && !OpenFolder.isPossible(here.system(), after)) {
-      boolean hasName = FileNames.isPossibleOn(here.system(), FileNames.name(after.path()));
-      return hasName ? Reason.IMPOSSIBLE_LINK : Reason.IMPOSSIBLE_NAME;
+return Reason.IMPOSSIBLE_NAME;
     } else if (isFolder(after) && local.isLink() && !local.holds(before)) {
       return Reason.SYMLINK;
     } else if (before != null && after != null && isMetadataOnly(change)) {
@@ -514,18 +504,15 @@ final class MergePlan {
       restoreParent(path);
     }
     String name = FileNames.possibleOn(here.system(), FileNames.name(path));
-    String target = here.system() == OperatingSystem.WINDOWS ? theirs.target() : null;
-    Entry wanted = target == null ? theirs : textFile(path, FileNames.toBytes(target));
     String place = nearestOpenFolder(folder, name);
     for (int number = movedParent != null && place.equals(folder) ? 0 : 1; ; number++) {
       String copy = FileNames.join(place, copyName(name, number));
       Local local = here.at(copy);
       if (!changes.containsKey(copy)
-          && (!local.isPresent() || local.holds(wanted))
+&& (!local.isPresent() || local.holds(theirs))
           && takenByCopies.add(here.foldsCase() ? folded(copy) : copy)) {
         if (!local.isPresent()) {
-          steps.put(copy, new Change(copy, null, wanted.at(copy)));
-          linkTargets.compute(copy, (_, _) -> target);
+steps.put(copy, new Change(copy, null, theirs.at(copy)));
         }
         copies.put(path, copy);
         return copy;
@@ -541,10 +528,6 @@ final class MergePlan {
       throw new UncheckedIOException(new AccessDeniedException("The project's folder"));
     }
     return nearestOpenFolder(FileNames.parent(folder), name);
-  }
-
-  private static Entry textFile(String path, byte[] text) {
-    return Entry.file(path, new BlobId(Digest.of(text), text.length), 0);
   }
 
   /** The suffix goes before that of a sidecar, so that SQLite finds {@code a.db.run-7-wal}. */

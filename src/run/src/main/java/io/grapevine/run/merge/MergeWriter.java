@@ -271,11 +271,6 @@ final class MergeWriter {
       setMode(folder, name, entry.mode() | OWNER_ALL);
       return;
     }
-    byte[] linkText = plan.linkText(entry.path());
-    if (linkText != null) {
-      unsynced.add(Files.write(place(folder, name), linkText, CREATE_NEW, WRITE));
-      return;
-    }
     source.create(folder, name, entry);
     BlobId content = entry.content();
     if (content != null) {
@@ -396,10 +391,7 @@ final class MergeWriter {
       folder.setModified(name, entry.modifiedNanos());
     }
     setMode(folder, name, entry.mode());
-    // Windows syncs only what it may open for writing, and a time is not worth a failed merge.
-    if (FileStamp.IS_UNIX) {
-      unsynced.add(place(folder, name));
-    }
+unsynced.add(place(folder, name));
   }
 
   /** It leaves a mode alone that is right, so that a directory keeps an inherited setgid bit. */

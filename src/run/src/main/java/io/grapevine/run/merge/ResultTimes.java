@@ -109,9 +109,7 @@ final class ResultTimes {
     try (OpenFolder folder = OpenFolder.of(root, path)) {
       folder.forEachName(
           name -> {
-            boolean isPossible =
-                FileStamp.IS_UNIX || FileNames.isPossibleOn(OperatingSystem.CURRENT, name);
-            FileStamp stamp = isPossible ? folder.stamp(name) : null;
+FileStamp stamp = folder.stamp(name);
             if (stamp == null || !stamp.isFile() || stamp.modified() < floor) {
               return;
             }

@@ -196,7 +196,6 @@ public record MergeReport(Outcome outcome, Project project) {
       case SYMLINK -> "nothing is written through a symlink: ";
       case CASE -> "this disk takes the name for another one that differs in case: ";
       case IMPOSSIBLE_NAME -> "this system cannot have the name: ";
-      case IMPOSSIBLE_LINK -> "a symlink comes to Windows as a text file with its target: ";
       case NOT_EMPTY -> "not removed, since it has other files here: ";
       case SECRET -> "a secret is never overwritten: ";
       case RESERVED -> "a run cannot change Grapevine's rules and keys: ";

@@ -34,11 +34,7 @@ public record Items(Map<String, List<String>> lists) {
   public static final String LOGS = "logs";
 
   private static final int INPUT_MAX = 64_000_000;
-  private static final String BYTE_ORDER_MARK = "\uFEFF";
   private static final int FOLDER_LENGTH_MAX = 60;
-
-  /** On Windows, a name such as a~2 is the short name of another file. */
-  private static final char NUMBER_SIGN = OperatingSystem.WINDOWS.isCurrent() ? '#' : '~';
 
   /**
    * Reads the items of a sweep from its lists.
@@ -71,15 +67,13 @@ public record Items(Map<String, List<String>> lists) {
     return new Items(lists);
   }
 
-  /** Skips empty lines. The text is UTF-8, or UTF-16 with a byte order mark, as from PowerShell. */
+/** Skips empty lines. */
   private static List<String> read(InputStream in, char separator) throws IOException {
     byte[] bytes = in.readNBytes(INPUT_MAX + 1);
     if (bytes.length > INPUT_MAX) {
       throw new UsageException("The list of items has more than 64 MB. Split it.");
     }
-    boolean isUtf16 = bytes.length > 1 && bytes[0] + bytes[1] == -3 && bytes[0] * bytes[1] == 2;
-    String text = isUtf16 ? new String(bytes, UTF_16) : FileNames.fromBytes(bytes);
-    text = text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
+String text = FileNames.fromBytes(bytes);
     if (separator != 0 && text.indexOf(0) >= 0) {
       throw new UsageException("The items are separated by NUL, and not by line breaks. Add -0.");
     }
@@ -159,7 +153,7 @@ public record Items(Map<String, List<String>> lists) {
       name = name.isEmpty() ? "_" : name.substring(0, name.offsetByCodePoints(0, length));
       name = FileNames.possibleOn(OperatingSystem.CURRENT, name);
       folders.add(
-          used.add(name.toLowerCase(Locale.ROOT)) ? name : name + NUMBER_SIGN + (index + 1));
+used.add(name.toLowerCase(Locale.ROOT)) ? name : name + "~" + (index + 1));
     }
     return folders;
   }

@@ -28,7 +28,7 @@ public final class MissingProgram {
   /** Refuses the syntax of a shell. A path passes, since the name of a file may have spaces. */
   static void requireNoShellSyntax(String word) throws NotAProgramException {
     Optional<String> advice = adviceOnShellSyntax(word);
-    if (advice.isPresent() && !word.matches("(?s)[^\\s=;|&]*[/\\\\].*")) {
+if (advice.isPresent() && !word.matches("(?s)[^\\s=;|&]*/.*")) {
       throw new NotAProgramException(advice.get());
     }
   }
@@ -58,15 +58,9 @@ public final class MissingProgram {
   public static Optional<String> adviceOnName(String program, Path folder) {
     if (program.matches("[\\w.+-]+") && Files.isRegularFile(folder.resolve(program))) {
       return Optional.of("For the file in this folder, write ./" + program);
-    } else if (program.toLowerCase(Locale.ROOT).endsWith(".exe")) {
-      return Optional.of("Only Windows has that name. Leave .exe out");
-    }
-    return Optional.ofNullable(
-        switch (program) {
-          case "python", "py" ->
-              "Linux and macOS call it python3, and uv run python works everywhere";
-          case "cmd", "powershell" -> "Only Windows has it. On Linux and macOS, write sh -c '…'";
-          default -> null;
-        });
+} else if (program.equals("python")) {
+return Optional.of("Linux and macOS call it python3, and uv run python works everywhere");
+}
+return Optional.empty();
   }
 }

@@ -17,7 +17,7 @@ public enum RunOption implements Option {
       "Memory that it needs, such as 16G; by default in proportion to its processors"),
   GPU("--gpu", "N", "GPUs that it needs; default 0"),
   ON("--on", "MACHINE", "Runs only on this machine, or with --on all once on each machine"),
-  OS("--os", "SYSTEM", "linux, macos, windows or any; default: any that the program suits"),
+  OS("--os", "SYSTEM", "linux, macos or any; default: any that the program suits"),
   IMAGE("--image", "NAME", "Runs in a container of this image"),
   WITH("--with", "PATH", "Also sends a secret, a cache or a path from elsewhere, read-only"),
   OUT("--out", "PATTERN", "Also brings back these files from a cache, such as target/*.jar"),

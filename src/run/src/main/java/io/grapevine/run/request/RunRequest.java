@@ -40,7 +40,7 @@ public final class RunRequest {
   /** The command of the run that {@code grapevine shell} starts. */
   public static final List<String> SHELL = List.of("sh", "-c", ShellMessage.START_SHELL);
 
-  private static final Set<String> SYSTEMS = Set.of("linux", "macos", "windows");
+private static final Set<String> SYSTEMS = Set.of("linux", "macos");
 
   private final Arguments arguments;
   private final Items items;
@@ -149,7 +149,7 @@ public final class RunRequest {
       return Map.of();
     } else if (!SYSTEMS.contains(parts[0]) || !text.matches("[a-z]+(/[a-z0-9_]{1,63})?")) {
       throw new UsageException(
-          "--os takes linux, macos, windows or any, or a form like linux/arm64.");
+"--os takes linux, macos or any, or a form like linux/arm64.");
     }
     return parts.length == 1
         ? Map.of("os", text)
@@ -241,7 +241,7 @@ public final class RunRequest {
           project
               .patternFromRoot(
                   placeholders.fill(
-                      withSlashes(text), item, (value, _) -> Project.escape(withSlashes(value))))
+text, item, (value, _) -> Project.escape(value)))
               .orElseThrow(() -> notInside(RunOption.OUT, text)));
     }
     for (String path : live()) {
@@ -253,36 +253,10 @@ public final class RunRequest {
     return patterns;
   }
 
-  private static String withSlashes(String path) {
-    return path.replace(File.separatorChar, '/');
-  }
-
-  /**
-   * The command of an item. PowerShell completes {@code train.py} to {@code .\train.py}, which no
-   * other system finds. So an argument that names an existing file gets slashes, which Windows
-   * accepts too, except in its own shells.
-   */
-  public List<String> command(int item) throws IOException {
-    List<String> words = placeholders.command(arguments.operands(), item);
-    if (!OperatingSystem.WINDOWS.isCurrent() || isForWindows()) {
-      return words;
-    }
-    List<String> portable = new ArrayList<>();
-    for (String word : words) {
-      String path = word.substring(word.indexOf('=') + 1);
-      boolean isFile =
-          path.indexOf('\\') > 0
-              && project.pathNamedBy(path).isPresent()
-              && Files.exists(project.resolve(path));
-      portable.add(isFile ? withSlashes(word) : word);
-    }
-    return portable;
-  }
-
-  private boolean isForWindows() {
-    return arguments.value(RunOption.OS).orElse("").equalsIgnoreCase("windows")
-        || arguments.operands().getFirst().matches("(?i)(cmd|powershell)(\\.exe)?");
-  }
+/** The command of an item. */
+public List<String> command(int item) throws IOException {
+return placeholders.command(arguments.operands(), item);
+}
 
   private UsageException notInside(Option option, String text) {
     return new UsageException(
@@ -333,10 +307,8 @@ public final class RunRequest {
   }
 
   private void requireReachable(String word, Path home) throws IOException {
-    boolean climbs = (withSlashes(word) + "/").startsWith("../");
-    boolean hasDrive = Project.hasDrive(word);
-    // On Windows, a word that begins with a slash is an option or a path of the other machine.
-    if (!climbs && !(OperatingSystem.WINDOWS.isCurrent() ? hasDrive : word.startsWith("/"))) {
+boolean climbs = (word + "/").startsWith("../");
+if (!climbs && !word.startsWith("/")) {
       return;
     }
     Optional<String> inside = project.pathNamedBy(word);
@@ -356,7 +328,6 @@ public final class RunRequest {
       return;
     }
     if (climbs
-        || (hasDrive && !isForWindows())
         || (path.startsWith(home) && home.getParent() != null)) {
       throw new UsageException(
           ("%s is outside the project, so it is not sent. Add --with %<s, and write %s in the"

@@ -24,7 +24,6 @@ import java.util.Optional;
  */
 public record Project(Path root, String directory) {
   private static final int GIT_FILE_SIZE_MAX = 8192;
-  private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 
   /**
    * Finds the project around a directory: the git work tree, or else the nearest directory with a
@@ -54,9 +53,7 @@ public record Project(Path root, String directory) {
   /** Another user must not be able to widen the project, for example by creating /tmp/.git. */
   private static boolean isOwn(Path marker, Path here) throws IOException {
     UserPrincipal owner = Files.getOwner(marker, NOFOLLOW_LINKS);
-    // Windows puts the computer or the domain in front of the name.
-    String name = IS_WINDOWS ? owner.getName().replaceFirst(".*\\\\", "") : owner.getName();
-    return owner.equals(Files.getOwner(here)) || name.equals(System.getProperty("user.name"));
+return owner.equals(Files.getOwner(here)) || owner.getName().equals(System.getProperty("user.name"));
   }
 
   /**
@@ -104,7 +101,7 @@ public record Project(Path root, String directory) {
    */
   public Path resolve(String path) throws IOException {
     try {
-      return here().resolve(IS_WINDOWS ? Path.of(path) : FileNames.toPath(path)).normalize();
+return here().resolve(FileNames.toPath(path)).normalize();
     } catch (InvalidPathException impossible) {
       throw new ImpossibleNameException(path);
     }
@@ -142,9 +139,9 @@ public record Project(Path root, String directory) {
    */
   public Optional<String> patternFromRoot(String pattern) {
     String text = escape(directory) + "/" + pattern;
-    if (pattern.startsWith("/") || hasDrive(pattern)) {
-      String top = root.toString().replace(File.separatorChar, '/');
-      if (!(pattern + "/").regionMatches(IS_WINDOWS, 0, top + "/", 0, top.length() + 1)) {
+if (pattern.startsWith("/")) {
+String top = root.toString();
+if (!(pattern + "/").startsWith(top + "/")) {
         return Optional.empty();
       }
       text = pattern.substring(top.length());
@@ -171,11 +168,6 @@ public record Project(Path root, String directory) {
         names.size() > 1
             ? String.join("/", names)
             : names.isEmpty() ? "/*" : "/" + names.getFirst());
-  }
-
-  /** Whether this is Windows, and a word begins with a drive and a separator. */
-  public static boolean hasDrive(String word) {
-    return IS_WINDOWS && word.matches("(?s)[A-Za-z]:[/\\\\].*");
   }
 
   /** Returns the pattern that matches just this text. */

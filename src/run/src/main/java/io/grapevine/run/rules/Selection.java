@@ -238,9 +238,7 @@ public final class Selection {
         return scope.isSecret()
             || !(folded.endsWith(".pem") && stamp.isFile() && Secrets.isPublic(place(path)));
       }
-      // Without modes, any file may be a private one.
-      int mode = FileStamp.IS_UNIX ? stamp.mode() : 0600;
-      if (!stamp.isFile() || !Secrets.mayBeKey(folded, mode, stamp.size())) {
+if (!stamp.isFile() || !Secrets.mayBeKey(folded, stamp.mode(), stamp.size())) {
         return false;
       }
       long detail = rootHash + SendMemory.detail(stamp);

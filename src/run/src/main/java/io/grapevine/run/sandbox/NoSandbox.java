@@ -12,9 +12,7 @@ final class NoSandbox implements Sandbox {
     return new Entrance(
         Supervisor.Launch.NEW_SESSION,
         layout.project(),
-        Runner.HERE == Runner.WINDOWS
-            ? layout.temporary()
-            : RestrictedSandbox.shortTemporary(layout),
+RestrictedSandbox.shortTemporary(layout),
         Map.of("HOME", System.getProperty("user.home")),
         Confinement.NONE);
   }

@@ -63,9 +63,7 @@ public final class SandboxProbe {
     Path secret = Files.createFile(trial.directory.resolve("secret"));
     String script = "true >file" + (level == SandboxLevel.NONE ? "" : " && ! true <\"$0\"");
     trial.start(
-        runner == Runner.WINDOWS
-            ? List.of("cmd", "/c", "echo trial>file")
-            : List.of("/bin/sh", "-c", script, secret.toString()),
+List.of("/bin/sh", "-c", script, secret.toString()),
         false,
         Optional.empty());
     return trial.awaitEnd().equals(OptionalInt.of(0))

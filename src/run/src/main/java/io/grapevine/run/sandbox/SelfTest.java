@@ -96,15 +96,13 @@ public final class SelfTest {
     }
   }
 
-  private List<String> script(String forSh, String forCmd) {
-    return runner == Runner.WINDOWS
-        ? List.of("cmd", "/v:on", "/c", forCmd)
-        : List.of("sh", "-c", forSh);
-  }
+private static List<String> script(String line) {
+return List.of("sh", "-c", line);
+}
 
   private String runCommand(TrialCommand trial) throws IOException {
     trial.start(
-        script("echo out; echo err >&2; exit 3", "echo out& echo err 1>&2& exit 3"),
+script("echo out; echo err >&2; exit 3"),
         false,
         Optional.empty());
     expect("The exit code", OptionalInt.of(3), trial.awaitEnd());
@@ -114,7 +112,7 @@ public final class SelfTest {
   }
 
   private String passInput(TrialCommand trial) throws IOException {
-    trial.start(script("cat", "set /p line=& echo !line!"), true, Optional.empty());
+trial.start(script("cat"), true, Optional.empty());
     type(trial, "typed\n");
     trial.supervisor.endInput();
     expect("The exit code", OptionalInt.of(0), trial.awaitEnd());
@@ -124,7 +122,7 @@ public final class SelfTest {
 
   private String interrupt(TrialCommand trial) throws IOException {
     trial.start(
-        script("echo up; exec sleep 600", "echo up& ping -n 600 127.0.0.1"),
+script("echo up; exec sleep 600"),
         false,
         Optional.empty());
     awaitOutput(trial, "up");
@@ -136,35 +134,27 @@ public final class SelfTest {
 
   /** The children have the output open, so its end proves that they are gone. */
   private String endTree(TrialCommand trial) throws IOException {
-    String ping = "ping -n 600 127.0.0.1";
     trial.start(
-        script("(sleep 600 &); echo up; sleep 600", "start /b " + ping + "& echo up& " + ping),
+script("(sleep 600 &); echo up; sleep 600"),
         false,
         Optional.empty());
     awaitOutput(trial, "up");
     require(TrialCommand.await(() -> trial.supervisor.members().size() > 2), "They are not found.");
-    // Ping goes on after Ctrl+Break, and would use all of the grace.
-    trial.end(runner == Runner.WINDOWS ? Duration.ZERO : GRACE);
+trial.end(GRACE);
     require(trial.supervisor.hasWholeOutput(), "One in the background has outlived its command.");
     return "All of a command end with it, also those in the background.";
   }
 
   private String useTerminal(TrialCommand trial) throws IOException {
     trial.start(
-        script(
-            "stty size >/dev/tty; read -r line; echo \"got $line\"",
-            "set /p line=& echo got !line!"),
+script("stty size >/dev/tty; read -r line; echo \"got $line\""),
         true,
         Optional.of(new Supervisor.Terminal(new WindowSize(100, 30), true)));
-    if (runner != Runner.WINDOWS) {
       awaitOutput(trial, "30 100");
-    }
     type(trial, "keys\r");
     expect("The exit code", OptionalInt.of(0), trial.awaitEnd());
     awaitOutput(trial, "got keys");
-    return runner == Runner.WINDOWS
-        ? "Commands have none on Windows, but get typed lines."
-        : "A command has one, with its size and keys.";
+return "A command has one, with its size and keys.";
   }
 
   private static String syncFiles(TrialCommand trial) throws IOException {

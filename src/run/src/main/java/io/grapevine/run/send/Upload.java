@@ -177,9 +177,7 @@ public final class Upload {
     }
     if (!snapshot.unsteady().isEmpty()) {
       List<String> names = snapshot.unsteady().stream().map(FileNames::printable).toList();
-      String cause =
-          OperatingSystem.WINDOWS.isCurrent() ? "locks or keeps rewriting" : "keeps rewriting";
-      observer.say("left out, since a program here " + cause + " it: " + Words.some(names));
+observer.say("left out, since a program here keeps rewriting it: " + Words.some(names));
     }
     return snapshot;
   }

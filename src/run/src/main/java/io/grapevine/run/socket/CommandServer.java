@@ -81,8 +81,7 @@ public final class CommandServer implements Closeable {
 
   private static @Nullable ServerSocketChannel listenOnSocket(Path data) throws IOException {
     UnixDomainSocketAddress place = CommandAddress.socket(data);
-    if (OperatingSystem.WINDOWS.isCurrent()
-        || place.toString().getBytes(UTF_8).length > PATH_BYTES_MAX) {
+if (place.toString().getBytes(UTF_8).length > PATH_BYTES_MAX) {
       return null;
     }
     ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);

@@ -29,8 +29,8 @@ import java.util.stream.Stream;
  * @param bookmark the last one that the client was given; empty in the first request
  * @param build tells the client's jar from others; empty if the client has none
  * @param directory where the client stands; empty if that was deleted
- * @param inode the device and the inode of that directory, as in "2049:131"; empty on Windows
- * @param umask in four octal digits; empty if the system has none
+* @param inode the device and the inode of that directory, as in "2049:131"
+* @param umask in four octal digits; empty if the client does not know it
  */
 public record Invocation(
     String id,
@@ -71,11 +71,8 @@ public record Invocation(
     return Installer.jar().map(jar -> Long.toString(jar.toFile().length())).orElse("");
   }
 
-  /** The device and the inode of a directory as this process sees it; empty on Windows. */
+/** The device and the inode of a directory as this process sees it. */
   static String inodeOf(Path directory) throws IOException {
-    if (OperatingSystem.WINDOWS.isCurrent()) {
-      return "";
-    }
     Map<String, Object> found = Files.readAttributes(directory, "unix:dev,ino");
     return Stream.of("dev", "ino")
         .map(name -> Long.toUnsignedString((Long) Objects.requireNonNull(found.get(name))))
@@ -84,7 +81,7 @@ public record Invocation(
 
   /** The client's directory as a path of this process. */
   public Path folder() throws IOException {
-    return OperatingSystem.WINDOWS.isCurrent() ? Path.of(directory) : FileNames.toPath(directory);
+return FileNames.toPath(directory);
   }
 
   /**
@@ -142,10 +139,7 @@ public record Invocation(
   static Invocation of(Frame request) {
     Map<String, String> single = new HashMap<>();
     List<String> arguments = new ArrayList<>();
-    Map<String, String> environment =
-        OperatingSystem.WINDOWS.isCurrent()
-            ? new TreeMap<>(String.CASE_INSENSITIVE_ORDER)
-            : new TreeMap<>();
+Map<String, String> environment = new TreeMap<>();
     Set<Trait> traits = EnumSet.noneOf(Trait.class);
     for (String field : FileNames.fromBytes(request.body()).split("\0", -1)) {
       Map.Entry<String, String> pair = split(field);

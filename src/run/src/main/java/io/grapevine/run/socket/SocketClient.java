@@ -109,7 +109,6 @@ public final class SocketClient {
     Path folder = terminal.folder();
     Path out = Path.of("/dev/fd/1");
     Path nowhere = Path.of("/dev/null");
-    boolean isWindows = OperatingSystem.WINDOWS.isCurrent();
     Set<Trait> traits = EnumSet.noneOf(Trait.class);
     Map.of(
             Trait.MAY_WRITE,
@@ -117,10 +116,7 @@ public final class SocketClient {
             Trait.INTERACTIVE,
             terminal.isInteractive(),
             Trait.STDIN_NULL,
-            isProcess
-                && (isWindows
-                    ? WindowsConsole.isInputNull()
-                    : isSame(Path.of("/dev/fd/0"), nowhere)),
+isProcess && isSame(Path.of("/dev/fd/0"), nowhere),
             Trait.SHARED_OUTPUT,
             isProcess && isSame(out, Path.of("/dev/fd/2")) && !isSame(out, nowhere))
         .forEach((trait, holds) -> traits.addAll(holds ? Set.of(trait) : Set.of()));
@@ -130,9 +126,7 @@ public final class SocketClient {
         Invocation.ownBuild(),
         arguments,
         terminal.environment(),
-        !Files.isDirectory(folder)
-            ? ""
-            : isWindows ? folder.toString() : "/" + FileNames.of(folder),
+Files.isDirectory(folder) ? "/" + FileNames.of(folder) : "",
         Files.isDirectory(folder) ? Invocation.inodeOf(folder) : "",
         ThisProcess.umask().orElse(""),
         WindowSize.DEFAULT,
@@ -152,9 +146,7 @@ public final class SocketClient {
     SocketChannel socket = null;
     try {
       CommandAddress address = CommandAddress.read(peer.data());
-      if (!OperatingSystem.WINDOWS.isCurrent()) {
         PrivateFiles.requireOwn(CommandAddress.file(peer.data()));
-      }
       SocketChannel opened = SocketChannel.open(address.toSocketAddress());
       socket = opened;
       CompletableFuture<Boolean> greeted = new CompletableFuture<>();
@@ -270,16 +262,13 @@ public final class SocketClient {
     try {
       int type = (int) Files.getAttribute(Path.of(device), "unix:mode") & 0170000;
       return type == 0010000 || type == 0140000;
-    } catch (IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
+} catch (IOException unknown) {
       return true;
     }
   }
 
   private Closeable handle(ClientSignal signal) {
-    // On Windows, Java reports a closed window as TERM, and that ends no run.
-    boolean isWanted =
-        isProcess && (signal == ClientSignal.INT || !OperatingSystem.WINDOWS.isCurrent());
-    return isWanted ? Signals.handle(signal.name(), () -> forward(signal)) : () -> {};
+return isProcess ? Signals.handle(signal.name(), () -> forward(signal)) : () -> {};
   }
 
   private void forward(ClientSignal signal) {

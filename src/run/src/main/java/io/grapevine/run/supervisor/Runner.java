@@ -11,29 +11,16 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /** The way in which an operating system runs commands. Everything above it is the same for all. */
 public enum Runner {
-  /** With sandboxes, containers, CPU affinity and shells inside a run. */
+/** With sandboxes, containers and CPU affinity. */
   LINUX,
 
   /**
    * For macOS, and for Linux on other processors. It has no sandbox, and reads no {@code /proc}.
    */
-  POSIX,
-
-  /** With a job object for each run. It has no sandbox, and its commands end with the peer. */
-  WINDOWS;
+POSIX;
 
   /** That of this machine. With {@code -Drunner=posix}, Linux behaves like macOS, for tests. */
-  public static final Runner HERE = ofThisMachine();
-
-  /** Stands for the boot on a system whose commands do not outlive this process. */
-  private static final String THIS_PROCESS = Long.toString(ThreadLocalRandom.current().nextLong());
-
-  private static Runner ofThisMachine() {
-    if (OperatingSystem.WINDOWS.isCurrent()) {
-      return WINDOWS;
-    }
-    return Linux.IS_HERE ? LINUX : POSIX;
-  }
+public static final Runner HERE = Linux.IS_HERE ? LINUX : POSIX;
 
   /**
    * The supervisor of a slot.
@@ -45,7 +32,6 @@ public enum Runner {
     return switch (this) {
       case LINUX -> new LinuxSupervisor(folder, mark, process);
       case POSIX -> new PosixSupervisor(folder, mark, process);
-      case WINDOWS -> new WindowsSupervisor(folder, mark);
     };
   }
 
@@ -54,7 +40,6 @@ public enum Runner {
     return switch (this) {
       case LINUX -> Processes.boot();
       case POSIX -> Sessions.boot();
-      case WINDOWS -> THIS_PROCESS;
     };
   }
 
@@ -64,7 +49,6 @@ public enum Runner {
     return switch (this) {
       case LINUX -> InstalledPrograms.ask("sh", query).orElse("").startsWith("stopping");
       case POSIX -> false;
-      case WINDOWS -> true;
     };
   }
 
@@ -77,13 +61,6 @@ public enum Runner {
       case LINUX ->
           Processes.isMemoryShort() ? OptionalLong.of(Processes.memory()) : OptionalLong.empty();
       case POSIX -> OptionalLong.empty();
-      case WINDOWS -> {
-        var system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
-        long total = system.getTotalMemorySize();
-        yield system.getFreeMemorySize() < total / 20
-            ? OptionalLong.of(total)
-            : OptionalLong.empty();
-      }
     };
   }
 
@@ -92,7 +69,6 @@ public enum Runner {
     return switch (this) {
       case LINUX -> Linux.read(Path.of("/proc/self/mounts"));
       case POSIX -> InstalledPrograms.ask("mount").orElse("");
-      case WINDOWS -> "";
     };
   }
 }

@@ -24,7 +24,6 @@ import java.util.stream.Stream;
 /** The programs of this machine and of its user, and the places that they need to read. */
 public final class InstalledPrograms {
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(20);
-  private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
   private static final Path HOME = Path.of(System.getProperty("user.home"));
 
   /** Name resolution needs the last ones, which are often links to elsewhere. */
@@ -47,9 +46,7 @@ public final class InstalledPrograms {
    * {@code nvidia-smi} in the last one.
    */
   private static final List<Path> PATH =
-      IS_WINDOWS
-          ? List.of()
-          : Stream.of(
+Stream.of(
                   under(HOME, IN_HOME),
                   Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
                       .filter(folder -> folder.startsWith("/"))
@@ -62,14 +59,6 @@ public final class InstalledPrograms {
               .flatMap(folders -> folders)
               .distinct()
               .toList();
-
-  /** The variables of the peer that programs need on Windows. The others may be secrets. */
-  private static final Pattern OF_WINDOWS =
-      Pattern.compile(
-          "(?i)PATH(EXT)?|System(Root|Drive)|windir|ComSpec|OS|TE?MP|(LOCAL)?APPDATA|PUBLIC"
-              + "|USER(NAME|PROFILE|DOMAIN)|HOME(DRIVE|PATH)|ALLUSERSPROFILE|COMPUTERNAME"
-              + "|(Common)?Program(Files.*|W6432|Data)|NUMBER_OF_PROCESSORS|PROCESSOR_\\w+"
-              + "|PSModulePath|CUDA_PATH\\w*|JAVA_HOME");
 
   private InstalledPrograms() {}
 
@@ -105,16 +94,10 @@ public final class InstalledPrograms {
             .anyMatch(folder -> Files.exists(folder.resolve(program), LinkOption.NOFOLLOW_LINKS));
   }
 
-  /** The {@code PATH} of a command with this home; empty on Windows. */
-  public static Optional<String> pathWith(String home) {
-    return IS_WINDOWS
-        ? Optional.empty()
-        : Optional.of(
-            Stream.concat(under(Path.of(home), IN_HOME), PATH.stream())
-                .distinct()
-                .map(Path::toString)
-                .collect(Collectors.joining(":")));
-  }
+/** The {@code PATH} of a command with this home. */
+public static String pathWith(String home) {
+return Stream.concat(under(Path.of(home), IN_HOME), PATH.stream()).distinct().map(Path::toString).collect(Collectors.joining(":"));
+}
 
   private static Stream<Path> candidates(String program) {
     return PATH.stream()
@@ -124,9 +107,6 @@ public final class InstalledPrograms {
 
   /** The variables with which a command finds programs, although it has another home folder. */
   public static Map<String, String> variables() {
-    if (IS_WINDOWS) {
-      return windowsVariables();
-    }
     Map<String, String> variables = new TreeMap<>();
     variables.put("PATH", PATH.stream().map(Path::toString).collect(Collectors.joining(":")));
     variables.put("USER", System.getProperty("user.name"));
@@ -144,27 +124,9 @@ public final class InstalledPrograms {
     return variables;
   }
 
-  private static Map<String, String> windowsVariables() {
-    Map<String, String> variables = WindowsCommand.newVariables();
-    variables.putAll(System.getenv());
-    variables.keySet().removeIf(OF_WINDOWS.asMatchPredicate().negate());
-    // Otherwise Python writes to a pipe in the ANSI code page.
-    variables.put("PYTHONUTF8", "1");
-    // The installers of uv and Git do not always add these. The second has sh and bash.
-    Stream.concat(
-            Stream.of(HOME.resolve(".local/bin")),
-            WindowsCommand.find("git", Optional.empty(), variables).stream()
-                .map(git -> git.resolveSibling("../bin").normalize()))
-        .filter(Files::isDirectory)
-        .forEach(folder -> variables.merge("PATH", folder.toString(), (a, b) -> a + ";" + b));
-    return variables;
-  }
-
   /** The file of a program for the peer's own use. */
   public static Optional<Path> find(String program) {
-    return IS_WINDOWS
-        ? WindowsCommand.find(program, Optional.empty(), variables())
-        : candidates(program).findFirst();
+return candidates(program).findFirst();
   }
 
   /** The first 64 KiB that a program prints; empty if it is missing, fails or hangs. */

@@ -458,9 +458,6 @@ final class Execution {
       supervisor.note("the command was ended for lack of memory. Ask for more with --memory.");
     } else if (status != 0 && space.lacksGitHistory() && hasMissedRevision()) {
       supervisor.note("git has only the current branch here. For the others, add --git-history.");
-    } else if (machine.lending().runner() == Runner.WINDOWS) {
-      // Neither line ends nor modes matter there, and its supervisor has named the reason.
-      return;
     } else if (status == 127 && space.beginning(program, 256).matches("(?s)#![^\n]*\r\n.*")) {
       supervisor.note("the first line of the script ends with \\r. Save it with Unix line ends.");
     } else if (status == 126 && space.isPlainFile(program)) {

@@ -486,9 +486,6 @@ public final class RunHandler
             : payload.gpus() > machine.gpus().count()
                 ? Optional.of("has too few GPUs")
                 : lack(payload.requirements(), job.requester()).map(Readiness::obstacle);
-    if (payload.socket() && machine.lending().runner() == Runner.WINDOWS) {
-      lack = lack.or(() -> Optional.of("runs Windows, where a command gets no Unix socket"));
-    }
     if (lack.isPresent()) {
       throw WorkException.unreachable("This machine " + lack.get() + ".").after(Duration.ofDays(1));
     }

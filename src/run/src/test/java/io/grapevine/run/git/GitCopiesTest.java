@@ -20,7 +20,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Git is the judge: it gets the same questions in a repository and in the copy of it. */
-@DisabledOnOs(OS.WINDOWS)
 @Tag("slow")
 class GitCopiesTest {
   private static final String HISTORY =

@@ -21,7 +21,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A command uses git in a workspace, whose index has one of git's two layouts. */
-@DisabledOnOs(OS.WINDOWS)
 @ParameterizedClass
 @ValueSource(ints = {2, 4})
 class LostGitChangesTest {

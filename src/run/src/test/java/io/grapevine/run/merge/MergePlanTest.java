@@ -86,19 +86,6 @@ class MergePlanTest {
   }
 
   @Test
-  void symlinkComesToWindowsAsItsTargetAndOnlyOnce() {
-    Tree there = Tree.of(List.of(Entry.link("latest", "v2")));
-
-    MergePlan first = plan(OperatingSystem.WINDOWS, Tree.EMPTY, there, Tree.EMPTY);
-    MergePlan second = plan(OperatingSystem.WINDOWS, Tree.EMPTY, there, tree("latest.run-7=v2"));
-
-    assertThat(first.linkText("latest.run-7")).asString(UTF_8).isEqualTo("v2");
-    assertThat(second.steps()).isEmpty();
-    assertThat(second.conflicts())
-        .containsExactly(new Conflict("latest", Reason.IMPOSSIBLE_LINK, "latest.run-7"));
-  }
-
-  @Test
   void newModeIsNoChangeOnADiskWithoutModes() {
     Tree sent = tree("tool=1");
     BlobId content = sent.entries().getFirst().content();

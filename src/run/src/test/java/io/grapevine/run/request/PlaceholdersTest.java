@@ -65,7 +65,6 @@ class PlaceholdersTest {
   }
 
   /** The shell is the judge. */
-  @DisabledOnOs(OS.WINDOWS)
   @ParameterizedTest
   @ValueSource(
       strings = {

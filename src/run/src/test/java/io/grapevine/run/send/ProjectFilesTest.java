@@ -73,7 +73,6 @@ class ProjectFilesTest {
   }
 
   @Test
-  @DisabledOnOs(OS.WINDOWS)
   void homeBehindASymlinkIsStillTheHome() throws IOException {
     Path link = Files.createSymbolicLink(home.resolveSibling("link"), home);
     user.environment.put("HOME", link.toString());

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the runs of one project store for their machines, and what they say of it. */
-@DisabledOnOs(OS.WINDOWS)
 class UploadTest implements Upload.Observer {
   private final FakeRuns peer;
   private final Shell shell;

@@ -32,7 +32,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Both clients meet something else than their user's healthy peer. */
-@DisabledOnOs(OS.WINDOWS)
 @Timeout(120)
 class ClientsTest {
   private static final String SECRET = "s3cr3t";

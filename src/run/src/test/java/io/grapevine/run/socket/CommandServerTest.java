@@ -37,7 +37,7 @@ class CommandServerTest {
     return 7;
   }
 
-  /** A long path has no room for a Unix socket, so the peer listens on loopback, as on Windows. */
+  /** A long path has no room for a Unix socket, so the peer listens on loopback. */
   private Path data(boolean isLoopback) {
     return top.resolve(isLoopback ? "d".repeat(110) : "d");
   }
@@ -82,7 +82,6 @@ class CommandServerTest {
   }
 
   @Test
-  @DisabledOnOs(OS.WINDOWS)
   void socketAndAddressArePrivateToTheUser() throws IOException {
     Path data = data(false);
     try (var _ = new CommandServer(data, this::serve);

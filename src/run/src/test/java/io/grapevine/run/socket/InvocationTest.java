@@ -41,7 +41,6 @@ class InvocationTest {
   }
 
   @ParameterizedTest
-  @DisabledOnOs(OS.WINDOWS)
   @ValueSource(
       strings = {
         "run true",

@@ -859,21 +859,6 @@ class RunHandlerTest {
     assertThat(outputs(result).get("stderr")).contains("chmod +x");
   }
 
-  /** A command that is refused makes no native call, so this runs on Linux. */
-  @Test
-  void refusalOnWindowsDoesNotAdviseChmod() throws Exception {
-    var levels = new SandboxLevels(Runner.WINDOWS, _ -> Optional.empty(), Optional::empty);
-    lending = new Lending(data.resolve("windows.json"), false, levels, Optional::empty);
-    assertThat(lending.set(new Lending.Terms(List.of(LAPTOP), List.of(), true))).isEmpty();
-    handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG, LONG));
-    BlobId script = Blobs.write(store, new ByteArrayInputStream("@echo %1".getBytes(UTF_8)));
-    BlobId files = Tree.of(List.of(Tree.Entry.file("go.cmd", script, 0))).write(store);
-
-    JsonNode result = run(command("./go.cmd", "100%").put("files", files.toString()));
-
-    assertThat(outputs(result).get("stderr")).contains("percent sign").doesNotContain("chmod");
-  }
-
   @Test
   void peerWithoutConsentGetsNothingToRun() {
     Context direct = new Context(sh("true"));
@@ -989,7 +974,6 @@ class RunHandlerTest {
 
       assertThat(ask(job, "terminal-mode")).isEqualTo("INTERACTIVE");
       assertThat(ask(job, "resize/90x20")).isEmpty();
-      assertThatThrownBy(() -> ask(job, "shell/80x24/dumb")).hasMessageContaining("Only Linux");
       type(job, "\n", false);
 
       assertThat(outputs(running.get())).isEqualTo(Map.of("stdout", "30 100\r\n20 90\r\n"));
