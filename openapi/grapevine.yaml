@@ -1661,36 +1661,6 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
-  /api/v1/file-rules/check:
-    x-feature: run
-    post:
-      operationId: checkFileRules
-      tags: [files]
-      summary: Ask which files must not go along with a command
-      description: >-
-        Applies the rules of `grapevine run` for caches, secrets and `.grapevineignore` to paths. A folder is
-        known as a cache by a file in it or beside it, so ask about the entries of a folder together.
-      security: [{key: [run]}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema: {$ref: "#/components/schemas/FileCandidates"}
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/LeftOutFiles"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "413": {$ref: "#/components/responses/ContentTooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
   /api/v1/lending:
     x-feature: run
     get:
@@ -3134,32 +3104,6 @@ components:
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
       required: [findings]
 
-    FileCandidates:
-      type: object
-      description: Files and folders of a project that a client would like to send.
-      properties:
-        paths:
-          type: array
-          description: Paths from the project's root, with slashes. The path of a folder ends in one.
-          maxItems: 2000
-          items: {type: string, maxLength: 2048, pattern: '^[^/\x00][^\x00]*$'}
-        ignoreFiles:
-          type: object
-          description: The text of each `.grapevineignore`, by the path of its folder. The root has the empty path.
-          additionalProperties: {type: string}
-      required: [paths]
-      additionalProperties: false
-
-    LeftOutFiles:
-      type: object
-      description: The files and folders that must not go along.
-      properties:
-        leftOut:
-          type: object
-          description: The reason for each path, such as `a secret`. The path of a folder stands for all that is in it.
-          additionalProperties: {type: string}
-      required: [leftOut]
-
     Run:
       type: object
       description: A run, as `grapevine jobs --json` prints it.
@@ -3382,9 +3326,6 @@ components:
         line:
           type: string
           description: The line.
-        command:
-          type: string
-          description: Command to run on the new machine.
         singleUse:
           type: boolean
           description: >-
@@ -3393,7 +3334,7 @@ components:
         warning:
           type: [string, "null"]
           description: What to correct first; null if nothing is wrong.
-      required: [command, line, singleUse, warning]
+      required: [line, singleUse, warning]
 
     Job:
       type: object

@@ -278,17 +278,16 @@ class BuildTest(MachineCase):
 
     def test_caller_on_another_platform_gets_the_same_release_and_its_further_dependencies(self) -> None:
         sources = {f"pear_{n}.py": f"n = {n}{PADDING}" for n in range(2)}
-        on_windows = {path: source.replace("\n", "\r\n") for path, source in sources.items()}
-        self.install("pear", "windows", tag="cp39-abi3-win_amd64", more=on_windows)
+        self.install("pear", "macos", tag="cp39-abi3-macosx_11_0_arm64", more=sources)
         self.publish("pear", "linux", requires=["seed", "plum", "apple>1"], more=sources)
-        self.install("plum", "private", tag="cp39-abi3-win_amd64")
+        self.install("plum", "private", tag="cp39-abi3-macosx_11_0_arm64")
         self.publish("plum", "hostile")
         self.publish("seed", "locked", "1.0")
         self.publish("seed", "newer", "2.0")
         lock = '[[package]]\nname = "seed"\nversion = "1.0"\nsource = { registry = "https://pypi.org/simple" }\n'
         write(self.root, {"uv.lock": lock})
         code = "import pear, seed, importlib.util as it; print(pear.text, seed.text, it.find_spec('plum'))"
-        with mock.patch.object(sys, "prefix", str(self.root / ".venv")), mock.patch.object(sys, "platform", "win32"):
+        with mock.patch.object(sys, "prefix", str(self.root / ".venv")), mock.patch.object(sys, "platform", "darwin"):
             environment = self.describe()
         with mock.patch.object(self, "describe", lambda: environment):
             self.assertEqual(self.run_there(code)[0], "linux locked None")

@@ -7,6 +7,11 @@
 Results are unpickled here, so each machine that lends to this one can run code in this process.
 """
 
+import sys
+
+if sys.platform == "win32":
+    raise ImportError("On Windows, use this package in WSL 2, which also has the sandbox.")
+
 from ._call import RemoteTraceback
 from ._executor import Executor
 from ._peer import GrapevineError

@@ -104,7 +104,7 @@ class Distribution:
         if pin["tags"] == self._tags() or any(tag.endswith("-any") for tag in pin["tags"]):
             return pin["fingerprint"] == self._fingerprint()
         paths = set(self.paths)
-        found = sum(path in paths and digest in self._digests(path) for path, digest in pin["sample"].items())
+        found = sum(path in paths and digest == self._digest(path) for path, digest in pin["sample"].items())
         return found > len(pin["sample"]) / 2
 
     def _tags(self) -> list[str]:
@@ -113,11 +113,9 @@ class Distribution:
     def _fingerprint(self) -> str:
         return hashlib.sha256("\n".join(self.content).encode()).hexdigest()
 
-    def _digests(self, path: str) -> list[str]:
-        """The hashes of a file with either kind of line ending, since wheels for Windows often have CRLF."""
-        source = (self.info.parent / path).read_bytes()
-        digests = (hashlib.sha256(it).digest() for it in (source, source.replace(b"\n", b"\r\n")))
-        return ["sha256=" + base64.urlsafe_b64encode(it).rstrip(b"=").decode() for it in digests]
+    def _digest(self, path: str) -> str:
+        digest = hashlib.sha256((self.info.parent / path).read_bytes()).digest()
+        return "sha256=" + base64.urlsafe_b64encode(digest).rstrip(b"=").decode()
 
 
 def installed(folders: Iterable[str | Path]) -> dict[str, Distribution]:

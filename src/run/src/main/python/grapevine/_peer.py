@@ -11,7 +11,6 @@ import io
 import json
 import os
 import socket
-import sys
 import threading
 import time
 import urllib.parse

@@ -17,7 +17,7 @@ from ._project import Project, Upload
 
 _OPEN = {"SCHEDULED", "QUEUED", "SOLICITING", "DIALING", "RUNNING"}
 _OTHER_PYTHON = "Calls need the same version of Python there. Install it, or choose one with python= or image=."
-_SYSTEMS = "Workers need Linux, such as WSL2 on Windows, or macOS without image=."
+_SYSTEMS = "Workers need Linux, or macOS without image=."
 
 #: Machines have answered an offer after two such periods.
 _ANSWER_SECONDS = 2.5

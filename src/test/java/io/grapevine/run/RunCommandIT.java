@@ -530,19 +530,6 @@ class RunCommandIT {
     type(terminal, "\3", "restored after 130");
   }
 
-  @Test
-  void shellEntersARunAndLeavesItRunning() throws Exception {
-    String script = "until test -e seen; do sleep 0.1; done";
-    String number = run("run", "-d", "--env", "WORD=inside", "sh", "-c", script).out().strip();
-    await().atMost(PATIENCE).until(() -> run("jobs").out().contains("runs on"));
-
-    type(launchInTerminal("shell", number), "echo $WORD >word; exit 7\n", "restored after 7");
-    type(launchInTerminal("shell", number), "mv word seen\n", "restored after 125");
-
-    assertThat(run("wait", number).exitCode()).isZero();
-    assertThat(folder.resolve("seen")).hasContent("inside");
-  }
-
   /** Types keys, and reads the screen up to a line that ends with a text. */
   private static void type(Process terminal, String keys, String awaited) throws IOException {
     terminal.getOutputStream().write(keys.getBytes(UTF_8));
@@ -932,14 +919,6 @@ class RunCommandIT {
         .contains("changed here meanwhile, and not touched: build/edited");
     assertThat(build.resolve("edited")).hasContent("mine");
     assertThat(build.resolve("stale")).hasContent("theirs");
-  }
-
-  @Test
-  void nameOfARunThatCouldNotStartIsStillFree() throws Exception {
-    assertThat(run("run", "--once", "n", "no-such-program").exitCode()).isEqualTo(127);
-
-    assertThat(run("run", "--once", "n", "echo", "ran").out()).isEqualTo("ran\n");
-    assertThat(run("run", "--once", "n", "echo", "ran").errors()).contains("nothing to do");
   }
 
   @Test

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 import tools.jackson.databind.JsonNode;
 
-/** The form for a command and the views of runs, in a real browser. */
+/** The views of runs, in a real browser. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RunPageIT extends PageFixture {
   private static final String HISTORY = "The job and its steps";
@@ -47,61 +47,36 @@ class RunPageIT extends PageFixture {
                 "testLending", Lending.class, () -> lending, it -> it.setPrimary(true)));
   }
 
-  /** It is first, since it begins with a machine that is not lent. */
   @Test
   @Order(1)
-  void commandRunsWithItsFilesAndShowsNoSecret(@TempDir Path folder) throws Exception {
-    Lending lending = peer("garage-pc").getBean(Lending.class);
-    assumeTrue(Lendings.hasSandbox(), "this system has no sandbox");
-    Files.writeString(folder.resolve("a b.txt"), HOSTILE);
-    Files.writeString(folder.resolve(".env"), "private");
-    Files.writeString(
-        folder.resolve("go"),
+  void commandRunsWithItsFilesAndShowsNoSecret() throws Exception {
+    lendAndLogIn();
+    write("a.txt", HOSTILE);
+    write(".env", "private");
+    write(
+        "go",
         """
-        #!/bin/sh
         cat "$1"; ls -A >list; printf 'old\\rlength %s\\n' ${#TOKEN} >&2; rm "$1"
-        sleep 876.543; exit 3
+        exit 3
         """);
-    browser.open(loginLink(KEY));
-    browser.click("New job");
-    browser.script("location.hash += '?type=run'");
-    browser.see("You lack the right \"run\".");
-    assertThat(browser.textOf("nav")).doesNotContain("Runs");
+    JsonNode run = run("--env TOKEN=hunter2 -- sh go a.txt");
 
-    browser.open("about:blank");
-    browser.open(loginLink(administratorKey()));
-    browser.click("Run a command");
-    browser.see("No machine is lent");
-    PeerId self = peer("garage-pc").getBean(Peer.class).peerId();
-    lending.set(new Lending.Terms(List.of(self), List.of()));
-    browser.fill("Command", "./go 'a b.txt'");
-    browser.choose("#folder", folder);
-    browser.see("Left out: .env.");
-    browser.click("Variables");
-    browser.click("Add a variable");
-    browser.fill("Name", "TOKEN");
-    browser.fill("Value", "hunter2");
-    browser.tabTo("Run");
-    browser.press(Keys.ENTER);
+    browser.open(page("garage-pc") + "#/runs/" + run.path("number").asString());
 
     browser.see("Output " + HOSTILE + " Standard error length 7");
-    browser.see("Running for");
-    await()
-        .atMost(PATIENCE)
-        .until(RunPageIT::sleepers, found -> !found.isEmpty())
-        .forEach(ProcessHandle::destroy);
+
     browser.see("Exit code 3 after");
-    browser.see("Download all as .tar list 16 B");
-    browser.see("Deleted a b.txt");
+    browser.see("Download all as .tar list 14 B");
+    browser.see("Deleted a.txt");
     browser.click(HISTORY);
     browser.see("TOKEN=***");
     assertThat(browser.text())
-        .contains("Failed", "run: ./go 'a b.txt'")
+        .contains("Failed", "sh go a.txt")
         .doesNotContain("hunter2", "Succeeded");
     browser.script("URL.createObjectURL = blob => { window.saved = blob; return location.hash; }");
     browser.click("list");
     await().atMost(PATIENCE).until(() -> browser.script("return !!window.saved").equals("true"));
-    assertThat(browser.script("return saved.text()")).isEqualTo("a b.txt\ngo\nlist\n");
+    assertThat(browser.script("return saved.text()")).isEqualTo("a.txt\ngo\nlist\n");
   }
 
   @Test
@@ -215,7 +190,7 @@ class RunPageIT extends PageFixture {
     peer("garage-pc").getBean(Lending.class).set(new Lending.Terms(List.of(self), List.of()));
     browser.open("about:blank");
     browser.open(loginLink(administratorKey()));
-    browser.see("Run a command");
+    browser.see("Add a machine");
   }
 
   private void write(String name, String text) throws IOException {
@@ -232,12 +207,5 @@ class RunPageIT extends PageFixture {
     JsonNode run = Json.read(user.out().lines().toList().getLast().getBytes(UTF_8));
     assertThat(run.path("type").asString()).as(user.out()).isEqualTo("run");
     return run;
-  }
-
-  private static List<ProcessHandle> sleepers() {
-    return ProcessHandle.current()
-        .descendants()
-        .filter(it -> it.info().commandLine().orElse("").endsWith("sleep 876.543"))
-        .toList();
   }
 }

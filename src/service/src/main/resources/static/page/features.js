@@ -7,9 +7,8 @@
 //   pages     entries of the navigation, as [address, text] or [address, text, the right that it needs]
 //   showLatest(view)    fills the element of the view with a short list for the first page
 //   machineNote(view)   resolves to a function that returns a line for the card of a machine
-//   actions   a function of `may` that returns buttons for the first page and the form of a new job
 //   types     by the name of a work type, an object that may have:
-//     showForm(view, earlier)   replaces the form for a new job
+//     hasNoForm                 whether the page offers no form for a new job
 //     name(beginning)           the name of a job or a share, from the first bytes of its payload
 //     panel(view)               replaces the stored result, and folds the history away; returns {element, update(job)}
 //     input(payload)            replaces the view of the payload
@@ -55,6 +54,3 @@ export const answerText = value => features.map(one => one.answerText?.(value)).
 
 /** The text to show until there is an answer; empty if no feature finds any. */
 export const thoughtText = value => features.map(one => one.thoughtText?.(value)).find(Boolean) ?? '';
-
-/** The buttons of all features. */
-export const featureActions = may => features.map(one => one.actions?.(may));

@@ -4,7 +4,7 @@ import { showActivity } from './activity.js';
 import { call, get, now } from './api.js';
 import { showLatestBatches } from './batches.js';
 import { h, render } from './dom.js';
-import { featureActions, features } from './features.js';
+import { features } from './features.js';
 import { clock, count, elapsed, milliseconds, plural, span } from './format.js';
 import { jobName } from './job-name.js';
 import { emptyJobs, jobHeads, jobRow } from './jobs.js';
@@ -34,7 +34,6 @@ export async function show(view) {
   const parts = Object.fromEntries(['findings', 'figures', 'machines', 'timeline', 'activity', 'features', 'batches', 'latest'].map(name => [name, h('div')]));
   render(element, heading('Machines',
     may('admin') && h('a', { class: 'button quiet', href: link('add') }, 'Add a machine'),
-    featureActions(may),
     may('submit') && h('a', { class: 'button', href: link('new') }, 'New job')));
   element.append(...Object.values(parts));
 

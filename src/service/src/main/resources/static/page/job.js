@@ -56,7 +56,7 @@ export async function show({ element, id, signal, may, isPart }) {
       heading([job.type, nameOf(job, payload)].filter(Boolean).join(': '), may('submit') && [
         payload !== '' && may(about.right ?? 'submit') && [
           action('Run again', runAgain, { class: 'button quiet' }),
-          h('a', { class: 'button quiet', href: link('new', { from: id }) }, 'Change and run'),
+          !about.hasNoForm && h('a', { class: 'button quiet', href: link('new', { from: id }) }, 'Change and run'),
         ],
         isRetriable(job) && may(about.right ?? 'submit') && action('Retry', retryJob, { class: 'button', 'data-key': 'retry' }),
         isOpen(job) && action('Cancel', cancel, { class: 'button quiet danger', 'data-key': 'cancel' }),

@@ -2,7 +2,7 @@
 
 import { call, get, getText, uniqueKey } from './api.js';
 import { h, render } from './dom.js';
-import { aboutType, featureActions } from './features.js';
+import { aboutType } from './features.js';
 import { exactly, indentedJson, milliseconds } from './format.js';
 import { liveOutput } from './live-output.js';
 import { network } from './network.js';
@@ -17,13 +17,9 @@ export async function show({ element, parameters, signal, may }) {
     return;
   }
   await network.whenRead();
-  const names = network.typeNames().filter(one => !aboutType(one).showForm);
+  const names = network.typeNames().filter(one => !aboutType(one).hasNoForm);
   const earlier = parameters.from ? await earlierJob(parameters.from, signal) : null;
   const name = earlier?.type || parameters.type || (names.includes('echo') ? 'echo' : names[0]) || 'echo';
-  if (aboutType(name).showForm) {
-    aboutType(name).showForm({ element, signal, may }, earlier);
-    return;
-  }
   const type = network.types.find(one => one.name === name);
   const { example = usual => usual, livePayload } = aboutType(name);
   const payload = editor(type?.payloadSchema, example(type?.example), earlier?.payload);
@@ -57,7 +53,7 @@ export async function show({ element, parameters, signal, may }) {
   }
 
   element.replaceChildren(
-    heading('New job', featureActions(may)),
+    heading('New job'),
     h('form', { class: 'submission', onsubmit: submit },
       h('div', { class: 'field' },
         h('label', { for: 'type' }, 'Work type'),

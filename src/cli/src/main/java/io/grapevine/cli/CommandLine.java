@@ -18,7 +18,6 @@ import io.grapevine.cli.launcher.ClassArchive;
 import io.grapevine.cli.launcher.Installer;
 import io.grapevine.cli.launcher.JavaOptions;
 import io.grapevine.cli.launcher.Signals;
-import io.grapevine.cli.launcher.WindowsLauncher;
 import io.grapevine.cli.service.PeerProcess;
 import io.grapevine.cli.service.PeerService;
 import io.grapevine.coordination.machine.PrivateFiles;
@@ -47,10 +46,10 @@ public final class CommandLine {
    * @return only if a peer is to be started: its settings
    */
   public static String[] runInProcess(String... words) {
-if (OperatingSystem.WINDOWS.isCurrent()) {
-return requireOnlySettings(words);
-}
-Terminal terminal = Terminal.ofProcess();
+    if (OperatingSystem.WINDOWS.isCurrent()) {
+      return requireOnlySettings(words);
+    }
+    Terminal terminal = Terminal.ofProcess();
     boolean startsPeer = startsPeer(words);
     if (startsPeer && Installer.jar().isPresent()) {
       // First of all, since only a folder without data is known to be the user's own.
@@ -107,7 +106,7 @@ Terminal terminal = Terminal.ofProcess();
     }
     if (Installer.jar().isPresent() || StartMode.usesKeptSettings(words)) {
       Path data = new PeerClient(new Settings(settings, terminal.environment())).data();
-new PeerProcess(data).claim();
+      new PeerProcess(data).claim();
     }
 
     if (Arguments.asksForJson(words)
@@ -117,14 +116,15 @@ new PeerProcess(data).claim();
     return settings;
   }
 
-/** Only the service runs on Windows, so any word but a setting ends the process. */
-private static String[] requireOnlySettings(String... words) {
-if (Arguments.settingsAmong(words).size() < words.length) {
-System.err.println("grapevine: On Windows, use this command in WSL 2, which also has the sandbox.");
-System.exit(1);
-}
-return words;
-}
+  /** Only the service runs on Windows, so any word but a setting ends the process. */
+  private static String[] requireOnlySettings(String... words) {
+    if (Arguments.settingsAmong(words).size() < words.length) {
+      System.err.println(
+          "grapevine: On Windows, use this command in WSL 2, which also has the sandbox.");
+      System.exit(1);
+    }
+    return words;
+  }
 
   /** The command that the first word names, even if the other words are wrong. */
   private static Optional<Command> first(List<String> words) {

@@ -1,10 +1,5 @@
 package io.grapevine.run;
 
-import org.springframework.core.type.AnnotatedTypeMetadata;
-import org.springframework.context.annotation.Conditional;
-import org.springframework.context.annotation.ConditionContext;
-import org.springframework.context.annotation.Condition;
-import io.grapevine.os.OperatingSystem;
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerNames;
@@ -13,6 +8,7 @@ import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.files.FileExchange;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.os.BaseDirectory;
+import io.grapevine.os.OperatingSystem;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.rest.files.Trees;
@@ -51,11 +47,15 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.env.ConfigTreePropertySource;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.PropertySource;
+import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /** The beans of the feature while it is on. Their files are beside the identity of the peer. */
 @Configuration(proxyBeanMethods = false)
@@ -64,14 +64,14 @@ import org.springframework.core.env.PropertySource;
 @Conditional(RunConfiguration.NotOnWindows.class)
 @Import(RunApi.class)
 class RunConfiguration {
-/** Commands need a POSIX system, so the feature is always off on Windows. */
-static final class NotOnWindows implements Condition {
-@Override
-public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-return !OperatingSystem.WINDOWS.isCurrent();
-}
-}
- 
+  /** Commands need a POSIX system, so the feature is always off on Windows. */
+  static final class NotOnWindows implements Condition {
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+      return !OperatingSystem.WINDOWS.isCurrent();
+    }
+  }
+
   @Bean
   ModuleTables grapevineRunTables() {
     return new ModuleTables("run");

@@ -1,8 +1,6 @@
 package io.grapevine.cli.client;
 
 import io.grapevine.os.BaseDirectory;
-import io.grapevine.os.OperatingSystem;
-import io.grapevine.os.WindowsConsole;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
@@ -102,11 +100,6 @@ public record Terminal(
   /** The same, with other streams for the text. */
   public Terminal withOutput(PrintStream newOut, PrintStream newErrors) {
     return new Terminal(environment, folder, in, newOut, newErrors, isInteractive, json);
-  }
-
-  /** The same, with another input. */
-  public Terminal withInput(InputStream newIn) {
-    return new Terminal(environment, folder, newIn, out, errors, isInteractive, json);
   }
 
   /** Prints a line of Grapevine itself. */

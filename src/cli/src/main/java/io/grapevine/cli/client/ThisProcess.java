@@ -4,7 +4,6 @@ import static io.grapevine.files.FileNames.isAscii;
 
 import io.grapevine.files.FileNames;
 import io.grapevine.os.OperatingSystem;
-import io.grapevine.os.WindowsCommandLine;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,7 +11,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /**
  * The arguments, environment variables and umask of this process, as the system has them.

@@ -29,8 +29,7 @@ final class Opening {
     }
     boolean hasScreen =
         terminal.variable("DISPLAY").or(() -> terminal.variable("WAYLAND_DISPLAY")).isPresent();
-    String program =
-OperatingSystem.MACOS.isCurrent() ? "open" : hasScreen ? "xdg-open" : "";
+    String program = OperatingSystem.MACOS.isCurrent() ? "open" : hasScreen ? "xdg-open" : "";
     if (terminal.isInteractive() && !program.isEmpty()) {
       startBrowser(program, link, terminal);
     }

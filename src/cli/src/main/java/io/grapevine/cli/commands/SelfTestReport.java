@@ -53,7 +53,7 @@ final class SelfTestReport {
     }
   }
 
-/** The temporary directory, too, can have the user's name in its path. */
+  /** The temporary directory, too, can have the user's name in its path. */
   private static String withoutPrivatePaths(String message, Terminal terminal) {
     String text = message.replaceAll("\\s+", " ");
     for (String directory :

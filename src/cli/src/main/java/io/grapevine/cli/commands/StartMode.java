@@ -1,7 +1,6 @@
 package io.grapevine.cli.commands;
 
 import io.grapevine.cli.client.Terminal;
-import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.util.ArrayList;

@@ -2,7 +2,6 @@ package io.grapevine.cli.launcher;
 
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
-import io.grapevine.os.OperatingSystem;
 import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -22,11 +21,11 @@ public final class ClassArchive {
   /** Set by the launcher: the archive that the command uses, or that it lists classes for. */
   private static final String ARCHIVE = "io.grapevine.archive";
 
-/** Set by the launcher: the list that Java writes. */
+  /** Set by the launcher: the list that Java writes. */
   private static final String LIST = "io.grapevine.classes";
 
-/** A command leaves its list behind if it is killed. */
-private static final long LIST_MILLIS = TimeUnit.DAYS.toMillis(1);
+  /** A command leaves its list behind if it is killed. */
+  private static final long LIST_MILLIS = TimeUnit.DAYS.toMillis(1);
 
   private static final long DUMP_MINUTES = 5;
 
@@ -46,7 +45,7 @@ private static final long LIST_MILLIS = TimeUnit.DAYS.toMillis(1);
       }
       // Java refuses an archive that was made for another jar, or by another Java.
       if (!System.getProperty("java.vm.info").contains("sharing")) {
-ProgramFiles.delete(Path.of(archive));
+        ProgramFiles.delete(Path.of(archive));
       }
       if (list == null) {
         return;
@@ -64,7 +63,7 @@ ProgramFiles.delete(Path.of(archive));
   }
 
   private static void startMaker(Path list, String archive) throws IOException {
-List<String> command = new ArrayList<>(List.of("nice"));
+    List<String> command = new ArrayList<>(List.of("nice"));
     command.addAll(List.of(Installer.java(), "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
     command.addAll(List.of(ClassArchive.class.getName(), list.toString(), archive));
@@ -83,9 +82,9 @@ List<String> command = new ArrayList<>(List.of("nice"));
     java.addAll(List.of("-XX:+UseSerialGC", "-XX:+AOTClassLinking"));
     java.addAll(List.of("-XX:SharedClassListFile=" + list, "-XX:SharedArchiveFile=" + draft));
     try {
-if (dump(java)) {
-Files.move(draft, archive, ATOMIC_MOVE);
-}
+      if (dump(java)) {
+        Files.move(draft, archive, ATOMIC_MOVE);
+      }
     } finally {
       ProgramFiles.delete(list);
       ProgramFiles.delete(draft);

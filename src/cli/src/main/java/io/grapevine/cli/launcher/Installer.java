@@ -19,12 +19,13 @@ import java.util.Optional;
 /**
  * Installs the jar and its launcher in the user's own folders.
  *
- * <p>The launcher is the script {@code grapevine.sh}, and decides how Java starts. The wheel has no launcher of its own: {@link WheelSetup} installs the same one.
+ * <p>The launcher is the script {@code grapevine.sh}, and decides how Java starts. The wheel has no
+ * launcher of its own: {@link WheelSetup} installs the same one.
  */
 public final class Installer {
   static final String MAIN_CLASS = "io.grapevine.GrapevineApplication";
 
-/** Set by the launcher: the absolute path of the script. */
+  /** Set by the launcher: the absolute path of the script. */
   static final String LAUNCHER = "io.grapevine.launcher";
 
   private Installer() {}
@@ -43,18 +44,18 @@ public final class Installer {
   }
 
   static String java(Path javaHome) {
-return javaHome.resolve("bin/java").toString();
+    return javaHome.resolve("bin/java").toString();
   }
 
   /**
    * The words that start this program again, for a service or a background process. If this process
    * came from the installed command, they survive an upgrade and then start the new version. They
-* never lead into a Python environment.
+   * never lead into a Python environment.
    */
   public static List<String> command() {
     Optional<Path> launcher = launcher();
     if (launcher.isPresent()) {
-return command(launcher.get());
+      return command(launcher.get());
     }
     String classes = jar().map(Path::toString).orElse(System.getProperty("java.class.path"));
     return List.of(
@@ -73,9 +74,9 @@ return command(launcher.get());
     return jar.isPresent() ? List.of(java(), "-jar", jar.get().toString()) : command();
   }
 
-static List<String> command(Path launcher) {
-return List.of("/bin/sh", launcher.toString());
-}
+  static List<String> command(Path launcher) {
+    return List.of("/bin/sh", launcher.toString());
+  }
 
   /** The launcher that has started this process; empty after {@code java -jar}. */
   static Optional<Path> launcher() {
@@ -85,17 +86,17 @@ return List.of("/bin/sh", launcher.toString());
   /** Installs the command and its completions. The wheel's command adds only the completions. */
   public static void install(Path source, Terminal terminal, Optional<ThinClient> client)
       throws IOException {
-      for (Map.Entry<String, Path> file : completions(terminal).entrySet()) {
-        ProgramFiles.write(file.getValue(), ProgramFiles.resource(file.getKey()).getBytes(UTF_8));
-      }
+    for (Map.Entry<String, Path> file : completions(terminal).entrySet()) {
+      ProgramFiles.write(file.getValue(), ProgramFiles.resource(file.getKey()).getBytes(UTF_8));
+    }
     PrintStream out = terminal.out();
     Optional<Path> wheel = WheelSetup.folder();
     Path command = commandFile(terminal);
     terminal.json().line("installed").with("path", wheel.orElse(command)).print();
     if (wheel.isPresent()) {
-out.println("Installed completion for bash, zsh and fish.");
+      out.println("Installed completion for bash, zsh and fish.");
     } else {
-installScript(source, program(terminal), command, java(), terminal, client);
+      installScript(source, program(terminal), command, java(), terminal, client);
       out.printf("Installed %s. Begin with: grapevine help%n", command);
       pathAdvice(terminal).ifPresent(out::println);
     }
@@ -135,16 +136,16 @@ installScript(source, program(terminal), command, java(), terminal, client);
 
   private static Optional<String> pathAdvice(Terminal terminal) {
     Path bin = bin(terminal);
-String path = terminal.variable("PATH").orElse("");
+    String path = terminal.variable("PATH").orElse("");
     String shell = terminal.variable("SHELL").orElse("");
     if (List.of(path.split(File.pathSeparator)).contains(bin.toString())) {
       return Optional.empty();
     }
     String remedy =
-shell.endsWith("fish")
-                ? "Run: fish_add_path ~/.local/bin"
-                : "Add to ~/.%s: export PATH=\"$HOME/.local/bin:$PATH\""
-                    .formatted(shell.endsWith("zsh") ? "zshrc" : "bashrc");
+        shell.endsWith("fish")
+            ? "Run: fish_add_path ~/.local/bin"
+            : "Add to ~/.%s: export PATH=\"$HOME/.local/bin:$PATH\""
+                .formatted(shell.endsWith("zsh") ? "zshrc" : "bashrc");
     return Optional.of("Your PATH lacks that folder. " + remedy);
   }
 
@@ -161,15 +162,14 @@ shell.endsWith("fish")
     // uv and pip put their command in the same place, and remove it themselves.
     Path command = commandFile(terminal);
     if (Files.isRegularFile(command, NOFOLLOW_LINKS)
-        && new String(Files.readAllBytes(command), UTF_8)
-.contains(LAUNCHER)) {
+        && new String(Files.readAllBytes(command), UTF_8).contains(LAUNCHER)) {
       paths.add(command);
     }
     Optional<Path> wheel = WheelSetup.folder();
     wheel.ifPresent(paths::add);
     for (Path path : paths) {
       if (!ProgramFiles.delete(path)) {
-terminal.out().printf("%s could not be deleted. Delete it yourself.%n", path);
+        terminal.out().printf("%s could not be deleted. Delete it yourself.%n", path);
       }
     }
     terminal
@@ -188,9 +188,9 @@ terminal.out().printf("%s could not be deleted. Delete it yourself.%n", path);
         own.resolve("grapevine.jar"), own.resolve("program"), own.resolveSibling("grapevine-run"));
   }
 
-/** The installed jar. */
-private static Path program(Terminal terminal) {
-return terminal.installation().resolve("grapevine.jar");
+  /** The installed jar. */
+  private static Path program(Terminal terminal) {
+    return terminal.installation().resolve("grapevine.jar");
   }
 
   private static Path bin(Terminal terminal) {
@@ -198,7 +198,7 @@ return terminal.installation().resolve("grapevine.jar");
   }
 
   private static Path commandFile(Terminal terminal) {
-return bin(terminal).resolve("grapevine");
+    return bin(terminal).resolve("grapevine");
   }
 
   /** The place of each shell's completion, by the name of its resource. */

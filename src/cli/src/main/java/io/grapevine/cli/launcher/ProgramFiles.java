@@ -5,14 +5,12 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
 import io.grapevine.coordination.machine.Disk;
-import io.grapevine.os.OperatingSystem;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +52,7 @@ public final class ProgramFiles {
     Files.deleteIfExists(fresh);
     Files.copy(content, fresh);
     Disk.sync(fresh);
-      Files.setPosixFilePermissions(fresh, PosixFilePermissions.fromString(mode));
+    Files.setPosixFilePermissions(fresh, PosixFilePermissions.fromString(mode));
     Files.move(fresh, file, ATOMIC_MOVE);
   }
 
@@ -70,18 +68,18 @@ public final class ProgramFiles {
   /**
    * Deletes as much of a file or a folder as it can, and follows no symlink.
    *
-* @return whether it is gone
+   * @return whether it is gone
    */
   public static boolean delete(Path path) {
     try {
-if (Files.isDirectory(path, NOFOLLOW_LINKS)) {
+      if (Files.isDirectory(path, NOFOLLOW_LINKS)) {
         // A workspace may have read-only directories, such as those of Go's modules.
         path.toFile().setWritable(true);
         list(path, "*").forEach(ProgramFiles::delete);
       }
       Files.deleteIfExists(path);
       return true;
-} catch (IOException denied) {
+    } catch (IOException denied) {
       return false;
     }
   }

@@ -25,7 +25,7 @@ public final class Signals {
         install(name, Class.forName(HANDLER).getField("SIG_IGN").get(null));
       }
     } catch (ReflectiveOperationException noSuchSignal) {
-// The signal stays as it is.
+      // The signal stays as it is.
     }
   }
 

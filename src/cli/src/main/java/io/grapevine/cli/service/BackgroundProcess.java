@@ -4,7 +4,6 @@ import static java.util.stream.Collectors.joining;
 
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.launcher.Installer;
-import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.util.ArrayList;
@@ -44,7 +43,7 @@ final class BackgroundProcess implements ServiceManager {
 
   @Override
   public String start() throws IOException {
-List<String> words = new ArrayList<>(List.of("/bin/sh", "-c", DETACH, "sh"));
+    List<String> words = new ArrayList<>(List.of("/bin/sh", "-c", DETACH, "sh"));
     words.addAll(launch.peerCommand());
     ProcessBuilder builder = new ProcessBuilder(words).directory(launch.folder().toFile());
     builder.environment().clear();
@@ -57,9 +56,9 @@ List<String> words = new ArrayList<>(List.of("/bin/sh", "-c", DETACH, "sh"));
             .redirectErrorStream(true)
             .redirectOutput(Redirect.appendTo(launch.log().toFile()))
             .start();
-return PeerService.runs("until this machine restarts")
-            + "\nTo start it after each reboot, add this line with crontab -e:\n"
-            + crontabLine();
+    return PeerService.runs("until this machine restarts")
+        + "\nTo start it after each reboot, add this line with crontab -e:\n"
+        + crontabLine();
   }
 
   private String crontabLine() {

@@ -84,7 +84,7 @@ record FreePorts(Path folder, IntPredicate isFree) {
     return IntStream.range(usual, usual + TRIES).filter(isFree).findFirst().orElse(usual);
   }
 
-/** macOS lets one socket have all addresses and another one loopback, so both count. */
+  /** macOS lets one socket have all addresses and another one loopback, so both count. */
   static boolean canListenAt(int port) {
     return Stream.of(
             new InetSocketAddress(port),

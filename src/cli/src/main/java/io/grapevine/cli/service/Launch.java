@@ -39,8 +39,8 @@ record Launch(String name, Path folder, List<String> program, Map<String, String
   static Launch of(Terminal terminal, Path folder, List<String> program, KeptSettings settings) {
     SortedMap<String, String> variables = new TreeMap<>(terminal.environment());
     variables.keySet().removeIf(INHERITED.asMatchPredicate().negate());
-      String path = terminal.variable("PATH").orElse("/usr/local/bin:/usr/bin:/bin");
-      variables.put("PATH", path(path, Files.isDirectory(Path.of(WSL_PROGRAMS))));
+    String path = terminal.variable("PATH").orElse("/usr/local/bin:/usr/bin:/bin");
+    variables.put("PATH", path(path, Files.isDirectory(Path.of(WSL_PROGRAMS))));
     variables.putAll(settings.variables());
     variables.values().removeIf(value -> value.chars().anyMatch(Character::isISOControl));
     // The launcher changes to the folder by its real path, and the user may name it by another.

@@ -7,7 +7,6 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.coordination.machine.PrivateFiles;
-import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -24,13 +23,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The peer writes its process id to a file, and locks the file for its whole life, also while it
  * starts and drains. The system releases the lock however the process ends, so a stale id is never
-* signalled.
+ * signalled.
  */
 public final class PeerProcess {
   /** The time that a peer gets for draining and for storing its classes, before it is killed. */
   static final Duration STOP_LIMIT = Duration.ofSeconds(100);
 
-/** The longest content of the file. The locks are on the bytes after it. */
+  /** The longest content of the file. The locks are on the bytes after it. */
   private static final int BYTES_MAX = 32;
 
   /** The garbage collector would close a channel without a reference, and release its locks. */
@@ -42,7 +41,7 @@ public final class PeerProcess {
   /**
    * @param data the directory with the peer's keys
    */
-public PeerProcess(Path data) {
+  public PeerProcess(Path data) {
     file = data.resolve("process");
   }
 
@@ -91,7 +90,7 @@ public PeerProcess(Path data) {
     }
     // The id of a peer in a container means another process here.
     Optional<ProcessHandle> process = ProcessHandle.of(id.get()).filter(PeerProcess::isJava);
-if (!process.map(ProcessHandle::destroy).orElse(false) && id().isPresent()) {
+    if (!process.map(ProcessHandle::destroy).orElse(false) && id().isPresent()) {
       throw new CommandException(
           "The peer runs in a container or as another user. Stop it where it was started.");
     }
@@ -104,6 +103,6 @@ if (!process.map(ProcessHandle::destroy).orElse(false) && id().isPresent()) {
   }
 
   private static boolean isJava(ProcessHandle process) {
-return process.info().command().orElse("").matches(".*/java[^/]*");
+    return process.info().command().orElse("").matches(".*/java[^/]*");
   }
 }

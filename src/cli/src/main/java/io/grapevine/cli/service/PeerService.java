@@ -80,7 +80,7 @@ public final class PeerService {
     return switch (system) {
       case LINUX -> List.of(new Systemd(launch, terminal, programs), process);
       case MACOS -> List.of(new Launchd(launch, terminal, programs), process);
-default -> List.of(process);
+      default -> List.of(process);
     };
   }
 
@@ -103,7 +103,7 @@ default -> List.of(process);
         new ArrayList<>(KeptSettings.read(folder).with(given, Map.of()).options());
     Settings settings = new Settings(List.copyOf(options), terminal.environment());
     // A second peer in this folder is about to fail, and must not move the ports of the first.
-if (new PeerProcess(new PeerClient(settings).data()).id().isEmpty()) {
+    if (new PeerProcess(new PeerClient(settings).data()).id().isEmpty()) {
       options.addAll(new FreePorts(folder, FreePorts::canListenAt).choose(settings));
     }
     var _ =
@@ -139,7 +139,7 @@ if (new PeerProcess(new PeerClient(settings).data()).id().isEmpty()) {
   }
 
   private PeerProcess process() throws IOException {
-return new PeerProcess(peer().data());
+    return new PeerProcess(peer().data());
   }
 
   /** The id of the peer's process, also while it starts or stops; empty if there is none. */
@@ -148,7 +148,8 @@ return new PeerProcess(peer().data());
   }
 
   /**
-* What keeps the peer in the background: {@code systemd}, {@code launchd} or {@code process}. Empty if it was never started there, or was stopped.
+   * What keeps the peer in the background: {@code systemd}, {@code launchd} or {@code process}.
+   * Empty if it was never started there, or was stopped.
    */
   public Optional<String> manager() throws IOException {
     return Files.exists(marker()) ? Optional.of(Files.readString(marker())) : Optional.empty();

@@ -1,5 +1,6 @@
 /**
-* Runs the peer in the background: as a service of systemd or launchd, or as a plain process. {@link io.grapevine.cli.service.PeerService} is the entry point.
+ * Runs the peer in the background: as a service of systemd or launchd, or as a plain process.
+ * {@link io.grapevine.cli.service.PeerService} is the entry point.
  */
 @NullMarked
 package io.grapevine.cli.service;

@@ -7,7 +7,6 @@ import com.sun.net.httpserver.HttpServer;
 import io.grapevine.cli.client.FakeTerminal;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.coordination.machine.AddressFile;
-import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -33,7 +32,7 @@ class PeerServiceTest {
         System.out.println("APPLICATION FAILED TO START\n***\n\nDescription:\n\nIt is wrong.\n");
         return;
       }
-new PeerProcess(data).claim();
+      new PeerProcess(data).claim();
       HttpServer server =
           HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
       server.start();

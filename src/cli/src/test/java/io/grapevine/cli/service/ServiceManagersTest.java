@@ -1,6 +1,5 @@
 package io.grapevine.cli.service;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -21,8 +20,6 @@ import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.xpath.XPathFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.DisabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -139,14 +136,14 @@ class ServiceManagersTest {
 
   @ParameterizedTest
   @CsvSource({
-"'100% R&D', true, true",
-"'a\nExecStartPre=evil', false, false",
-"'a\rb', false, false",
-"'a\\', false, true",
-"'a ', false, true"
-})
-void managerIsNotUsedForAFolderThatItsFileCannotName(
-String name, boolean bySystemd, boolean byLaunchd) {
+    "'100% R&D', true, true",
+    "'a\nExecStartPre=evil', false, false",
+    "'a\rb', false, false",
+    "'a\\', false, true",
+    "'a ', false, true"
+  })
+  void managerIsNotUsedForAFolderThatItsFileCannotName(
+      String name, boolean bySystemd, boolean byLaunchd) {
     Launch odd = new Launch("grapevine", home.resolve(name), launch.program(), Map.of());
 
     assertThat(new Systemd(odd, terminal, this::answer).isAvailable()).isEqualTo(bySystemd);

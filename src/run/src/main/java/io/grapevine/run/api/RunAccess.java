@@ -16,9 +16,7 @@ final class RunAccess implements AccessRule {
     }
     boolean isInput = method.equals("POST") && path.matches("/api/v1/jobs/[^/]+/stdin");
     boolean isChannel = path.matches("/api/v1/jobs/[^/]+/channel");
-    return isInput || isChannel || path.equals(FileRulesController.PATH)
-        ? Optional.of(Right.RUN)
-        : Optional.empty();
+    return isInput || isChannel ? Optional.of(Right.RUN) : Optional.empty();
   }
 
   @Override

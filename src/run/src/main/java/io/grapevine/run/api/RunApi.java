@@ -11,7 +11,6 @@ import org.springframework.context.annotation.Import;
 @Import({
   ChannelController.class,
   ConsoleController.class,
-  FileRulesController.class,
   RequestWatches.class,
   LendingController.class,
   RunsController.class,

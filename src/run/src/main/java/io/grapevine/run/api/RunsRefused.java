@@ -26,6 +26,7 @@ public final class RunsRefused implements SubmissionPolicy {
   public JobRequest admit(JobRequest request, @Nullable Authentication client) {
     throw ProblemException.of(
         ProblemType.RIGHT_MISSING,
-"Commands are switched off at this peer. Start it with grapevine.run.enabled=true, on Linux or macOS.");
+        "Commands are switched off at this peer. Start it with grapevine.run.enabled=true, on Linux"
+            + " or macOS.");
   }
 }

@@ -32,10 +32,7 @@ public final class SleepInhibitor implements Finding.Check, AutoCloseable {
   private final BooleanSupplier isWorking;
   private final List<WakeLock> locks;
 
-  /**
-   * The fields below are confined to this executor's single thread, which also holds the lock on
-   * Windows.
-   */
+  /** The fields below are confined to this executor's single thread. */
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("grapevine-awake").factory());
@@ -46,7 +43,7 @@ public final class SleepInhibitor implements Finding.Check, AutoCloseable {
   private @Nullable Runnable release;
 
   /** The result of the latest try to get a lock. */
-  private Finding finding = Finding.ok(SUBJECT, "");
+  private Finding finding = Finding.ok(SUBJECT, "Grapevine does not keep this system awake.");
 
   SleepInhibitor(BooleanSupplier isWorking, List<WakeLock> locks) {
     this.isWorking = isWorking;

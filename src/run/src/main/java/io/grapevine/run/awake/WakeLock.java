@@ -2,7 +2,6 @@ package io.grapevine.run.awake;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.os.Kernel32;
 import io.grapevine.os.OperatingSystem;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * One way to keep the machine from sleeping when it is idle. The system releases such a lock when
- * this process ends, however it ends. One thread must both acquire and release it.
+ * this process ends, however it ends.
  */
 interface WakeLock {
   /**
@@ -30,7 +29,7 @@ interface WakeLock {
   /** The mechanisms that this operating system offers, in order of preference. */
   static List<WakeLock> ofThisSystem() {
     return switch (OperatingSystem.CURRENT) {
-case WINDOWS -> List.of();
+      case WINDOWS -> List.of();
       case MACOS -> List.of(new Wrapper(List.of("/usr/bin/caffeinate", "-i")));
       // Desktops ignore an "idle" lock, but polkit refuses a "sleep" lock outside of a session.
       case LINUX, OTHER -> List.of(systemd("sleep:idle"), systemd("idle"));

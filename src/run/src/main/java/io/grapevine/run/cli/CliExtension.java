@@ -75,7 +75,7 @@ public final class CliExtension implements CommandSet {
   public List<String> complete(String kind, Terminal terminal) throws IOException {
     return switch (kind) {
       case "RUN", "[RUN]", "RUN ...", "[RUN ...]" -> latestRuns(terminal);
-case "SYSTEM" -> List.of("any", "linux", "macos");
+      case "SYSTEM" -> List.of("any", "linux", "macos");
       default -> List.of();
     };
   }

@@ -8,7 +8,6 @@ import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.cli.commands.Option;
 import io.grapevine.cli.service.PeerLog;
-import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.request.MissingProgram;
 import io.grapevine.run.request.RunOption;
 import io.grapevine.run.socket.Session;
@@ -45,13 +44,12 @@ public enum RunCommand implements Command {
       RunOption.RETRIES,
       RunOption.TIMEOUT,
       RunOption.AFTER,
-      RunOption.ONCE,
       RunOption.TTY,
       RunOption.NO_TTY,
       RunOption.YES),
   SHELL(
-      "[RUN]",
-      "Opens a shell in this project's workspace, or inside a running command",
+      "",
+      "Opens a shell in this project's workspace",
       RunOption.CPUS,
       RunOption.MEMORY,
       RunOption.GPU,
@@ -184,7 +182,7 @@ public enum RunCommand implements Command {
   public List<String> ignoredSignals() {
 
     // A closed terminal ends no run, and one in the shell's background is not stopped for input.
-return startsRun() ? List.of("HUP", "TTIN", "TTOU") : List.of();
+    return startsRun() ? List.of("HUP", "TTIN", "TTOU") : List.of();
   }
 
   @Override

@@ -80,39 +80,29 @@ final class StartCommand {
     for (String earlier : arguments.all(RunOption.AFTER)) {
       var _ = runs.find(earlier);
     }
-    Run run = runs.holderOfName(arguments).orElse(null);
-    if (run == null) {
-      RunSources sources = askAndScan(request);
-      Run.Definition definition =
-          new Run.Definition(
-              arguments.words(),
-              terminal.folder(),
-              project,
-              items,
-              List.copyOf(machines.keySet()),
-              Instant.now());
-      run = interrupts.adopt(() -> runs.open(definition, request, launch, variables, sources));
-    }
-    return run.launch().key().equals(id) ? follow(run, interrupts) : reportNamesake(run);
+
+    RunSources sources = askAndScan(request);
+    Run.Definition definition =
+        new Run.Definition(
+            arguments.words(),
+            terminal.folder(),
+            project,
+            items,
+            List.copyOf(machines.keySet()),
+            Instant.now());
+    Run run = interrupts.adopt(() -> runs.open(definition, request, launch, variables, sources));
+    return follow(run, interrupts);
   }
 
-  /** Without a number, the shell is an ordinary run. */
+  /** The shell is an ordinary run. */
   int shell() throws IOException {
-    Arguments arguments = call.arguments();
-    if (arguments.operands().isEmpty()) {
-      List<String> words = new ArrayList<>(arguments.words());
-      words.set(words.indexOf(RunCommand.SHELL.word()), RunCommand.RUN.word());
-      words.remove("--");
-      words.add("--");
-      words.addAll(RunRequest.SHELL);
-      return run(Arguments.parse(words));
-    } else if (RunCommand.SHELL.options().stream().anyMatch(arguments::has)) {
-      throw new UsageException("A shell inside a run has what the run has. Leave the options out.");
-    }
-    Run run = call.run();
-    int code = InnerShell.run(call, run);
-    terminal.json().line("shell").with("number", run.number()).with("exitCode", code).print();
-    return code;
+
+    List<String> words = new ArrayList<>(call.arguments().words());
+    words.set(words.indexOf(RunCommand.SHELL.word()), RunCommand.RUN.word());
+    words.remove("--");
+    words.add("--");
+    words.addAll(RunRequest.SHELL);
+    return run(Arguments.parse(words));
   }
 
   int retry() throws IOException {
@@ -213,18 +203,6 @@ final class StartCommand {
       }
     }
     return variables;
-  }
-
-  private int reportNamesake(Run earlier) {
-    int code = Optional.ofNullable(earlier.ending()).map(Run.Ending::exitCode).orElse(Command.DONE);
-    terminal.say(
-        earlier
-            + " has that name, and was started before; "
-            + (code == 0
-                ? "nothing to do"
-                : "it did not succeed. To try again: grapevine retry " + earlier.number()));
-    call.printJson(earlier);
-    return code;
   }
 
   private int follow(Run run, Interrupts interrupts) throws IOException {

@@ -41,7 +41,7 @@ final class FolderEvents {
    */
   static synchronized Closeable watch(Path folder, Consumer<String> listener) {
     if (!OperatingSystem.LINUX.isCurrent()) {
-// Java's WatchService looks only every few seconds on macOS.
+      // Java's WatchService looks only every few seconds on macOS.
       return Thread.ofVirtual().start(() -> poll(listener))::interrupt;
     }
     try {

@@ -24,7 +24,6 @@ public final class FileBlocks {
   /** A file that keeps changing is read so often, or half as often if it is cut into chunks. */
   private static final int READS_MAX = 8;
 
-
   private FileBlocks() {}
 
   /**
@@ -69,7 +68,7 @@ public final class FileBlocks {
             && (stamp.equals(folder.stamp(name))
                 || content.equals(
                     read(channel, size, new Blobs.Output(Digest::of), TransferProgress.NONE)))) {
-return new Hashed(stamp, content);
+          return new Hashed(stamp, content);
         }
         reads += size > Blobs.UNCUT_MAX ? 2 : 1;
       }

@@ -5,11 +5,9 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.grapevine.files.Tree;
 import java.io.IOException;
-import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.util.Map;
 import java.util.Objects;
@@ -18,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the system says of a file without reading it. While the stamp is the same, so is the file.
  *
-* @param mode type and permissions
+ * @param mode type and permissions
  * @param changed when the inode last changed, in nanoseconds; a program cannot set it
  */
 public record FileStamp(int mode, long size, long modified, long changed, long inode, int links) {
@@ -30,16 +28,16 @@ public record FileStamp(int mode, long size, long modified, long changed, long i
   /** Does not follow a link. Null if there is no such file. */
   public static @Nullable FileStamp of(Path path) throws IOException {
     try {
-        Map<String, Object> found =
-            Files.readAttributes(
-                path, "unix:mode,size,lastModifiedTime,ctime,ino,nlink", NOFOLLOW_LINKS);
-        return new FileStamp(
-            (int) number(found, "mode"),
-            number(found, "size"),
-            number(found, "lastModifiedTime"),
-            number(found, "ctime"),
-            number(found, "ino"),
-            (int) number(found, "nlink"));
+      Map<String, Object> found =
+          Files.readAttributes(
+              path, "unix:mode,size,lastModifiedTime,ctime,ino,nlink", NOFOLLOW_LINKS);
+      return new FileStamp(
+          (int) number(found, "mode"),
+          number(found, "size"),
+          number(found, "lastModifiedTime"),
+          number(found, "ctime"),
+          number(found, "ino"),
+          (int) number(found, "nlink"));
     } catch (NoSuchFileException absent) {
       return null;
     }
@@ -85,15 +83,15 @@ public record FileStamp(int mode, long size, long modified, long changed, long i
     return (mode & TYPE) == FOLDER;
   }
 
-/** Whether it has these permission bits. */
-public boolean hasMode(int permissions) {
-return (mode & 0777) == permissions;
-}
+  /** Whether it has these permission bits. */
+  public boolean hasMode(int permissions) {
+    return (mode & 0777) == permissions;
+  }
 
-/** Whether it has this modification time. */
-public boolean hasTime(long nanos) {
-return modified == nanos;
-}
+  /** Whether it has this modification time. */
+  public boolean hasTime(long nanos) {
+    return modified == nanos;
+  }
 
   /** Whether its owner may read and write it, and enter it if it is a folder. */
   public boolean isUsable() {

@@ -41,7 +41,7 @@ public final class FolderIndex {
 
   /**
    * A file with this stamp stands for this entry of a tree. The mode and the time are usually those
-* of the stamp. But a worker may have given the file another mode and a later time.
+   * of the stamp. But a worker may have given the file another mode and a later time.
    */
   public record Hashed(FileStamp stamp, BlobId content, int mode, long modifiedNanos) {
     /** With the mode and the time of the stamp. */

@@ -1,7 +1,6 @@
 package io.grapevine.run.folder;
 
 import io.grapevine.files.FileNames;
-import io.grapevine.files.ImpossibleNameException;
 import io.grapevine.files.Tree;
 import java.io.IOException;
 import java.nio.file.FileSystemException;

@@ -63,9 +63,7 @@ public final class Listing {
     if (FileNames.length(FileNames.name(path)) > 255) {
       return leaveOut(path, "has a name of more than 255 bytes");
     } else if (entry.stamp().type() == null) {
-      return leaveOut(
-          path,
-"is a pipe, a socket or a device");
+      return leaveOut(path, "is a pipe, a socket or a device");
     } else if (entry.size() > BlobId.SIZE_MAX) {
       return leaveOut(path, "has more than 512 GiB");
     } else if (target != null && !Tree.Entry.staysInside(path, target)) {

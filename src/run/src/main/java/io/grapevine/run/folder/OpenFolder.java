@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A folder below a root that was reached without passing a link. Its files are opened, moved and
  * deleted relative to its descriptor, so a command that swaps a folder for a link leads nothing
-* outside. Where Java has no such calls, each step is checked before it is taken.
+ * outside. Where Java has no such calls, each step is checked before it is taken.
  */
 public final class OpenFolder implements Closeable {
   /** Begins the names of drafts. */
@@ -75,10 +75,11 @@ public final class OpenFolder implements Closeable {
     return open;
   }
 
-/** Whether a system can have the name of an entry. macOS, for example, takes only valid UTF-8. */
-public static boolean isPossible(OperatingSystem system, Tree.Entry entry) {
-return system == OperatingSystem.LINUX || FileNames.isPossibleOn(system, FileNames.name(entry.path()));
-}
+  /** Whether a system can have the name of an entry. macOS, for example, takes only valid UTF-8. */
+  public static boolean isPossible(OperatingSystem system, Tree.Entry entry) {
+    return system == OperatingSystem.LINUX
+        || FileNames.isPossibleOn(system, FileNames.name(entry.path()));
+  }
 
   public OpenFolder enter(String name) throws IOException {
     Path child = FileNames.toPath(name);
@@ -143,7 +144,7 @@ return system == OperatingSystem.LINUX || FileNames.isPossibleOn(system, FileNam
   /** The umask applies. */
   public FileChannel create(String name, boolean isExecutable) throws IOException {
     Set<OpenOption> options = Set.of(CREATE_NEW, WRITE, NOFOLLOW_LINKS);
-return isExecutable
+    return isExecutable
         ? open(
             name,
             options,
@@ -154,7 +155,10 @@ return isExecutable
   /** Only the owner can read it, until it gets its mode. */
   public FileChannel createPrivate(String name) throws IOException {
     Set<OpenOption> options = Set.of(CREATE_NEW, WRITE, SPARSE, NOFOLLOW_LINKS);
-return open(name, options, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    return open(
+        name,
+        options,
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
   }
 
   private FileChannel open(String name, Set<OpenOption> options, FileAttribute<?>... mode)
@@ -175,7 +179,7 @@ return open(name, options, PosixFilePermissions.asFileAttribute(PosixFilePermiss
     view.setTimes(FileTime.from(nanos, TimeUnit.NANOSECONDS), null, null);
   }
 
-/** Sets the permission bits, whatever the umask. */
+  /** Sets the permission bits, whatever the umask. */
   public void setMode(String name, int mode) throws IOException {
     Path file = FileNames.toPath(name);
     Class<PosixFileAttributeView> posix = PosixFileAttributeView.class;

@@ -37,8 +37,7 @@ import org.jspecify.annotations.Nullable;
  * is read and hashed once.
  *
  * <p>Each file is as it was at some moment. One that has vanished since it was found is simply
-* absent. One that is rewritten without a pause is
- * {@linkplain #unsteady unsteady}.
+ * absent. One that is rewritten without a pause is {@linkplain #unsteady unsteady}.
  */
 public final class Snapshot {
   /** Small files of one folder that a thread reads in a row, with the folder opened once. */

@@ -34,7 +34,7 @@ public final class Symlinks {
    * @param link an absolute path
    */
   public static void create(Path link, String text) throws IOException {
-if (!text.endsWith("/") && !text.contains("//")) {
+    if (!text.endsWith("/") && !text.contains("//")) {
       Files.createSymbolicLink(link, FileNames.toPath(text));
     } else if (symlink(text, "/" + FileNames.of(link)) != 0) {
       throw new FileSystemException(link.toString(), null, "the symlink cannot be created");

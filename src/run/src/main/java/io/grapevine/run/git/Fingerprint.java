@@ -36,8 +36,7 @@ final class Fingerprint {
         }
       } else {
         Map<String, Object> stamp =
-            Files.readAttributes(
-path, "unix:size,lastModifiedTime,ctime,ino");
+            Files.readAttributes(path, "unix:size,lastModifiedTime,ctime,ino");
         stamps.append(path).append(new TreeMap<>(stamp));
       }
     } catch (FileSystemException absent) {

@@ -128,9 +128,9 @@ final class Git {
 
   /** Skips the relative entries of PATH, which would find a program in the project. */
   private Path program() throws GitException {
-String path = variables.getOrDefault("PATH", "");
+    String path = variables.getOrDefault("PATH", "");
     for (String entry : path.split(File.pathSeparator, -1)) {
-File program = new File(entry, "git");
+      File program = new File(entry, "git");
       if (new File(entry).isAbsolute() && program.isFile() && program.canExecute()) {
         return program.toPath();
       }

@@ -20,7 +20,6 @@ import io.grapevine.run.store.RunStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -114,28 +113,9 @@ public final class Runs implements AutoCloseable {
   }
 
   /**
-   * The run that has the name of {@code --once}. One that has ended without a start has freed it.
-   */
-  public Optional<Run> holderOfName(Arguments arguments) throws IOException {
-    for (int number :
-        arguments.value(RunOption.ONCE).map(store::named).orElse(Collections.emptyNavigableSet())) {
-      Optional<Run> holder =
-          store
-              .find(number)
-              .filter(
-                  run -> Optional.ofNullable(run.ending()).map(Run.Ending::hasBegun).orElse(true));
-      if (holder.isPresent()) {
-        return holder;
-      }
-    }
-    return Optional.empty();
-  }
-
-  /**
    * Opens a new run, and returns without waiting for its files to be sent.
    *
    * @param scanned its files as they are now
-   * @return the new run, or the one that has taken its name meanwhile
    */
   public synchronized Run open(
       Run.Definition definition,
@@ -144,10 +124,7 @@ public final class Runs implements AutoCloseable {
       Map<String, String> variables,
       RunSources scanned)
       throws IOException {
-    Optional<Run> namesake = holderOfName(request.arguments());
-    if (namesake.isPresent()) {
-      return namesake.get();
-    }
+
     requireFreePorts(request.arguments());
     Run run = store.create(definition, request, launch, variables);
     drive(run, request.arguments().has(RunOption.AFTER) ? null : scanned);

@@ -19,7 +19,7 @@ public record Conflict(String path, Reason reason, @Nullable String copy) {
     SYMLINK,
     /** This disk cannot tell the name from another one, as {@code README} from {@code Readme}. */
     CASE,
-/** This system cannot have the name, as macOS cannot have one that is not UTF-8. */
+    /** This system cannot have the name, as macOS cannot have one that is not UTF-8. */
     IMPOSSIBLE_NAME,
     /** The directory is gone there, but has files here that were not sent or have changed. */
     NOT_EMPTY,

@@ -60,7 +60,7 @@ final class LocalFiles implements MergePlan.Here {
         }
       }
       long now = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
-return new Traits(!OperatingSystem.LINUX.isCurrent(), true, now);
+      return new Traits(!OperatingSystem.LINUX.isCurrent(), true, now);
     }
 
     private static boolean storesModes(OpenFolder top, String name) {

@@ -5,7 +5,6 @@ import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Change;
 import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.data.BlobId;
-import io.grapevine.job.data.Digest;
 import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.OpenFolder;
 import io.grapevine.run.merge.Conflict.Reason;
@@ -50,7 +49,8 @@ import org.jspecify.annotations.Nullable;
  * run moves {@code src/a} to {@code lib/a} and removes {@code src}, while the user edits {@code
  * src/a}. Then {@code src/a} and {@code src} stay, and the run's file becomes {@code lib/a.run-7}.
  *
-* <p>A name that this system cannot have is treated as a conflict, so the file is neither lost nor in the way. Its copy gets a similar name.
+ * <p>A name that this system cannot have is treated as a conflict, so the file is neither lost nor
+ * in the way. Its copy gets a similar name.
  *
  * <p>An undo is the same plan for the inverse changes, without copies.
  */
@@ -86,7 +86,7 @@ final class MergePlan {
     /** Whether the disk stores permission bits. */
     boolean hasModes();
 
-/** It decides which names are possible. */
+    /** It decides which names are possible. */
     OperatingSystem system();
   }
 
@@ -263,7 +263,7 @@ final class MergePlan {
     Entry before = change.before();
     Entry after = change.after();
     if (after != null && !OpenFolder.isPossible(here.system(), after)) {
-return Reason.IMPOSSIBLE_NAME;
+      return Reason.IMPOSSIBLE_NAME;
     } else if (isFolder(after) && local.isLink() && !local.holds(before)) {
       return Reason.SYMLINK;
     } else if (before != null && after != null && isMetadataOnly(change)) {
@@ -509,10 +509,10 @@ return Reason.IMPOSSIBLE_NAME;
       String copy = FileNames.join(place, copyName(name, number));
       Local local = here.at(copy);
       if (!changes.containsKey(copy)
-&& (!local.isPresent() || local.holds(theirs))
+          && (!local.isPresent() || local.holds(theirs))
           && takenByCopies.add(here.foldsCase() ? folded(copy) : copy)) {
         if (!local.isPresent()) {
-steps.put(copy, new Change(copy, null, theirs.at(copy)));
+          steps.put(copy, new Change(copy, null, theirs.at(copy)));
         }
         copies.put(path, copy);
         return copy;

@@ -2,8 +2,6 @@ package io.grapevine.run.merge;
 
 import static io.grapevine.run.merge.MergePlan.isFolder;
 import static io.grapevine.run.merge.MergePlan.isMetadataOnly;
-import static java.nio.file.StandardOpenOption.CREATE_NEW;
-import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.grapevine.coordination.machine.Disk;
 import io.grapevine.files.Blocks;
@@ -391,7 +389,7 @@ final class MergeWriter {
       folder.setModified(name, entry.modifiedNanos());
     }
     setMode(folder, name, entry.mode());
-unsynced.add(place(folder, name));
+    unsynced.add(place(folder, name));
   }
 
   /** It leaves a mode alone that is right, so that a directory keeps an inherited setgid bit. */

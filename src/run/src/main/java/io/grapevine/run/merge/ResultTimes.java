@@ -4,7 +4,6 @@ import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Change;
 import io.grapevine.files.Tree.Entry;
-import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.FileStamp;
 import io.grapevine.run.folder.OpenFolder;
 import io.grapevine.run.folder.Parallel;
@@ -109,7 +108,7 @@ final class ResultTimes {
     try (OpenFolder folder = OpenFolder.of(root, path)) {
       folder.forEachName(
           name -> {
-FileStamp stamp = folder.stamp(name);
+            FileStamp stamp = folder.stamp(name);
             if (stamp == null || !stamp.isFile() || stamp.modified() < floor) {
               return;
             }

@@ -1,7 +1,5 @@
 package io.grapevine.run.request;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
-
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.files.FileNames;
 import io.grapevine.os.OperatingSystem;
@@ -67,13 +65,14 @@ public record Items(Map<String, List<String>> lists) {
     return new Items(lists);
   }
 
-/** Skips empty lines. */
+  /** Skips empty lines, and a byte order mark. */
   private static List<String> read(InputStream in, char separator) throws IOException {
     byte[] bytes = in.readNBytes(INPUT_MAX + 1);
     if (bytes.length > INPUT_MAX) {
       throw new UsageException("The list of items has more than 64 MB. Split it.");
     }
-String text = FileNames.fromBytes(bytes);
+    String text = FileNames.fromBytes(bytes);
+    text = text.startsWith("\uFEFF") ? text.substring(1) : text;
     if (separator != 0 && text.indexOf(0) >= 0) {
       throw new UsageException("The items are separated by NUL, and not by line breaks. Add -0.");
     }
@@ -152,8 +151,7 @@ String text = FileNames.fromBytes(bytes);
       int length = Math.min(FOLDER_LENGTH_MAX, name.codePointCount(0, name.length()));
       name = name.isEmpty() ? "_" : name.substring(0, name.offsetByCodePoints(0, length));
       name = FileNames.possibleOn(OperatingSystem.CURRENT, name);
-      folders.add(
-used.add(name.toLowerCase(Locale.ROOT)) ? name : name + "~" + (index + 1));
+      folders.add(used.add(name.toLowerCase(Locale.ROOT)) ? name : name + "~" + (index + 1));
     }
     return folders;
   }

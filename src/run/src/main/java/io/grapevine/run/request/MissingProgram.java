@@ -3,7 +3,6 @@ package io.grapevine.run.request;
 import io.grapevine.cli.client.CommandException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
@@ -28,7 +27,7 @@ public final class MissingProgram {
   /** Refuses the syntax of a shell. A path passes, since the name of a file may have spaces. */
   static void requireNoShellSyntax(String word) throws NotAProgramException {
     Optional<String> advice = adviceOnShellSyntax(word);
-if (advice.isPresent() && !word.matches("(?s)[^\\s=;|&]*/.*")) {
+    if (advice.isPresent() && !word.matches("(?s)[^\\s=;|&]*/.*")) {
       throw new NotAProgramException(advice.get());
     }
   }
@@ -58,9 +57,9 @@ if (advice.isPresent() && !word.matches("(?s)[^\\s=;|&]*/.*")) {
   public static Optional<String> adviceOnName(String program, Path folder) {
     if (program.matches("[\\w.+-]+") && Files.isRegularFile(folder.resolve(program))) {
       return Optional.of("For the file in this folder, write ./" + program);
-} else if (program.equals("python")) {
-return Optional.of("Linux and macOS call it python3, and uv run python works everywhere");
-}
-return Optional.empty();
+    } else if (program.equals("python")) {
+      return Optional.of("Linux and macOS call it python3, and uv run python works everywhere");
+    }
+    return Optional.empty();
   }
 }

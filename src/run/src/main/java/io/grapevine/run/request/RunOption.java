@@ -35,7 +35,6 @@ public enum RunOption implements Option {
   RETRIES("--retries", "N", "Repeats the command up to N times if it fails"),
   TIMEOUT("--timeout", "TIME", "Gives up after this time, such as 90s, 5m, 2h or 3d"),
   AFTER("--after", "RUN", "Starts when that run has succeeded and its files are here"),
-  ONCE("--once", "NAME", "Names the run, and does nothing if a run with this name exists"),
   YES("-y --yes", "", "Sends a large project without asking, and accepts unusual paths and braces"),
   TTY("-t -tt --tty", "", "Gives the command a terminal, even if input or output is redirected"),
   NO_TTY("-T --no-tty", "", "Gives the command no terminal"),

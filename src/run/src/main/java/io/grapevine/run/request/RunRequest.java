@@ -10,13 +10,10 @@ import io.grapevine.files.ImpossibleNameException;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.os.OperatingSystem;
 import io.grapevine.os.Platform;
 import io.grapevine.run.rules.FileRules;
 import io.grapevine.run.rules.Project;
 import io.grapevine.run.supervisor.CommandScript;
-import io.grapevine.run.terminal.ShellMessage;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,9 +35,10 @@ import java.util.stream.Stream;
 /** Turns the options of {@code run} into payloads, and refuses what cannot work elsewhere. */
 public final class RunRequest {
   /** The command of the run that {@code grapevine shell} starts. */
-  public static final List<String> SHELL = List.of("sh", "-c", ShellMessage.START_SHELL);
+  public static final List<String> SHELL =
+      List.of("sh", "-c", "exec \"$(command -v bash || echo /bin/sh)\"");
 
-private static final Set<String> SYSTEMS = Set.of("linux", "macos");
+  private static final Set<String> SYSTEMS = Set.of("linux", "macos");
 
   private final Arguments arguments;
   private final Items items;
@@ -148,8 +146,7 @@ private static final Set<String> SYSTEMS = Set.of("linux", "macos");
     if (text.equals("any")) {
       return Map.of();
     } else if (!SYSTEMS.contains(parts[0]) || !text.matches("[a-z]+(/[a-z0-9_]{1,63})?")) {
-      throw new UsageException(
-"--os takes linux, macos or any, or a form like linux/arm64.");
+      throw new UsageException("--os takes linux, macos or any, or a form like linux/arm64.");
     }
     return parts.length == 1
         ? Map.of("os", text)
@@ -239,9 +236,7 @@ private static final Set<String> SYSTEMS = Set.of("linux", "macos");
     for (String text : arguments.all(RunOption.OUT)) {
       patterns.add(
           project
-              .patternFromRoot(
-                  placeholders.fill(
-text, item, (value, _) -> Project.escape(value)))
+              .patternFromRoot(placeholders.fill(text, item, (value, _) -> Project.escape(value)))
               .orElseThrow(() -> notInside(RunOption.OUT, text)));
     }
     for (String path : live()) {
@@ -253,10 +248,10 @@ text, item, (value, _) -> Project.escape(value)))
     return patterns;
   }
 
-/** The command of an item. */
-public List<String> command(int item) throws IOException {
-return placeholders.command(arguments.operands(), item);
-}
+  /** The command of an item. */
+  public List<String> command(int item) throws IOException {
+    return placeholders.command(arguments.operands(), item);
+  }
 
   private UsageException notInside(Option option, String text) {
     return new UsageException(
@@ -307,8 +302,8 @@ return placeholders.command(arguments.operands(), item);
   }
 
   private void requireReachable(String word, Path home) throws IOException {
-boolean climbs = (word + "/").startsWith("../");
-if (!climbs && !word.startsWith("/")) {
+    boolean climbs = (word + "/").startsWith("../");
+    if (!climbs && !word.startsWith("/")) {
       return;
     }
     Optional<String> inside = project.pathNamedBy(word);
@@ -327,8 +322,7 @@ if (!climbs && !word.startsWith("/")) {
     } catch (ImpossibleNameException pattern) {
       return;
     }
-    if (climbs
-        || (path.startsWith(home) && home.getParent() != null)) {
+    if (climbs || (path.startsWith(home) && home.getParent() != null)) {
       throw new UsageException(
           ("%s is outside the project, so it is not sent. Add --with %<s, and write %s in the"
                   + " command. If the other machine has that path, add --yes.")

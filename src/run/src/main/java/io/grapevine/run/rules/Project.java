@@ -5,8 +5,6 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.ImpossibleNameException;
 import io.grapevine.job.data.Digest;
-import io.grapevine.os.OperatingSystem;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -53,7 +51,8 @@ public record Project(Path root, String directory) {
   /** Another user must not be able to widen the project, for example by creating /tmp/.git. */
   private static boolean isOwn(Path marker, Path here) throws IOException {
     UserPrincipal owner = Files.getOwner(marker, NOFOLLOW_LINKS);
-return owner.equals(Files.getOwner(here)) || owner.getName().equals(System.getProperty("user.name"));
+    return owner.equals(Files.getOwner(here))
+        || owner.getName().equals(System.getProperty("user.name"));
   }
 
   /**
@@ -101,7 +100,7 @@ return owner.equals(Files.getOwner(here)) || owner.getName().equals(System.getPr
    */
   public Path resolve(String path) throws IOException {
     try {
-return here().resolve(FileNames.toPath(path)).normalize();
+      return here().resolve(FileNames.toPath(path)).normalize();
     } catch (InvalidPathException impossible) {
       throw new ImpossibleNameException(path);
     }
@@ -139,9 +138,9 @@ return here().resolve(FileNames.toPath(path)).normalize();
    */
   public Optional<String> patternFromRoot(String pattern) {
     String text = escape(directory) + "/" + pattern;
-if (pattern.startsWith("/")) {
-String top = root.toString();
-if (!(pattern + "/").startsWith(top + "/")) {
+    if (pattern.startsWith("/")) {
+      String top = root.toString();
+      if (!(pattern + "/").startsWith(top + "/")) {
         return Optional.empty();
       }
       text = pattern.substring(top.length());

@@ -238,7 +238,7 @@ public final class Selection {
         return scope.isSecret()
             || !(folded.endsWith(".pem") && stamp.isFile() && Secrets.isPublic(place(path)));
       }
-if (!stamp.isFile() || !Secrets.mayBeKey(folded, stamp.mode(), stamp.size())) {
+      if (!stamp.isFile() || !Secrets.mayBeKey(folded, stamp.mode(), stamp.size())) {
         return false;
       }
       long detail = rootHash + SendMemory.detail(stamp);

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.run.folder.Folders;
 import io.grapevine.run.supervisor.LinuxSupervisor;
-import io.grapevine.run.supervisor.ShellSupervisor;
+import io.grapevine.run.supervisor.Supervisor;
 import io.grapevine.run.system.Confinement;
 import io.grapevine.run.system.InstalledPrograms;
 import io.grapevine.run.system.Landlock;
@@ -75,11 +75,7 @@ final class IsolatedSandbox implements Sandbox {
       add(wrapper, "--mqueue", "/dev/mqueue");
     }
     // The terminal of the command is none of the sandbox's own, and ttyname has to find it.
-    add(
-        wrapper,
-        "--dev-bind-try",
-        layout.attempt().resolve(ShellSupervisor.TERMINAL),
-        "/dev/console");
+    add(wrapper, "--dev-bind-try", layout.attempt().resolve(Supervisor.TERMINAL), "/dev/console");
     addReadable(wrapper, layout);
     layout.devices().forEach(device -> add(wrapper, "--dev-bind", device, device));
     add(wrapper, "--bind", layout.home(), HOME, "--bind", layout.project(), project);

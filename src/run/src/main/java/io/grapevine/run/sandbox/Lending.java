@@ -362,7 +362,7 @@ public final class Lending {
               ? Finding.ok("sandbox", message)
               : Finding.note("sandbox", message, advice));
     }
-// Root and macOS never have a sandbox, which is no fault that the owner could mend.
+    // Root and macOS never have a sandbox, which is no fault that the owner could mend.
     Finding.Severity severity =
         isSandboxBroken()
             ? Finding.Severity.ERROR

@@ -1,6 +1,5 @@
 package io.grapevine.run.sandbox;
 
-import io.grapevine.run.supervisor.Runner;
 import io.grapevine.run.supervisor.Supervisor;
 import io.grapevine.run.system.Confinement;
 import java.util.Map;
@@ -12,7 +11,7 @@ final class NoSandbox implements Sandbox {
     return new Entrance(
         Supervisor.Launch.NEW_SESSION,
         layout.project(),
-RestrictedSandbox.shortTemporary(layout),
+        RestrictedSandbox.shortTemporary(layout),
         Map.of("HOME", System.getProperty("user.home")),
         Confinement.NONE);
   }

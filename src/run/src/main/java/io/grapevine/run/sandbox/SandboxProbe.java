@@ -62,10 +62,7 @@ public final class SandboxProbe {
   private Optional<String> tryCommand(SandboxLevel level, TrialCommand trial) throws IOException {
     Path secret = Files.createFile(trial.directory.resolve("secret"));
     String script = "true >file" + (level == SandboxLevel.NONE ? "" : " && ! true <\"$0\"");
-    trial.start(
-List.of("/bin/sh", "-c", script, secret.toString()),
-        false,
-        Optional.empty());
+    trial.start(List.of("/bin/sh", "-c", script, secret.toString()), false, Optional.empty());
     return trial.awaitEnd().equals(OptionalInt.of(0))
         ? Optional.empty()
         : Optional.of(trial.supervisor.firstError());

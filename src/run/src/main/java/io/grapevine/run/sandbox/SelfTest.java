@@ -96,15 +96,12 @@ public final class SelfTest {
     }
   }
 
-private static List<String> script(String line) {
-return List.of("sh", "-c", line);
-}
+  private static List<String> script(String line) {
+    return List.of("sh", "-c", line);
+  }
 
   private String runCommand(TrialCommand trial) throws IOException {
-    trial.start(
-script("echo out; echo err >&2; exit 3"),
-        false,
-        Optional.empty());
+    trial.start(script("echo out; echo err >&2; exit 3"), false, Optional.empty());
     expect("The exit code", OptionalInt.of(3), trial.awaitEnd());
     expect("The output", "out", read(trial.supervisor.stdout()));
     expect("The error output", "err", read(trial.supervisor.stderr()));
@@ -112,7 +109,7 @@ script("echo out; echo err >&2; exit 3"),
   }
 
   private String passInput(TrialCommand trial) throws IOException {
-trial.start(script("cat"), true, Optional.empty());
+    trial.start(script("cat"), true, Optional.empty());
     type(trial, "typed\n");
     trial.supervisor.endInput();
     expect("The exit code", OptionalInt.of(0), trial.awaitEnd());
@@ -121,10 +118,7 @@ trial.start(script("cat"), true, Optional.empty());
   }
 
   private String interrupt(TrialCommand trial) throws IOException {
-    trial.start(
-script("echo up; exec sleep 600"),
-        false,
-        Optional.empty());
+    trial.start(script("echo up; exec sleep 600"), false, Optional.empty());
     awaitOutput(trial, "up");
     require(trial.supervisor.signal(Signal.INT), "It cannot be sent.");
     require(
@@ -134,27 +128,24 @@ script("echo up; exec sleep 600"),
 
   /** The children have the output open, so its end proves that they are gone. */
   private String endTree(TrialCommand trial) throws IOException {
-    trial.start(
-script("(sleep 600 &); echo up; sleep 600"),
-        false,
-        Optional.empty());
+    trial.start(script("(sleep 600 &); echo up; sleep 600"), false, Optional.empty());
     awaitOutput(trial, "up");
     require(TrialCommand.await(() -> trial.supervisor.members().size() > 2), "They are not found.");
-trial.end(GRACE);
+    trial.end(GRACE);
     require(trial.supervisor.hasWholeOutput(), "One in the background has outlived its command.");
     return "All of a command end with it, also those in the background.";
   }
 
   private String useTerminal(TrialCommand trial) throws IOException {
     trial.start(
-script("stty size >/dev/tty; read -r line; echo \"got $line\""),
+        script("stty size >/dev/tty; read -r line; echo \"got $line\""),
         true,
         Optional.of(new Supervisor.Terminal(new WindowSize(100, 30), true)));
-      awaitOutput(trial, "30 100");
+    awaitOutput(trial, "30 100");
     type(trial, "keys\r");
     expect("The exit code", OptionalInt.of(0), trial.awaitEnd());
     awaitOutput(trial, "got keys");
-return "A command has one, with its size and keys.";
+    return "A command has one, with its size and keys.";
   }
 
   private static String syncFiles(TrialCommand trial) throws IOException {

@@ -70,8 +70,7 @@ final class TrialCommand implements AutoCloseable {
             terminal,
             terminal.isPresent(),
             0,
-            entrance.confinement()),
-        false);
+            entrance.confinement()));
     isRunning = true;
     supervisor.release();
   }

@@ -99,7 +99,7 @@ public final class Portability {
     if (interpreter.matches("[\\w.+-]{1,99}|/[\\w.+/-]{1,200}")
         && !interpreter.startsWith(project.root() + "/")
         && script.equals(arguments.operands().getFirst())) {
-// Systems differ in what they have in /bin and /usr/bin, so the name alone is required.
+      // Systems differ in what they have in /bin and /usr/bin, so the name alone is required.
       members.put("interpreter", interpreter.replaceFirst("^(/usr)?/bin/", ""));
       reason = "The first line of %s names %s".formatted(script, interpreter);
     }

@@ -8,7 +8,6 @@ import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.data.BlobId;
 import io.grapevine.job.data.Digest;
-import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.folder.FileChangedException;
 import io.grapevine.run.folder.FolderIndex;
 import io.grapevine.run.folder.FolderScan;
@@ -177,7 +176,7 @@ public final class Upload {
     }
     if (!snapshot.unsteady().isEmpty()) {
       List<String> names = snapshot.unsteady().stream().map(FileNames::printable).toList();
-observer.say("left out, since a program here keeps rewriting it: " + Words.some(names));
+      observer.say("left out, since a program here keeps rewriting it: " + Words.some(names));
     }
     return snapshot;
   }

@@ -21,9 +21,9 @@ import java.util.List;
  * lines of {@code data/commands/address}, which only the user can read.
  *
  * <p>The rights of the socket alone would not do, because a borrower at the level {@code
-* restricted} has the owner's user id, and because a peer in a long path uses a port on loopback. So the client
- * shows the key. Any program can take that port while the peer is off, so the client sends its
- * environment only after the peer has answered with the proof.
+ * restricted} has the owner's user id, and because a peer in a long path uses a port on loopback.
+ * So the client shows the key. Any program can take that port while the peer is off, so the client
+ * sends its environment only after the peer has answered with the proof.
  *
  * @param port on loopback; 0 for the Unix socket beside the file
  */

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.coordination.machine.PrivateFiles;
-import io.grapevine.os.OperatingSystem;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.DataInputStream;
@@ -81,7 +80,7 @@ public final class CommandServer implements Closeable {
 
   private static @Nullable ServerSocketChannel listenOnSocket(Path data) throws IOException {
     UnixDomainSocketAddress place = CommandAddress.socket(data);
-if (place.toString().getBytes(UTF_8).length > PATH_BYTES_MAX) {
+    if (place.toString().getBytes(UTF_8).length > PATH_BYTES_MAX) {
       return null;
     }
     ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);

@@ -29,8 +29,8 @@ import java.util.stream.Stream;
  * @param bookmark the last one that the client was given; empty in the first request
  * @param build tells the client's jar from others; empty if the client has none
  * @param directory where the client stands; empty if that was deleted
-* @param inode the device and the inode of that directory, as in "2049:131"
-* @param umask in four octal digits; empty if the client does not know it
+ * @param inode the device and the inode of that directory, as in "2049:131"
+ * @param umask in four octal digits; empty if the client does not know it
  */
 public record Invocation(
     String id,
@@ -71,7 +71,7 @@ public record Invocation(
     return Installer.jar().map(jar -> Long.toString(jar.toFile().length())).orElse("");
   }
 
-/** The device and the inode of a directory as this process sees it. */
+  /** The device and the inode of a directory as this process sees it. */
   static String inodeOf(Path directory) throws IOException {
     Map<String, Object> found = Files.readAttributes(directory, "unix:dev,ino");
     return Stream.of("dev", "ino")
@@ -81,7 +81,7 @@ public record Invocation(
 
   /** The client's directory as a path of this process. */
   public Path folder() throws IOException {
-return FileNames.toPath(directory);
+    return FileNames.toPath(directory);
   }
 
   /**
@@ -139,7 +139,7 @@ return FileNames.toPath(directory);
   static Invocation of(Frame request) {
     Map<String, String> single = new HashMap<>();
     List<String> arguments = new ArrayList<>();
-Map<String, String> environment = new TreeMap<>();
+    Map<String, String> environment = new TreeMap<>();
     Set<Trait> traits = EnumSet.noneOf(Trait.class);
     for (String field : FileNames.fromBytes(request.body()).split("\0", -1)) {
       Map.Entry<String, String> pair = split(field);

@@ -11,8 +11,6 @@ import io.grapevine.cli.launcher.Signals;
 import io.grapevine.coordination.machine.PrivateFiles;
 import io.grapevine.coordination.machine.UnsafeFileException;
 import io.grapevine.files.FileNames;
-import io.grapevine.os.OperatingSystem;
-import io.grapevine.os.WindowsConsole;
 import io.grapevine.run.socket.Invocation.Trait;
 import io.grapevine.run.terminal.WindowSize;
 import java.io.BufferedInputStream;
@@ -116,7 +114,7 @@ public final class SocketClient {
             Trait.INTERACTIVE,
             terminal.isInteractive(),
             Trait.STDIN_NULL,
-isProcess && isSame(Path.of("/dev/fd/0"), nowhere),
+            isProcess && isSame(Path.of("/dev/fd/0"), nowhere),
             Trait.SHARED_OUTPUT,
             isProcess && isSame(out, Path.of("/dev/fd/2")) && !isSame(out, nowhere))
         .forEach((trait, holds) -> traits.addAll(holds ? Set.of(trait) : Set.of()));
@@ -126,7 +124,7 @@ isProcess && isSame(Path.of("/dev/fd/0"), nowhere),
         Invocation.ownBuild(),
         arguments,
         terminal.environment(),
-Files.isDirectory(folder) ? "/" + FileNames.of(folder) : "",
+        Files.isDirectory(folder) ? "/" + FileNames.of(folder) : "",
         Files.isDirectory(folder) ? Invocation.inodeOf(folder) : "",
         ThisProcess.umask().orElse(""),
         WindowSize.DEFAULT,
@@ -146,7 +144,7 @@ Files.isDirectory(folder) ? "/" + FileNames.of(folder) : "",
     SocketChannel socket = null;
     try {
       CommandAddress address = CommandAddress.read(peer.data());
-        PrivateFiles.requireOwn(CommandAddress.file(peer.data()));
+      PrivateFiles.requireOwn(CommandAddress.file(peer.data()));
       SocketChannel opened = SocketChannel.open(address.toSocketAddress());
       socket = opened;
       CompletableFuture<Boolean> greeted = new CompletableFuture<>();
@@ -262,13 +260,13 @@ Files.isDirectory(folder) ? "/" + FileNames.of(folder) : "",
     try {
       int type = (int) Files.getAttribute(Path.of(device), "unix:mode") & 0170000;
       return type == 0010000 || type == 0140000;
-} catch (IOException unknown) {
+    } catch (IOException unknown) {
       return true;
     }
   }
 
   private Closeable handle(ClientSignal signal) {
-return isProcess ? Signals.handle(signal.name(), () -> forward(signal)) : () -> {};
+    return isProcess ? Signals.handle(signal.name(), () -> forward(signal)) : () -> {};
   }
 
   private void forward(ClientSignal signal) {

@@ -125,7 +125,7 @@ public final class Run {
    * How a run has ended.
    *
    * @param report what was brought back, or why nothing ran, for people
-   * @param hasBegun whether a machine has got it, which uses up the name of {@code --once}
+   * @param hasBegun whether a machine has got it
    * @param facts for {@code --json}; an object without members if no result has come back
    */
   public record Ending(int exitCode, String report, boolean hasBegun, JsonNode facts) {

@@ -4,8 +4,6 @@ import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.files.Blocks;
-import io.grapevine.files.FileNames;
-import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.folder.Folders;
 import io.grapevine.run.request.RunOption;
@@ -160,14 +158,6 @@ public final class RunStore {
     return select(" AND is_open = 1", run -> !run.isClosed());
   }
 
-  /** The numbers of the runs with this name of {@code --once}. */
-  public NavigableSet<Integer> named(String name) {
-    return select(
-        " AND name = ?",
-        run -> run.arguments().value(RunOption.ONCE).equals(Optional.of(name)),
-        key(name));
-  }
-
   /** The number of the run that a command has started or retried. */
   public Optional<Integer> launchedBy(String command) {
     return select(" AND request = ?", run -> run.launch().key().equals(command), command).stream()
@@ -199,27 +189,21 @@ public final class RunStore {
         .list();
   }
 
-  /** A name may have any bytes, which a column of text may not. */
-  private static String key(String name) {
-    return Digest.of(FileNames.toBytes(name)).hex();
-  }
-
   /** Queues the row of a run. A failure is logged, and the run's next write makes up for it. */
   CompletableFuture<Void> save(Run run, Run.State state) {
     byte[] definition = JSON.writeValueAsBytes(run.definition());
     byte[] json = JSON.writeValueAsBytes(state);
-    String name = run.arguments().value(RunOption.ONCE).map(RunStore::key).orElse(null);
+
     String request = state.launch.key();
     int isOpen = state.ending == null ? 1 : 0;
     Write write =
         batch ->
             batch.add(
-                "INSERT INTO runs (peer, number, name, request, is_open, definition, state) VALUES"
-                    + " (?, ?, ?, ?, ?, ?, ?) ON CONFLICT (peer, number) DO UPDATE SET request ="
+                "INSERT INTO runs (peer, number, request, is_open, definition, state) VALUES"
+                    + " (?, ?, ?, ?, ?, ?) ON CONFLICT (peer, number) DO UPDATE SET request ="
                     + " excluded.request, is_open = excluded.is_open, state = excluded.state",
                 peer,
                 run.number(),
-                name,
                 request,
                 isOpen,
                 definition,

@@ -3,7 +3,6 @@ package io.grapevine.run.supervisor;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.files.FileNames;
 import io.grapevine.run.console.OutputLog;
@@ -22,7 +21,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
@@ -47,7 +45,7 @@ import java.util.stream.IntStream;
  * <p>For a command with a terminal, the copies of output and input hold the master of the
  * pseudo-terminal. So the terminal, too, outlives the peer's process.
  */
-public final class LinuxSupervisor extends ShellSupervisor {
+public final class LinuxSupervisor extends Supervisor {
   /**
    * The file descriptor to which a wrapper may write {@code "child-pid": N}, as bubblewrap does.
    */
@@ -80,8 +78,8 @@ public final class LinuxSupervisor extends ShellSupervisor {
   }
 
   @Override
-  public int start(Supervisor.Launch launch, boolean admitsShells) throws IOException {
-    return start(launch, admitsShells, -1);
+  public int start(Supervisor.Launch launch) throws IOException {
+    return start(launch, -1);
   }
 
   /**
@@ -89,7 +87,7 @@ public final class LinuxSupervisor extends ShellSupervisor {
    *
    * @param input a file descriptor for the stdin of a launch without input; negative for none
    */
-  public int start(Supervisor.Launch launch, boolean admitsShells, int input) throws IOException {
+  public int start(Supervisor.Launch launch, int input) throws IOException {
     List<Integer> files = new ArrayList<>();
     try (Arena memory = Arena.ofShared();
         Confinement _ = launch.confinement()) {
@@ -108,10 +106,9 @@ public final class LinuxSupervisor extends ShellSupervisor {
       } else {
         addPipe(files, memory);
       }
-      files.add(open(admitsShells ? createFifo("shells", memory) : NO_INPUT, O_RDWR));
+
       addPipe(files, memory);
-      // The shell opens the reading end again when it has a descriptor to spare.
-      Linux.call("close", files.remove(/* index */ files.size() - 2));
+
       files.add(files.removeFirst());
       int process = onOwnThread(() -> spawn(launch, files, memory));
       mark(process, launch.memoryBytes());
@@ -152,7 +149,7 @@ public final class LinuxSupervisor extends ShellSupervisor {
   }
 
   private void addTerminal(List<Integer> files, WindowSize size) throws IOException {
-    try (Pty master = Pty.create(Path.of("/dev/ptmx"), size)) {
+    try (Pty master = Pty.create(size)) {
       Files.deleteIfExists(folder.resolve(TERMINAL));
       Files.createSymbolicLink(folder.resolve(TERMINAL), master.slave());
       files.add(renumber(master.share()));
@@ -292,26 +289,6 @@ public final class LinuxSupervisor extends ShellSupervisor {
     return statuses("child-pid").findFirst();
   }
 
-  /** The device that creates pseudo-terminals which the command can open. */
-  Path terminalMultiplexer() throws IOException {
-    OptionalInt init = init();
-    return Path.of(
-        init.isPresent() ? "/proc/" + init.getAsInt() + "/root/dev/pts/ptmx" : "/dev/ptmx");
-  }
-
-  /**
-   * Lets a shell inside the sandbox run a line, which must not take long. That shell was forked
-   * from the process that became the command, and so has exactly its rights, its directory and its
-   * variables. Only its PATH is that of the peer; the command's is its second argument.
-   *
-   * @param line of less than 4096 bytes, which a FIFO takes whole or not at all
-   * @return false if the line was not accepted
-   */
-  boolean runInside(String line) {
-    byte[] bytes = (line + "\n").getBytes(UTF_8);
-    return offer("shells", bytes, 0, bytes.length) == bytes.length;
-  }
-
   @Override
   void awaitRoom(String fifo) {
     int pipe = Linux.open(folder.resolve(fifo), O_RDWR | O_NONBLOCK);
@@ -369,11 +346,6 @@ public final class LinuxSupervisor extends ShellSupervisor {
   @Override
   public CommandTerminal terminal(String engine) {
     return new LinuxTerminal(this, engine);
-  }
-
-  @Override
-  public Optional<InnerShells> shells(String engine) {
-    return Optional.of(new InnerShells(this, engine));
   }
 
   @Override

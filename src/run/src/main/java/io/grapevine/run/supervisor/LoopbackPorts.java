@@ -18,7 +18,7 @@ import java.util.TreeSet;
  * sandbox either, so the requester reaches nothing here that its command could not.
  */
 final class LoopbackPorts extends RunPorts {
-/** Loopback answers within a millisecond, unless a firewall drops the packets. */
+  /** Loopback answers within a millisecond, unless a firewall drops the packets. */
   private static final int PROBE_MILLIS = 250;
 
   private volatile List<Integer> taken = List.of();

@@ -32,7 +32,7 @@ import java.util.regex.Pattern;
  * <p>A shell without a terminal cannot portably start a process group, so all of these share one. A
  * signal goes to that group, and all but the command ignore it.
  */
-final class PosixSupervisor extends ShellSupervisor {
+final class PosixSupervisor extends Supervisor {
   /**
    * Its arguments are the name of the run, the folder, the kind of input, the directory of the
    * command, the descriptor for its errors, its loader, and the rows and columns of a terminal.
@@ -105,7 +105,7 @@ final class PosixSupervisor extends ShellSupervisor {
   }
 
   @Override
-  public int start(Supervisor.Launch launch, boolean admitsShells) throws IOException {
+  public int start(Supervisor.Launch launch) throws IOException {
     createFiles();
     int process = spawn(launch);
     leader = Math.max(0, process);

@@ -1,6 +1,5 @@
 package io.grapevine.run.supervisor;
 
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
@@ -11,7 +10,6 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * One end of a pseudo-terminal, which never becomes the controlling terminal of the peer. Any
@@ -38,10 +36,6 @@ final class Pty implements AutoCloseable {
   private static final int ISIG = 1;
   private static final int ICANON = 2;
 
-  private static final int POLLIN = 1;
-  private static final int POLLHUP = 0x10;
-  private static final int READ_MAX = 16 << 10;
-
   private volatile int file;
 
   private Pty(Path device) throws IOException {
@@ -51,13 +45,9 @@ final class Pty implements AutoCloseable {
     }
   }
 
-  /**
-   * Creates a pseudo-terminal for UTF-8, and returns its master.
-   *
-   * @param multiplexer {@code /dev/ptmx}, or that of a sandbox
-   */
-  static Pty create(Path multiplexer, WindowSize size) throws IOException {
-    Pty master = new Pty(multiplexer);
+  /** Creates a pseudo-terminal for UTF-8, and returns its master. */
+  static Pty create(WindowSize size) throws IOException {
+    Pty master = new Pty(Path.of("/dev/ptmx"));
     try (Arena memory = Arena.ofConfined()) {
       master.control(TIOCSPTLCK, memory.allocate(JAVA_INT));
       MemorySegment settings = master.control(TCGETS, memory.allocate(TERMIOS_BYTES, 4));
@@ -76,7 +66,7 @@ final class Pty implements AutoCloseable {
     return new Pty(slave);
   }
 
-  /** The slave of this master, as the processes see it that have its multiplexer. */
+  /** The slave of this master. */
   Path slave() throws IOException {
     try (Arena memory = Arena.ofConfined()) {
       return Path.of("/dev/pts/" + control(TIOCGPTN, memory.allocate(JAVA_INT)).get(JAVA_INT, 0));
@@ -119,42 +109,6 @@ final class Pty implements AutoCloseable {
       throws IOException {
     Linux.require("ioctl", file, request, argument.address());
     return argument;
-  }
-
-  /**
-   * Reads what arrives within a time. The wait is a native call, so use a platform thread.
-   *
-   * @return no bytes if none came, or if no process has the other end open
-   */
-  byte[] read(int millis) throws IOException {
-    try (Arena memory = Arena.ofConfined()) {
-      MemorySegment poll = memory.allocateFrom(JAVA_INT, file, POLLIN);
-      Linux.call("poll", poll.address(), 1, millis);
-      if ((poll.get(JAVA_SHORT, 6) & (POLLIN | POLLHUP)) == POLLHUP) {
-        // Without the other end, poll does not wait.
-        LockSupport.parkNanos(Math.min(millis, 10) * 1_000_000L);
-      }
-      MemorySegment bytes = memory.allocate(READ_MAX);
-      return bytes.asSlice(0, transfer("read", bytes)).toArray(JAVA_BYTE);
-    }
-  }
-
-  /** Writes all bytes. Waits while the terminal has no room, until it is closed. */
-  void write(byte[] bytes) throws IOException {
-    try (Arena memory = Arena.ofConfined()) {
-      for (MemorySegment rest = memory.allocateFrom(JAVA_BYTE, bytes); rest.byteSize() > 0; ) {
-        int count = transfer("write", rest);
-        rest = rest.asSlice(count);
-        LockSupport.parkNanos(count == 0 ? 5_000_000 : 0);
-      }
-    }
-  }
-
-  private synchronized int transfer(String call, MemorySegment bytes) throws IOException {
-    if (file < 0) {
-      throw new IOException("the terminal is closed");
-    }
-    return Math.max(0, Linux.call(call, file, bytes.address(), bytes.byteSize()));
   }
 
   /** Closing the last descriptor of a master sends SIGHUP to the session of its slave. */

@@ -1,26 +1,22 @@
 package io.grapevine.run.supervisor;
 
-import com.sun.management.OperatingSystemMXBean;
-import io.grapevine.os.OperatingSystem;
 import io.grapevine.run.system.InstalledPrograms;
 import io.grapevine.run.system.Linux;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.OptionalLong;
-import java.util.concurrent.ThreadLocalRandom;
 
 /** The way in which an operating system runs commands. Everything above it is the same for all. */
 public enum Runner {
-/** With sandboxes, containers and CPU affinity. */
+  /** With sandboxes, containers and CPU affinity. */
   LINUX,
 
   /**
    * For macOS, and for Linux on other processors. It has no sandbox, and reads no {@code /proc}.
    */
-POSIX;
+  POSIX;
 
   /** That of this machine. With {@code -Drunner=posix}, Linux behaves like macOS, for tests. */
-public static final Runner HERE = Linux.IS_HERE ? LINUX : POSIX;
+  public static final Runner HERE = Linux.IS_HERE ? LINUX : POSIX;
 
   /**
    * The supervisor of a slot.

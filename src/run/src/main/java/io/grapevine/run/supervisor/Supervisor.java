@@ -44,6 +44,11 @@ import java.util.stream.IntStream;
  * copy 0         one of its two outputs has ended; not 0 if the disk did not take all of it
  * </pre>
  *
+ * <p>The supervisor is a shell script, which the peer reaches through FIFOs in the folder: {@code
+ * stdin} has the input, and {@code control} gets one line that starts the command and a second one
+ * that ends its input. So it needs nothing of the peer's process, and a later peer can go on with
+ * the same folder.
+ *
  * <p>One thread starts and ends the commands. The channels of a run call the other methods from
  * their own threads.
  */
@@ -60,6 +65,9 @@ public abstract class Supervisor {
   /** The name of the file in which the supervisor reports. */
   public static final String STATUS = "status";
 
+  /** The name of a symlink in the folder, which leads to the terminal if the command has one. */
+  public static final String TERMINAL = "terminal";
+
   /** With this line the status file has its block, so that the others fit on a full disk. */
   private static final String FIRST_LINE = "start\n";
 
@@ -74,6 +82,8 @@ public abstract class Supervisor {
 
   /** Unique on this machine, and not predictable by its other users. */
   public final String name;
+
+  private volatile boolean isInputOver;
 
   /**
    * A program to start.
@@ -124,19 +134,72 @@ public abstract class Supervisor {
    * one.
    *
    * @param launch its confinement is closed afterwards
-   * @param admitsShells whether {@link #shells} is to work, which costs an idle process
    * @return the id of a process, with which a later peer finds the command; 0 if it has failed
    */
-  public abstract int start(Launch launch, boolean admitsShells) throws IOException;
+  public abstract int start(Launch launch) throws IOException;
+
+  /** Writes to a FIFO without waiting, and returns the number of bytes that it took. */
+  abstract int offer(String fifo, byte[] bytes, int offset, int length);
+
+  /** Waits until a FIFO may have room, for a second at most. */
+  abstract void awaitRoom(String fifo);
 
   /** Lets the command begin. */
-  public abstract void release();
+  public void release() {
+    offer("control", new byte[] {'\n'}, 0, 1);
+  }
 
   /** The input of the command. */
-  public abstract RunInput.Pipe stdin();
+  public RunInput.Pipe stdin() {
+    return new Input();
+  }
 
   /** Ends the input of the command. Further calls do no harm. */
-  public abstract void endInput();
+  public void endInput() {
+    isInputOver = true;
+    release();
+  }
+
+  /**
+   * Types Ctrl+D into a terminal whose input has ended. Call it every second: a terminal has no
+   * lasting end of file, and loses a Ctrl+D that waits while a program changes the mode.
+   */
+  void repeatEndOfInput() {
+    if (isInputOver && hasTerminal()) {
+      offer("stdin", new byte[] {4}, 0, 1);
+    }
+  }
+
+  /** It opens the FIFO for each call, since the command sees no end while any writer has it. */
+  private final class Input implements RunInput.Pipe {
+    @Override
+    public int offer(byte[] bytes, int offset, int length) {
+      return hasEnded() ? 0 : Supervisor.this.offer("stdin", bytes, offset, length);
+    }
+
+    /** Without its shell the FIFO has no reader, and would swallow any amount. */
+    private boolean hasEnded() {
+      try {
+        return status().isPresent();
+      } catch (IOException gone) {
+        return true;
+      }
+    }
+
+    @Override
+    public void awaitRoom() {
+      if (hasEnded()) {
+        LockSupport.parkNanos(20_000_000);
+      } else {
+        Supervisor.this.awaitRoom("stdin");
+      }
+    }
+
+    @Override
+    public void end() {
+      endInput();
+    }
+  }
 
   /** Whether more lines may yet be added to the status. */
   public abstract boolean isAlive();
@@ -170,7 +233,9 @@ public abstract class Supervisor {
   public void setAffinity(BitSet cpus) {}
 
   /** Whether the command was started with a terminal. */
-  public abstract boolean hasTerminal();
+  public boolean hasTerminal() {
+    return Files.isSymbolicLink(folder.resolve(TERMINAL));
+  }
 
   /**
    * The terminal of the command.
@@ -178,11 +243,6 @@ public abstract class Supervisor {
    * @param engine the program that runs the container; empty if the command has none
    */
   public abstract CommandTerminal terminal(String engine);
-
-  /** The shells that a user can open inside the run; empty on a system that has none. */
-  public Optional<InnerShells> shells(String engine) {
-    return Optional.empty();
-  }
 
   /** The way to the ports on which the command listens. */
   public RunPorts ports(String job, List<Integer> ports, String engine) {
@@ -217,6 +277,7 @@ public abstract class Supervisor {
 
   /** Creates the outputs if they are missing, and begins a new status. */
   void createFiles() throws IOException {
+    isInputOver = false;
     for (Path file : List.of(stdout(), stderr())) {
       Files.write(file, new byte[0], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }

@@ -15,13 +15,11 @@ final class SupervisorScripts {
    * <ul>
    *   <li>0 is the FIFO with the input, which 9 keeps open while no peer does.
    *   <li>1 and 2 are the files of the outputs. The command writes to the pipes 6 and 8 instead,
-   *       because {@code >/dev/stdout} would truncate a file. 5 is the other end of 6. With a
+   *       because {@code >/dev/stdout} would truncate a file. 5 and 7 are their other ends. With a
    *       terminal, 5 is its master and 6 its slave.
    *   <li>3 gets the exit status of the command and of both copies, which fail on a full disk.
    *       Reading a master always ends with an error, so another cat does the writing then.
    *   <li>4 brings a first line that starts the command, and a second one that ends its input.
-   *   <li>7 is the FIFO with the lines for {@link LinuxSupervisor#runInside}. The wrapper gets it
-   *       as 5.
    * </ul>
    *
    * <p>The shell's own word for a signal, such as "Terminated", is no output of the command.
@@ -30,20 +28,19 @@ final class SupervisorScripts {
       """
       trap '' HUP INT QUIT TERM
       cd / && read -r _ <&4 || exit
+      cat <&7 >&2 5<&- 6>&- 7<&- 8>&- 9>&- & err=$!
+      exec 7<&-
       if [ "$1" = terminal ]; then
         cat <&9 >&5 2>/dev/null 6>&- 8>&- & keys=$!
         cat <&5 2>/dev/null 6>&- 8>&- | cat 6>&- 8>&- & out=$!
       else
         cat <&5 6>&- 8>&- 9>&- & out=$!
       fi
-      exec 5</proc/self/fd/8
-      cat <&5 >&2 6>&- 8>&- 9>&- & err=$!
-      exec 5<&7 7>&2 >/dev/null 2>&1
+      exec 5<&- 7>&2 >/dev/null 2>&1
       run() {
         shift
         (trap - HUP INT QUIT TERM; exec "$@") 2>&7 4>&3 7>&-
         echo "exit $?" >&3
-        echo exit >&5
       }
       if [ "$1" = input ]; then read -r _ <&4 & fi
       exec 4<&- 9>&-
@@ -66,9 +63,6 @@ final class SupervisorScripts {
    * only here do the pipes become the outputs: the init of bubblewrap keeps its own open while any
    * process lives, and would make each daemon look like a writer.
    *
-   * <p>It leaves a shell behind for {@link LinuxSupervisor#runInside}. The second setsid forks, so
-   * that shell is no child of the command. With {@code &}, all that it starts would ignore SIGINT.
-   *
    * <p>Its arguments are the directory, the descriptor for errors, and the loader of the command.
    */
   private static final String INNER_SCRIPT =
@@ -76,14 +70,8 @@ final class SupervisorScripts {
       echo "group $$" >&3
       exec >&6 2>&"$2" 3>&- 4>&- 6>&- 8>&-
       cd "$1" || exit
-      grapevine_path=$PATH
       eval "$3"
-      [ -p /proc/self/fd/5 ] && (
-        set -- grapevine-shells "$PATH"
-        PATH=$grapevine_path
-        exec setsid setsid sh -s "$@"
-      ) <&5 5<&- >/dev/null 2>&1
-      exec "$@" 5<&-
+      exec "$@"
       """;
 
   private SupervisorScripts() {}

@@ -2,7 +2,6 @@ package io.grapevine.run.system;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.os.OperatingSystem;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,7 +16,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -46,19 +44,18 @@ public final class InstalledPrograms {
    * {@code nvidia-smi} in the last one.
    */
   private static final List<Path> PATH =
-Stream.of(
-                  under(HOME, IN_HOME),
-                  Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
-                      .filter(folder -> folder.startsWith("/"))
-                      .map(Path::of),
-                  Stream.of(Path.of("/opt/homebrew/bin")).filter(Files::isDirectory),
-                  under(
-                      HOME,
-                      "/usr/local/bin /usr/bin /bin" + (Linux.IS_HERE ? "" : " /usr/sbin /sbin")),
-                  under(HOME, "/usr/local/go/bin /usr/lib/wsl/lib").filter(Files::isDirectory))
-              .flatMap(folders -> folders)
-              .distinct()
-              .toList();
+      Stream.of(
+              under(HOME, IN_HOME),
+              Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
+                  .filter(folder -> folder.startsWith("/"))
+                  .map(Path::of),
+              Stream.of(Path.of("/opt/homebrew/bin")).filter(Files::isDirectory),
+              under(
+                  HOME, "/usr/local/bin /usr/bin /bin" + (Linux.IS_HERE ? "" : " /usr/sbin /sbin")),
+              under(HOME, "/usr/local/go/bin /usr/lib/wsl/lib").filter(Files::isDirectory))
+          .flatMap(folders -> folders)
+          .distinct()
+          .toList();
 
   private InstalledPrograms() {}
 
@@ -94,10 +91,13 @@ Stream.of(
             .anyMatch(folder -> Files.exists(folder.resolve(program), LinkOption.NOFOLLOW_LINKS));
   }
 
-/** The {@code PATH} of a command with this home. */
-public static String pathWith(String home) {
-return Stream.concat(under(Path.of(home), IN_HOME), PATH.stream()).distinct().map(Path::toString).collect(Collectors.joining(":"));
-}
+  /** The {@code PATH} of a command with this home. */
+  public static String pathWith(String home) {
+    return Stream.concat(under(Path.of(home), IN_HOME), PATH.stream())
+        .distinct()
+        .map(Path::toString)
+        .collect(Collectors.joining(":"));
+  }
 
   private static Stream<Path> candidates(String program) {
     return PATH.stream()
@@ -126,7 +126,7 @@ return Stream.concat(under(Path.of(home), IN_HOME), PATH.stream()).distinct().ma
 
   /** The file of a program for the peer's own use. */
   public static Optional<Path> find(String program) {
-return candidates(program).findFirst();
+    return candidates(program).findFirst();
   }
 
   /** The first 64 KiB that a program prints; empty if it is missing, fails or hangs. */

@@ -234,7 +234,7 @@ final class CommandSlot {
                 folder.resolve("variables"))
             : Launches.inSandbox(
                 payload, affinity.threads(), state.gpus(), enterSandbox(payload, space));
-    supervise(supervisor.start(launch, job.share().isEmpty()));
+    supervise(supervisor.start(launch));
     state = state.with(state.process(), attempt().started());
     console.prepare();
     save(state);
@@ -269,7 +269,7 @@ final class CommandSlot {
     try {
       entrance = enterSandbox(payload, space);
       Supervisor.Launch launch = Launches.itemShell(payload, entrance);
-      supervise(linux.start(launch, false, shell.input()));
+      supervise(linux.start(launch, shell.input()));
     } catch (IOException | RuntimeException failed) {
       shell.close();
       throw failed;

@@ -19,7 +19,6 @@ import io.grapevine.run.ports.Tunnel;
 import io.grapevine.run.result.InterimResult;
 import io.grapevine.run.result.RunResult;
 import io.grapevine.run.supervisor.RunPorts;
-import io.grapevine.run.supervisor.Runner;
 import io.grapevine.run.supervisor.Supervisor;
 import io.grapevine.run.system.Signal;
 import io.grapevine.run.workspace.DiskShortageException;
@@ -208,7 +207,8 @@ final class Execution {
       return end;
     }
     int status;
-    try (var _ = TerminalChannels.serve(console, supervisor, engine())) {
+    try {
+      TerminalChannels.serve(console, supervisor, engine());
       status = await(job, payload, console, checkpoint);
     } finally {
       console.pause();

@@ -64,7 +64,7 @@ final class Launches {
     Map<String, String> variables = variables(payload, threads, entrance.variables());
     variables.putAll(fileVariables(payload, entrance.temporary()));
     Optional.ofNullable(entrance.variables().get("HOME"))
-.map(InstalledPrograms::pathWith)
+        .map(InstalledPrograms::pathWith)
         .ifPresent(path -> variables.putIfAbsent("PATH", path));
     variables.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
     variables.put("CUDA_VISIBLE_DEVICES", joined(gpus));

@@ -201,7 +201,7 @@ final class ChangeScan implements FolderScan.Visitor {
       return;
     } else if (!OpenFolder.isPossible(OperatingSystem.CURRENT, before)) {
       // It was never here, so it must not count as deleted.
-skipped(path, "this system cannot have such a name, so the command ran without it");
+      skipped(path, "this system cannot have such a name, so the command ran without it");
     } else if (inputs.isShared(path)) {
       rejectShared(path);
     } else if (!FileRules.isGit(path) && changed.reserve(path)) {
@@ -320,7 +320,7 @@ skipped(path, "this system cannot have such a name, so the command ran without i
         known != null && known.stamp().modified() == read.stamp().modified()
             ? known.modifiedNanos()
             : read.modifiedNanos();
-Hashed now = new Hashed(read.stamp(), read.content(), read.mode(), time);
+    Hashed now = new Hashed(read.stamp(), read.content(), read.mode(), time);
     if (isIdle) {
       state.index.put(path, now);
       state.outputs.add(path);
@@ -356,7 +356,7 @@ Hashed now = new Hashed(read.stamp(), read.content(), read.mode(), time);
         .filter(it -> it.target() != null && sent.entry(it.path()) != null)
         .forEach(link -> vacated.add(link.path()));
     Map<Long, Map.Entry<String, FileStamp>> gone = new HashMap<>();
-for (String top : caches.isEmpty() ? List.<String>of() : vacated) {
+    for (String top : caches.isEmpty() ? List.<String>of() : vacated) {
       Stream<String> below = sent.subtree(top).entries().stream().map(it -> top + "/" + it.path());
       Stream.concat(Stream.of(top), below)
           .flatMap(path -> Stream.ofNullable(state.index.get(path)))

@@ -56,14 +56,14 @@ public final class SharedFiles {
   /** Whether a file has its mode, size and time. Its content can differ nevertheless. */
   static boolean looksIntact(FileStamp stamp, Entry entry) {
     return stamp.isFile()
-&& (stamp.mode() & 07777) == readOnly(entry.mode())
+        && (stamp.mode() & 07777) == readOnly(entry.mode())
         && stamp.size() == entry.size()
         && stamp.hasTime(entry.modifiedNanos());
   }
 
   /** Whether this is one of the shared files, and nothing has touched it since it was verified. */
   boolean isVerified(FileStamp stamp) {
-return Objects.equals(verified.get(stamp.inode()), stamp.changed());
+    return Objects.equals(verified.get(stamp.inode()), stamp.changed());
   }
 
   private static String nameOf(Entry entry) {

@@ -2,7 +2,6 @@
 CREATE TABLE runs (
   peer       TEXT     NOT NULL,
   number     INTEGER  NOT NULL,
-  name       TEXT,              -- of --once
   request    TEXT     NOT NULL, -- the id of the command that has started or retried it last
   is_open    INTEGER  NOT NULL,
   definition ${bytes} NOT NULL, -- JSON, which never changes

@@ -19,7 +19,7 @@ class RunCompletionTest {
       textBlock =
           """
           lo                | logs
-          run --o           | --on --os --out --once
+          run --o           | --on --os --out
           run --os l        | linux
           run --with x      | :files
           run -d -- ls --o  | :files

@@ -1,14 +1,11 @@
 package io.grapevine.run.request;
 
-import static java.nio.charset.StandardCharsets.UTF_16BE;
-import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.Charset;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -50,9 +47,7 @@ class ItemsTest {
 
   @Test
   void inputMayHaveAByteOrderMark() throws IOException {
-    for (Charset charset : List.of(UTF_8, UTF_16LE, UTF_16BE)) {
-      assertThat(read("\uFEFFa\r\nß\r\n".getBytes(charset), '\n')).containsExactly("a", "ß");
-    }
+    assertThat(read("\uFEFFa\r\nß\r\n".getBytes(UTF_8), '\n')).containsExactly("a", "ß");
   }
 
   @Test

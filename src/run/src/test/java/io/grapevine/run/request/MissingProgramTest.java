@@ -22,7 +22,7 @@ class MissingProgramTest {
   }
 
   @ParameterizedTest
-@ValueSource(strings = {"sh", "./my script.sh", "out/rate=0.1/run"})
+  @ValueSource(strings = {"sh", "./my script.sh", "out/rate=0.1/run"})
   void nameOrPathOfAProgramPasses(String word) {
     assertThatCode(() -> MissingProgram.requireNoShellSyntax(word)).doesNotThrowAnyException();
   }

@@ -49,7 +49,7 @@ class RunStoreTest {
     Map<String, List<String>> lists = new LinkedHashMap<>();
     lists.put("z", List.of(NOT_UTF8, "ü😀"));
     lists.put("a", List.of("1", "2"));
-    List<String> words = List.of("run", "--once", NOT_UTF8, "echo", NOT_UTF8, "", "{z}", "{a}");
+    List<String> words = List.of("run", "echo", NOT_UTF8, "", "{z}", "{a}");
     Run run = peer.create(words, new Items(lists), List.of(), Map.of());
     peer.submit(run);
     run.markStopped(StopSignal.INTERRUPT);
@@ -85,7 +85,7 @@ class RunStoreTest {
         .containsExactly(run.launch(), run.sent(), run.job(), run.signal(), run.ending());
     assertThat(List.copyOf(found.rows().values())).usingRecursiveComparison().isEqualTo(rows);
     assertThat(found.unfinished()).containsExactly(0, 2, 3);
-    assertThat(peer.reopenStore().named(NOT_UTF8)).containsExactly(run.number());
+
     assertThat(peer.reopenStore().launchedBy(run.launch().key())).contains(run.number());
     assertThat(peer.reopenStore().open()).isEmpty();
   }

@@ -63,7 +63,7 @@ public final class SandboxedCommand implements AutoCloseable {
     supervisor = new LinuxSupervisor(layout.attempt(), mark, 0);
 
     supervisor.start(
-        Launches.inSandbox(RunPayload.of(payload), OptionalInt.empty(), List.of(), entrance), true);
+        Launches.inSandbox(RunPayload.of(payload), OptionalInt.empty(), List.of(), entrance));
     processes = supervisor.processes();
     supervisor.release();
   }

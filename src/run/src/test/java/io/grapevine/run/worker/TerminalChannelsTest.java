@@ -6,19 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grapevine.run.channel.JobChannel;
 import io.grapevine.run.sandbox.SandboxLevel;
 import io.grapevine.run.supervisor.CommandTerminal;
-import io.grapevine.run.supervisor.InnerShells;
 import io.grapevine.run.system.InstalledPrograms;
 import io.grapevine.run.system.Linux;
 import io.grapevine.run.system.ReadablePaths;
 import io.grapevine.run.system.Signal;
-import io.grapevine.run.terminal.ShellMessage;
-import io.grapevine.run.terminal.ShellMessage.Kind;
 import io.grapevine.run.terminal.TerminalMode;
 import io.grapevine.run.terminal.WindowSize;
-import io.grapevine.testing.FakeChannels;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The terminal of a command and the shells inside it, at each level of the sandbox. */
+/** The terminal of a command, at each level of the sandbox. */
 @Tag("nightly")
 @Timeout(180)
 @ParameterizedClass
@@ -106,60 +101,6 @@ class TerminalChannelsTest {
       command.awaitOutput("shell");
       assertThat(terminal.mode()).isEqualTo(TerminalMode.KEYS);
     }
-  }
-
-  @Test
-  void shellHasTheDirectoryVariablesAndRightsOfTheCommandAndCanSignalIt() throws IOException {
-    Path secret = Files.writeString(machine.resolve("secret"), "");
-    String facts =
-        "{ pwd; echo $JAVA_HOME; grep -E '^(Seccomp|CapEff|NoNewPrivs)' /proc/self/status;"
-            + " grep locks /proc/self/limits; readlink /proc/self/ns/mnt;"
-            + (" cat " + secret + " 2>/dev/null; echo $?; }");
-    String script = facts + " >outer; echo $$ >id; echo ready; exec sleep 999";
-    try (SandboxedCommand command = start(script, JsonMapper.shared().createObjectNode());
-        InnerShells shells = new InnerShells(command.supervisor, "");
-        JobChannel shell = open(shells)) {
-      command.awaitOutput("ready");
-
-      ShellMessage.of(Kind.RESIZE, "90x20").writeTo(shell.output());
-      String line = facts + " >inner; stty size; kill $(cat id); exit 7\r";
-      new ShellMessage(Kind.DATA, line.getBytes(UTF_8)).writeTo(shell.output());
-
-      assertThat(readUntil(shell, "exit status")).contains("20 90").endsWith("exit status 7");
-      assertThat(machine.resolve("run/project/inner"))
-          .hasSameTextualContentAs(machine.resolve("run/project/outer"));
-      assertThat(command.exitStatus()).isEqualTo(143);
-    }
-  }
-
-  @Test
-  void shellsAreHungUpWhenTheCommandEnds() throws IOException {
-    try (SandboxedCommand command = start("exec sleep 999", withTerminal(true))) {
-      InnerShells shells = new InnerShells(command.supervisor, "");
-      try (JobChannel shell = open(shells)) {
-        new ShellMessage(Kind.DATA, "echo $((6 * 7))th\r".getBytes(UTF_8)).writeTo(shell.output());
-        readUntil(shell, "42th");
-
-        shells.close();
-
-        assertThatThrownBy(() -> readUntil(shell, "never")).hasMessageContaining("has ended");
-        assertThat(command.processes.end(Duration.ofMinutes(1))).as("none was killed").isTrue();
-      }
-    }
-  }
-
-  private static JobChannel open(InnerShells shells) throws IOException {
-    return FakeChannels.connect(
-        "shell", channel -> shells.serve(WindowSize.DEFAULT, "dumb", channel));
-  }
-
-  private static String readUntil(JobChannel shell, String text) throws IOException {
-    StringBuilder screen = new StringBuilder();
-    while (screen.indexOf(text) < 0) {
-      ShellMessage message = ShellMessage.read(shell.input()).orElseThrow();
-      screen.append(message.kind() == Kind.EXIT ? "exit status " : "").append(message.text());
-    }
-    return screen.toString();
   }
 
   private static void type(SandboxedCommand command, String keys) {

@@ -1,10 +1,7 @@
 // What commands add to the page; page/features.js describes the members.
 
-import { h } from '../dom.js';
-import { link } from '../router.js';
 import { lineOf } from './command-line.js';
-import { lendingAdvice, RUN, showRunForm } from './form.js';
-import { lendingNote } from './lending.js';
+import { lendingAdvice, lendingNote, RUN } from './lending.js';
 import { runInput, runResult } from './result.js';
 import * as run from './run.js';
 import * as runs from './runs.js';
@@ -16,11 +13,10 @@ export default {
   pages: [['runs', 'Runs', 'admin']],
   showLatest: runs.showLatest,
   machineNote: lendingNote,
-  actions: may => may('run') && h('a', { class: 'button quiet', href: link('new', { type: RUN }) }, 'Run a command'),
   types: {
     [RUN]: {
       right: 'run',
-      showForm: showRunForm,
+      hasNoForm: true,
       redirect: run.addressOf,
       panel: runResult,
       input: runInput,
@@ -46,6 +42,6 @@ function commandOf(beginning) {
 function requireRepeatable(payload) {
   const { env = {}, stdin } = JSON.parse(payload);
   if (stdin || Object.keys(env).length) {
-    throw new Error('The page has neither the variables nor the input of this command. Use "Change and run", or grapevine retry.');
+    throw new Error('The page has neither the variables nor the input of this command. Use grapevine retry.');
   }
 }
