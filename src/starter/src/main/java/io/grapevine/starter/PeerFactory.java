@@ -64,7 +64,6 @@ import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Collections;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -147,14 +146,11 @@ final class PeerFactory {
    * @throws StartupException if a setting is wrong, or if the peer cannot listen
    */
   Peer start(KeyPair identity, Store store, PeerNames names, PeerObservers observers) {
-    Set<Multiaddr> bootstrap = new LinkedHashSet<>(network.bootstrap());
-    bootstrap.addAll(membership.addresses());
     Location location =
         new Location(
             network.listen(),
             network.announce(),
-            discovery(
-                bootstrap.stream().limit(DiscoveryConfig.BOOTSTRAP_MAX).toList(), network.mdns()),
+            discovery(network.bootstrap(), network.mdns()),
             true);
     return start(identity, store, null, names, location, peer.roles(), observers);
   }

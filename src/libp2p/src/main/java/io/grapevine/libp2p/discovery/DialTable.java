@@ -257,7 +257,7 @@ final class DialTable {
    */
   void foreign(DialCandidate candidate, Instant now) {
     switch (candidate.source()) {
-      case BOOTSTRAP, DNS, ANNOUNCED -> failed(candidate, now);
+      case BOOTSTRAP, ADDRESS_BOOK, DNS, ANNOUNCED -> failed(candidate, now);
       case MDNS, KNOWN -> ended(candidate).dueAt = now.plus(FOREIGN_PAUSE);
     }
   }

@@ -172,7 +172,8 @@ public final class Discovery implements AutoCloseable {
 
   /**
    * Dials the peers of the application's own address book while the host has few peers. The host
-   * itself forgets a peer's addresses soon after their last connection.
+   * itself forgets a peer's addresses soon after their last connection. The entries are trusted, so
+   * they may lie outside of the {@link AddressScope}.
    *
    * @param addresses returns the current entries, each with a peer id at its end; must not block
    */
@@ -337,7 +338,8 @@ public final class Discovery implements AutoCloseable {
     addressBook
         .get()
         .reversed()
-        .forEach(address -> table.offer(DialCandidate.ofAddress(address, Source.KNOWN), now));
+        .forEach(
+            address -> table.offer(DialCandidate.ofAddress(address, Source.ADDRESS_BOOK), now));
     PeerStore store = host.peerStore();
     int offered = 0;
     for (PeerId peer : store.peers().reversed()) {
@@ -376,7 +378,8 @@ public final class Discovery implements AutoCloseable {
     if (candidate.target() instanceof Target.ToPeer(PeerId peer)) {
       switch (candidate.source()) {
         // A peer that announces an address on the local network could connect there itself.
-        case BOOTSTRAP, DNS, MDNS -> host.connect(peer, candidate.addresses(), DIAL_LIMIT);
+        case BOOTSTRAP, ADDRESS_BOOK, DNS, MDNS ->
+            host.connect(peer, candidate.addresses(), DIAL_LIMIT);
         case KNOWN, ANNOUNCED -> host.connectStated(peer, candidate.addresses(), DIAL_LIMIT);
       }
       return peer;

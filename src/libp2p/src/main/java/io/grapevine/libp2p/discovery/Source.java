@@ -6,6 +6,8 @@ import java.time.Duration;
 enum Source {
   /** A literal address from the configuration; always dialled. */
   BOOTSTRAP,
+  /** An entry of the application's address book. It is trusted like a configured address. */
+  ADDRESS_BOOK,
   /** An address that a configured name resolved to. */
   DNS,
   /** Multicast DNS on the local network. */

@@ -5,15 +5,13 @@ import io.grapevine.membership.Invitation;
 import org.jspecify.annotations.Nullable;
 
 /** A line that lets a machine join. */
-public record InvitationView(
-    String line, String command, boolean singleUse, @Nullable String warning) {
+public record InvitationView(String line, boolean singleUse, @Nullable String warning) {
 
   public static InvitationView of(Invitation invitation) {
-    String line = invitation.toLine();
+
     boolean isLocal = invitation.addresses().stream().allMatch(InvitationView::isOfOneMachine);
     return new InvitationView(
-        line,
-        "echo %s | grapevine join".formatted(line),
+        invitation.toLine(),
         invitation.ticket() != null,
         isLocal
             ? "Other machines may not reach this peer. The line has only addresses that belong to"

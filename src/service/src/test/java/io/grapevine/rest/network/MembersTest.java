@@ -34,8 +34,7 @@ class MembersTest extends RestTest {
     JsonNode invitation = json(response);
     String line = invitation.path("line").asString();
     assertThat(Invitation.parse(line).inviter()).isEqualTo(Peers.SELF);
-    assertThat(invitation.path("command").asString())
-        .isEqualTo("echo " + line + " | grapevine join");
+
     assertThat(invitation.path("singleUse").asBoolean()).isTrue();
     assertThat(invitation.path("warning").isNull()).isTrue();
   }
