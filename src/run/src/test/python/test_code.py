@@ -19,7 +19,6 @@ from pathlib import Path
 import cloudpickle
 
 import grapevine
-from grapevine._code import Layout
 
 WORKER = """
 import pickle, sys, traceback

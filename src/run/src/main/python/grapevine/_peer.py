@@ -5,12 +5,13 @@ from __future__ import annotations
 import base64
 import collections
 import contextlib
-import http.client
 import fcntl
+import http.client
 import io
 import json
 import os
 import socket
+import sys
 import threading
 import time
 import urllib.parse

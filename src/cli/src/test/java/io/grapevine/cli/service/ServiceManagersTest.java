@@ -8,7 +8,6 @@ import io.grapevine.cli.client.FakeTerminal;
 import io.grapevine.cli.client.Terminal;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -235,13 +234,5 @@ class ServiceManagersTest {
     return XPathFactory.newDefaultInstance()
         .newXPath()
         .evaluate(path, parser.parse(new ByteArrayInputStream(xml)));
-  }
-
-  private static byte[] read(Path file) {
-    try {
-      return Files.readAllBytes(file);
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    }
   }
 }

@@ -66,25 +66,25 @@ class DiscoveryTest {
   }
 
   @Test
-void addressBookIsDialledFromTheStartAlsoByNameAndOutsideOfTheScope() throws IOException {
-// A host with a public address dials no loopback address that a stranger states.
-Host here = Host.builder().keyPair(KeyPair.generate(new SecureRandom())).(List.of(address("/ip4/8.8.8.8/tcp/1"))).build();
-here.start();
-opened.add(here);
-Host there = host();
-int port = there.addresses().getFirst().tcpPort().orElseThrow();
-Multiaddr entry = address("/dns4/localhost/tcp/" + port + "/p2p/" + there.peerId());
-Discovery discovery = new Discovery(here, _ -> Set.of(), new DiscoveryConfig(List.of(), false, 20));
-opened.add(discovery);
+  void addressBookIsDialledFromTheStartAlsoByNameAndOutsideOfTheScope() throws IOException {
+    // A host with a public address dials no loopback address that a stranger states.
+    Host here = host();
+    here.announceAddresses(List.of(address("/ip4/203.0.113.7/tcp/1")));
+    Host there = host();
+    int port = there.addresses().getFirst().tcpPort().orElseThrow();
+    Multiaddr entry = address("/dns4/localhost/tcp/" + port + "/p2p/" + there.peerId());
+    Discovery discovery =
+        new Discovery(here, _ -> Set.of(), new DiscoveryConfig(List.of(), false, 20));
+    opened.add(discovery);
 
-discovery.useAddressBook(() -> List.of(entry));
-discovery.start(_ -> {});
+    discovery.useAddressBook(() -> List.of(entry));
+    discovery.start(_ -> {});
 
-await().until(() -> here.isConnected(there.peerId()));
-}
+    await().until(() -> here.isConnected(there.peerId()));
+  }
 
-@Test
-void discoveryReconnectsToARestartedPeer() throws IOException {
+  @Test
+  void discoveryReconnectsToARestartedPeer() throws IOException {
     Host here = host();
     KeyPair key = KeyPair.generate(new SecureRandom());
     Host there = host(key, address("/ip4/127.0.0.1/tcp/0"));

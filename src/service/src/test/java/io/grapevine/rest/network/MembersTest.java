@@ -27,7 +27,7 @@ class MembersTest extends RestTest {
   }
 
   @Test
-  void invitationHasTheCommandToRun() throws Exception {
+  void invitationHasTheLineToPaste() throws Exception {
     HttpResponse<String> response = post("/api/v1/network/invitations", "");
 
     assertThat(response.statusCode()).isEqualTo(201);
