@@ -63,9 +63,8 @@ class RunPageIT extends PageFixture {
 
     browser.open(page("garage-pc") + "#/runs/" + run.path("number").asString());
 
-    browser.see("Output " + HOSTILE + " Standard error length 7");
-
-    browser.see("Exit code 3 after");
+    browser.see(HOSTILE + " Standard error Download stderr length 7");
+    browser.see("exit code 3 after");
     browser.see("Download all as .tar list 14 B");
     browser.see("Deleted a.txt");
     browser.click(HISTORY);
