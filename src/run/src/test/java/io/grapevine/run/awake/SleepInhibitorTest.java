@@ -17,21 +17,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SleepInhibitorTest {
-  private static final WakeLock MISSING = new WakeLock.Wrapper(List.of("no-such-program", "-i"));
+  private static final WakeLock MISSING = new WakeLock(List.of("no-such-program", "-i"));
 
   private final StringBuilder events = new StringBuilder();
   private boolean isWorking;
 
   private final WakeLock recorded =
-      new WakeLock() {
+      new WakeLock(List.of()) {
         @Override
-        public Runnable acquire() {
+        Runnable acquire() {
           events.append('[');
           return () -> events.append(']');
         }
 
         @Override
-        public String name() {
+        String name() {
           return "recorded";
         }
       };
@@ -70,19 +70,19 @@ class SleepInhibitorTest {
 
   @Test
   @DisabledOnOs(OS.WINDOWS)
-  void refusalOfAWrapperHasItsReason() {
-    WakeLock refusing = new WakeLock.Wrapper(List.of("sh", "-c", "echo Access denied >&2"));
+  void refusalOfAProgramHasItsReason() {
+    WakeLock refusing = new WakeLock(List.of("sh", "-c", "echo Access denied >&2"));
 
     assertThatThrownBy(refusing::acquire).hasMessage("Access denied");
   }
 
   @Test
   @DisabledOnOs(OS.WINDOWS)
-  void commandOfAWrapperEndsWithItsPipe(@TempDir Path folder) throws IOException {
+  void commandOfAProgramEndsWithItsPipe(@TempDir Path folder) throws IOException {
     Path ended = folder.resolve("ended");
     String script = "trap '' TERM; \"$1\"; : >\"$0\"";
 
-    new WakeLock.Wrapper(List.of("sh", "-c", script, ended.toString())).acquire().run();
+    new WakeLock(List.of("sh", "-c", script, ended.toString())).acquire().run();
 
     await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(ended).exists());
   }
