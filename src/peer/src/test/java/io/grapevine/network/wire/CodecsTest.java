@@ -25,6 +25,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class CodecsTest {
@@ -114,6 +115,7 @@ class CodecsTest {
   }
 
   @Test
+  @Tag("slow")
   void damagedMessageIsMalformedAtWorst() {
     Randomised.runs(20)
         .check(

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A command uses git in a workspace, whose index has one of git's two layouts. */
 @ParameterizedClass
 @ValueSource(ints = {2, 4})
+@Tag("nightly")
 class LostGitChangesTest {
   @Parameter int indexVersion;
   @TempDir Path top;

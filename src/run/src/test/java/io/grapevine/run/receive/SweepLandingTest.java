@@ -35,6 +35,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -101,6 +102,7 @@ class SweepLandingTest {
   }
 
   @Test
+  @Tag("nightly")
   void allItemsLandHoweverManyPagesTheyFill() throws IOException {
     int last = 1000;
     useItems(last + 1, i -> i == last ? ",'console':[{'stream':'stderr','text':'oh'}]" : "");

@@ -14,6 +14,7 @@ import java.util.stream.IntStream;
 import java.util.zip.Deflater;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -155,6 +156,7 @@ class ContentCodingsTest {
   }
 
   @Test
+  @Tag("nightly")
   void damagedBodyIsReadOrRefused() {
     byte[][] compressed = {bytes(ZSTD), bytes(BROTLI)};
     Randomised.runs(2_000)

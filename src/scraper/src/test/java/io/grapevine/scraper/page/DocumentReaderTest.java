@@ -359,6 +359,7 @@ class DocumentReaderTest {
   }
 
   @Test
+  @Tag("nightly")
   void fullSitemapIsReadWhole() throws Exception {
     String entry =
         "<url><loc>#</loc><lastmod>2026</lastmod><changefreq>daily</changefreq><priority>1</priority></url>";
@@ -385,6 +386,7 @@ class DocumentReaderTest {
   }
 
   @Test
+  @Tag("nightly")
   void documentSaysWhichLimitItHasMet() throws Exception {
     assertThat(read("text/html", many(100, "<a href=#></a>").repeat(2)).leftOut()).isEmpty();
     assertThat(read("text/html", many(101, "<a href=#></a>")).leftOut())

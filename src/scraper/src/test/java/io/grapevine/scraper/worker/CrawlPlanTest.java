@@ -325,6 +325,7 @@ class CrawlPlanTest {
 
   /** A site of random links, crawled with pages that end in any order, and with restarts. */
   @Test
+  @Tag("nightly")
   void orderOfResultsAndRestartsMakeNoDifference() {
     Randomised.runs(200)
         .check(

@@ -214,6 +214,7 @@ class ScrapedPageTest {
   }
 
   @Test
+  @Tag("nightly")
   void largestPageFitsIntoAResult() throws Exception {
     String wide = "☃".repeat(3_000);
     String many =
@@ -260,6 +261,7 @@ class ScrapedPageTest {
   }
 
   @Test
+  @Tag("nightly")
   void pageWithTooManyTagsIsCut() throws Exception {
     assertThat(html("<p>".repeat(DocumentReader.TAGS_MAX) + "x").truncated()).isFalse();
     Result page = html("first" + "<p>".repeat(DocumentReader.TAGS_MAX + 1) + "last");
