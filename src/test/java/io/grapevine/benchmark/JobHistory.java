@@ -46,6 +46,7 @@ record JobHistory(JobEvent.Submitted submitted, List<JobEvent> later) {
             attempt,
             worker,
             JobSamples.reservation(1),
+            JobSamples.TOKEN,
             JobSamples.SLOT_ORIGIN,
             List.of(bid(1), bid(2), bid(3))),
         new JobEvent.AttemptStarted(job, now, attempt, true),

@@ -1,7 +1,6 @@
 package io.grapevine.coordination;
 
 import io.grapevine.job.selection.SelectionPolicy;
-import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.queue.JobQueueLimits;
 import java.time.Duration;
 
@@ -14,10 +13,8 @@ import java.time.Duration;
  * @param policy how to choose a worker for a job without a policy
  * @param dialTimeout for dialling a worker and its answer to an award
  * @param lease how long a worker may be silent before its job is reassigned
- * @param queue limits of active and waiting jobs
- * @param clients limits of each client
- * @param scheduledMax most scheduled jobs in the store
- * @param clientScheduledMax most scheduled jobs of one client
+ * @param queue limits of the jobs in memory
+ * @param limits of the jobs in the store
  * @param mailboxCapacity events of one kind that may wait for the loop thread
  * @param drainLimit longest wait for running work when the peer stops
  */
@@ -29,9 +26,7 @@ public record CoordinationConfig(
     Duration dialTimeout,
     Duration lease,
     JobQueueLimits queue,
-    ClientLimits clients,
-    long scheduledMax,
-    long clientScheduledMax,
+    StoreLimits limits,
     int mailboxCapacity,
     Duration drainLimit) {
 

@@ -3,11 +3,15 @@ package io.grapevine.coordination;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.data.Digest;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -38,9 +42,9 @@ public interface JobJournal extends JournalReader, AutoCloseable {
   }
 
   /**
-   * Adds a new job, unless the idempotency key was used before. Never waits for the disk. Entries
-   * of this job that are appended before the future is completed are written after it, or fail. A
-   * scheduled job gets no entries until the journal {@linkplain Ownership#released releases} it.
+   * Adds a new job as claimed by this requester, unless the idempotency key was used before. Never
+   * waits for the disk. Entries of this job that are appended before the future is completed are
+   * written after it, or fail.
    *
    * @param key absent if the client gave none
    * @param award the second entry of the history, which is stored atomically with the first; absent
@@ -51,8 +55,38 @@ public interface JobJournal extends JournalReader, AutoCloseable {
   CompletableFuture<Submission> admit(
       JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award);
 
-  /** The answer of {@link #admit} for a request with this key, if the key was used before. */
-  Optional<Submission> recall(Key key);
+  /**
+   * Like {@link #admit}, but leaves the job to whichever requester has a slot for it once it is
+   * due.
+   */
+  CompletableFuture<Submission> enqueue(JobEvent.Submitted event, @Nullable Key key);
+
+  /**
+   * Claims the first jobs of a lane. Never waits. The {@link Ownership} gets exactly one {@link
+   * SchedulerEvent.Claimed} in answer, before which the lane must not be claimed again.
+   */
+  void claim(long lane, int jobs);
+
+  /**
+   * Gives up the claim on a job that has no worker, after all its entries. Never waits.
+   *
+   * @param pause for which no requester claims it; may be zero
+   */
+  CompletableFuture<Void> giveBack(JobId job, Duration pause);
+
+  /** Whether this requester has claimed the job, and it is not over. Never waits. */
+  boolean isClaimed(JobId job);
+
+  /**
+   * The answer of {@link #admit} for a request with this key, if the key was used before.
+   *
+   * @param request makes the repeated request's job with a given id. It stands in for a job that
+   *     has been deleted, of which the store knows only the id, the times and the status
+   */
+  Optional<Submission> recall(Key key, Function<JobId, JobSpec> request);
+
+  /** The job for which an idempotency key was used, whatever its request was. */
+  Optional<JobId> jobOf(Key key);
 
   /**
    * Adds an entry to a job's history. Never waits. Entries of one job are kept in the order in
@@ -65,8 +99,9 @@ public interface JobJournal extends JournalReader, AutoCloseable {
   CompletableFuture<Void> append(JobEvent event, @Nullable Content result);
 
   /**
-   * Stores the cancellation of a job that this requester does not run, because it is scheduled or
-   * belongs to another one. The requester that has the job, or gets it next, carries it out.
+   * Stores the cancellation of a job that this requester does not run, because it waits in the
+   * store or belongs to another one. The requester that has the job, or gets it next, carries it
+   * out.
    *
    * @throws JournalException if it is not durable after some seconds
    */
@@ -75,9 +110,14 @@ public interface JobJournal extends JournalReader, AutoCloseable {
   /** The payload of a job, also when it is over; empty if there is no such job. */
   Optional<Content> payload(JobId id);
 
-  /** Histories of all unfinished jobs of this requester, the oldest job first. */
+  /** The histories of all unfinished jobs that this requester has claimed, the oldest job first. */
   default List<List<JobEvent>> unfinished() {
     return unfinished(_ -> true);
+  }
+
+  /** The stored cancellations of the jobs that this requester has claimed. */
+  default List<CancelRequested> cancellations() {
+    return List.of();
   }
 
   /**
@@ -117,21 +157,20 @@ public interface JobJournal extends JournalReader, AutoCloseable {
 
   /** Receives changes of ownership. Called on a thread of the journal. */
   interface Ownership {
-    /** Whether this peer can run further jobs: those of dead requesters, and scheduled ones. */
+    /**
+     * Whether this peer can run further jobs: those of dead requesters, and those that wait in the
+     * store.
+     */
     boolean takesOver();
 
     /** Another requester is dead; this unfinished job belongs to this requester now. */
-    void takenOver(List<JobEvent> history);
+    void takenOver(SchedulerEvent.Recovered job);
 
     /**
-     * A scheduled job is due, and belongs to this requester now.
-     *
-     * @param cancellation present if the job is released only so that it can be cancelled
+     * Passes news of the store to the scheduler: its lanes, jobs that are claimed or lost, and
+     * cancellations, which may come more than once.
      */
-    default void released(List<JobEvent> history, @Nullable CancelRequested cancellation) {}
-
-    /** The store has a cancellation for a job of this requester. It may come more than once. */
-    default void cancel(CancelRequested request) {}
+    void report(SchedulerEvent news);
 
     /**
      * Reports that this requester's lease has expired, so that others may have taken over its jobs.

@@ -16,9 +16,9 @@ public interface JournalReader {
    */
   Optional<Job> find(JobId id);
 
-  /** The jobs that are not due yet. */
-  default ScheduledJobs scheduled() {
-    return ScheduledJobs.NONE;
+  /** The jobs that wait in the store. */
+  default StoredQueue queue() {
+    return StoredQueue.NONE;
   }
 
   /** The job that retries the given job; empty if it has not been retried. */
@@ -31,7 +31,7 @@ public interface JournalReader {
     return SharedStore.NONE;
   }
 
-  /** The oldest hundred of the stored jobs and batches that this requester has to finish. */
+  /** Up to a hundred of the stored jobs and batches that this requester has to finish. */
   default List<JobId> open() {
     return List.of();
   }

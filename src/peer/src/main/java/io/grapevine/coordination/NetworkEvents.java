@@ -10,6 +10,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives the messages for a peer from its {@link JobNetwork}. Any thread may call it. Only {@link
@@ -48,6 +49,9 @@ public interface NetworkEvents {
    * @throws JournalException if the journal cannot be read
    */
   boolean awaits(AttemptId attempt, PeerId worker);
+
+  /** Whether this worker does jobs of a requester's client, which is null if none is named. */
+  boolean allows(PeerId requester, @Nullable String submitter);
 
   /**
    * Delivers an event to this peer's worker.

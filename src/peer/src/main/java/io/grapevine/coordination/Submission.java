@@ -23,7 +23,9 @@ public sealed interface Submission {
   /** A value is outside the limits of this peer. */
   record OutOfRange(String field, String detail) implements Submission {}
 
-  /** The queue for this priority is full. */
+  /**
+   * The store has as many unfinished jobs as it may, or this peer as many that cannot wait there.
+   */
   record QueueFull(Duration retryAfter) implements Submission {}
 
   /** This client has reached its limit of unfinished jobs, or submits too fast. */

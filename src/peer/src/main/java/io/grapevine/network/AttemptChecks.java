@@ -74,9 +74,11 @@ final class AttemptChecks {
     }
   }
 
-  /** Asks the requester if it is connected, and cancels the attempt if it is over. Never waits. */
-  synchronized void check(Assignment assignment) {
-    PeerId requester = assignment.requester();
+  /**
+   * Asks the requester that holds an attempt if it is connected, and cancels the attempt if it is
+   * over. Never waits.
+   */
+  synchronized void check(Assignment assignment, PeerId requester) {
     if (isSelf(requester) || context.host().isConnected(requester)) {
       boolean isFirst = !waiting.containsKey(requester);
       waiting.computeIfAbsent(requester, _ -> new LinkedHashSet<>()).add(assignment);

@@ -45,9 +45,10 @@ import org.jspecify.annotations.Nullable;
  * breaks. Suppose that the requester restarts while a job runs here. The channel breaks, and this
  * object reports that the requester is lost. The restarted requester presents the same award on a
  * new channel, for which there is a new {@code IncomingAttempt}. The core recognises the attempt,
- * confirms it, and sends the result that it has kept, so the job does not run twice. Until that
- * confirmation, heartbeats and results from the core were meant for the old channel, and are
- * dropped; the core repeats the result afterwards.
+ * confirms it, and sends the result that it has kept, so the job does not run twice. The same holds
+ * for another requester that has taken the job over, which then gets the receipt in its own name.
+ * Until that confirmation, heartbeats and results from the core were meant for the old channel, and
+ * are dropped; the core repeats the result afterwards.
  *
  * <p>A channel can also outlive its attempt. If the worker holds the slot for the same requester,
  * the next award comes on the same channel, and {@link #serve} returns it.
@@ -92,6 +93,16 @@ final class IncomingAttempt {
   private final AttemptExchange channel;
   private final KeyedDigest digest;
   private final boolean takesBlocks;
+
+  /** Whether the requester holds the attempt. If not, it only gets an answer to its award. */
+  private final boolean isEntitled;
+
+  /**
+   * Whether the attempt was declined, acknowledged or cancelled, so that no requester will ask
+   * again.
+   */
+  private volatile boolean isSettled;
+
   private volatile boolean needsPayload;
   private volatile boolean confirmed;
 
@@ -117,10 +128,12 @@ final class IncomingAttempt {
       NetworkContext context,
       Assignment assignment,
       WorkMessage.Award award,
-      AttemptExchange channel) {
+      AttemptExchange channel,
+      boolean isEntitled) {
+    this.isEntitled = isEntitled;
     this.context = context;
     this.files = context.config().files();
-    this.requester = assignment.requester();
+    this.requester = channel.remotePeer();
     this.assignment = assignment;
     this.award = award;
     this.channel = channel;
@@ -151,7 +164,7 @@ final class IncomingAttempt {
     if (submitter != null && !requester.equals(context.host().peerId())) {
       submitter.check(requester, award);
     }
-    report(
+    var received =
         new WorkerEvent.AwardReceived(
             assignment,
             award.type(),
@@ -160,7 +173,11 @@ final class IncomingAttempt {
             award.payloadDigest(),
             award.timeLeft(),
             award.lease(),
-            submitter == null ? null : submitter.name()));
+            submitter == null ? null : submitter.name());
+    post(
+        requester.equals(assignment.requester())
+            ? received
+            : new WorkerEvent.SuccessorArrived(received, isEntitled));
     try {
       Duration silenceMax = award.timeLeft().plus(GRACE);
       WorkMessage message = channel.read(silenceMax);
@@ -243,10 +260,12 @@ final class IncomingAttempt {
         yield true;
       }
       case WorkMessage.Acknowledgement _ -> {
+        isSettled = true;
         report(new WorkerEvent.ResultAcknowledged(assignment));
         yield false;
       }
       case WorkMessage.Cancel _ -> {
+        isSettled = true;
         report(new WorkerEvent.CancelReceived(assignment));
         yield false;
       }
@@ -313,6 +332,12 @@ final class IncomingAttempt {
   }
 
   private void report(WorkerEvent event) throws IOException {
+    if (isEntitled) {
+      post(event);
+    }
+  }
+
+  private void post(WorkerEvent event) throws IOException {
     if (!context.events().workerEvent(event)) {
       throw new IOException("this peer is overloaded");
     }
@@ -323,7 +348,7 @@ final class IncomingAttempt {
    * present the award again, but never that of a live job, so a live job is cancelled.
    */
   private synchronized void reportRequesterLost() {
-    if (!replaced && !failed) {
+    if (isEntitled && !replaced && !failed) {
       context
           .events()
           .workerEvent(
@@ -339,7 +364,12 @@ final class IncomingAttempt {
     channel.send(new WorkMessage.Confirmation(takesBlocks));
   }
 
+  boolean isSettled() {
+    return isSettled;
+  }
+
   void decline(DeclineReason reason, String detail) {
+    isSettled = true;
     channel.send(new AttemptExchange.Outbound(new WorkMessage.Decline(reason, detail), null, true));
   }
 

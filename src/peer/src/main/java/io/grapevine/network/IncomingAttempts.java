@@ -1,9 +1,12 @@
 package io.grapevine.network;
 
+import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.AttemptHolders;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -25,6 +28,10 @@ final class IncomingAttempts {
 
   private final NetworkContext context;
   private final Map<Assignment, IncomingAttempt> attempts = new ConcurrentHashMap<>();
+
+  /** Guarded by itself, together with the changes of {@link #attempts}. */
+  private final AttemptHolders holders = new AttemptHolders();
+
   private volatile boolean closed;
 
   IncomingAttempts(NetworkContext context) {
@@ -97,17 +104,65 @@ final class IncomingAttempts {
   /** Serves one attempt; returns the award of the next one, if there is one. */
   private WorkMessage.@Nullable Award serveOne(AttemptExchange channel, WorkMessage.Award award)
       throws IOException {
+    PeerId requester = channel.remotePeer();
     Assignment assignment =
-        new Assignment(channel.remotePeer(), award.attempt(), award.reservation());
-    IncomingAttempt attempt = new IncomingAttempt(context, assignment, award, channel);
-    IncomingAttempt earlier = attempts.put(assignment, attempt);
-    if (earlier != null) {
-      earlier.replace();
+        new Assignment(award.credential().awardedBy(), award.attempt(), award.reservation());
+    String submitter = award.submitter() == null ? null : award.submitter().name();
+    if (!requester.equals(assignment.requester())
+        && !context.events().allows(requester, submitter)) {
+      return refuse(
+          channel,
+          DeclineReason.NOT_ALLOWED,
+          "this requester is not allowed to take over work here");
+    }
+    IncomingAttempt attempt = admit(channel, assignment, award);
+    if (attempt == null) {
+      return refuse(channel, DeclineReason.NO_BID, "another requester has this attempt");
     }
     try {
       return attempt.serve();
     } finally {
-      attempts.remove(assignment, attempt);
+      synchronized (holders) {
+        if (attempts.remove(assignment, attempt)) {
+          holders.left(assignment, attempt.isSettled());
+        }
+      }
+    }
+  }
+
+  /** Gives an attempt to a channel, in place of its earlier one; null if that one keeps it. */
+  private @Nullable IncomingAttempt admit(
+      AttemptExchange channel, Assignment assignment, WorkMessage.Award award) {
+    IncomingAttempt attempt;
+    IncomingAttempt earlier;
+    synchronized (holders) {
+      AttemptHolders.Verdict verdict =
+          holders.present(assignment, channel.remotePeer(), award.credential());
+      if (verdict == AttemptHolders.Verdict.REFUSED) {
+        return null;
+      }
+      attempt =
+          new IncomingAttempt(
+              context, assignment, award, channel, verdict == AttemptHolders.Verdict.HOLDER);
+      earlier = attempts.put(assignment, attempt);
+    }
+    if (earlier != null) {
+      earlier.replace();
+    }
+    return attempt;
+  }
+
+  private static WorkMessage.@Nullable Award refuse(
+      AttemptExchange channel, DeclineReason reason, String detail) {
+    channel.send(new AttemptExchange.Outbound(new WorkMessage.Decline(reason, detail), null, true));
+    channel.awaitEnd(AttemptExchange.END_LIMIT);
+    return null;
+  }
+
+  /** The requester that this worker obeys for an attempt. */
+  PeerId holderOf(Assignment assignment) {
+    synchronized (holders) {
+      return holders.of(assignment);
     }
   }
 

@@ -149,7 +149,8 @@ public final class Libp2pJobNetwork implements JobNetwork {
           incoming.with(to, attempt -> attempt.decline(reason, detail));
       case WorkerEffect.SendHeartbeat(var to, var progress) ->
           incoming.with(to, attempt -> attempt.sendHeartbeat(progress));
-      case WorkerEffect.CheckAttempt(var attempt) -> parts().checks().check(attempt);
+      case WorkerEffect.CheckAttempt(var attempt) ->
+          parts().checks().check(attempt, incoming.holderOf(attempt));
       case WorkerEffect.SendResult result ->
           incoming.with(result.assignment(), attempt -> attempt.sendResult(result));
       case WorkerEffect.SendFailure(var to, var failure, var started, var slotFor) ->

@@ -154,6 +154,7 @@ final class OutgoingAttempt {
     return new WorkMessage.Award(
         award.attempt(),
         award.reservation(),
+        award.credential(),
         job.type(),
         job.payload().size(),
         payloadDigest,

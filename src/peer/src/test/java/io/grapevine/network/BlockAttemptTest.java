@@ -20,6 +20,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.testing.FakeCoordinationService.Peers;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect;
@@ -196,7 +197,17 @@ class BlockAttemptTest implements JobFiles {
   private OutgoingAttempt confirmedBy(WorkMessage.Confirmation answer) throws IOException {
     JobOptions options = JobOptions.builder().timeout(LIMIT).maxAttempts(3).build();
     JobSpec job = new JobSpec(ATTEMPT.job(), ScriptedRunner.ECHO, LARGE, options, null, "ada");
-    var dial = new SchedulerEffect.Dial(job, ATTEMPT, OTHER, NEVER_BID, 0, LIMIT, LIMIT, LEASE);
+    var dial =
+        new SchedulerEffect.Dial(
+            job,
+            ATTEMPT,
+            OTHER,
+            NEVER_BID,
+            JobSamples.credential(JobSamples.peer(100)),
+            0,
+            LIMIT,
+            LIMIT,
+            LEASE);
     OutgoingAttempt attempt = new OutgoingAttempt(context, dial);
     attempt.present(requester);
     assertThat(((WorkMessage.Award) worker.read(LIMIT)).takesBlocks()).isTrue();

@@ -19,6 +19,7 @@ import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.net.SocketException;
 import java.time.Duration;
@@ -62,6 +63,7 @@ class LiveAttemptTest {
                 ATTEMPT,
                 network.host().peerId(),
                 new ReservationId(7),
+                JobSamples.credential(JobSamples.peer(100)),
                 0,
                 LIMIT,
                 LIMIT,

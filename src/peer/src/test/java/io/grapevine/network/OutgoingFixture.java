@@ -16,6 +16,7 @@ import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -88,6 +89,7 @@ final class OutgoingFixture implements AutoCloseable {
             attempt,
             worker.id(),
             new ReservationId(7),
+            JobSamples.credential(JobSamples.peer(100)),
             0,
             limit,
             Duration.ofSeconds(30),

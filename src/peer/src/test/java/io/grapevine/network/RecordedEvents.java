@@ -13,6 +13,7 @@ import io.grapevine.worker.WorkerEvent;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Keeps the events that the network reports. */
 final class RecordedEvents implements NetworkEvents {
@@ -58,6 +59,11 @@ final class RecordedEvents implements NetworkEvents {
 
   @Override
   public boolean awaits(AttemptId attempt, PeerId worker) {
+    return true;
+  }
+
+  @Override
+  public boolean allows(PeerId requester, @Nullable String submitter) {
     return true;
   }
 

@@ -118,9 +118,7 @@ public final class TestPeer implements AutoCloseable {
         bounds.dialTimeout(),
         bounds.lease(),
         bounds.queue(),
-        bounds.clients(),
-        bounds.scheduledMax(),
-        bounds.clientScheduledMax(),
+        bounds.limits(),
         bounds.mailboxCapacity(),
         limit);
   }

@@ -79,7 +79,7 @@ final class SimulatedRequester {
       JobEvent.Submitted entry = new JobEvent.Submitted(spec.id(), peer.clock(), spec, peer.id());
       // The second client waits for its outcomes, and has no idempotency keys.
       int client = world.random().nextInt(2);
-      handle(new SchedulerEvent.Submitted(entry, "client " + client));
+      handle(new SchedulerEvent.Submitted(entry));
     }
   }
 

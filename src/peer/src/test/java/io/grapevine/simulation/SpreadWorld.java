@@ -225,7 +225,7 @@ final class SpreadWorld {
               isBatch ? job : null,
               "ada");
       unfinished++;
-      handle(new SchedulerEvent.Submitted(new JobEvent.Submitted(job, now, spec, id), client));
+      handle(new SchedulerEvent.Submitted(new JobEvent.Submitted(job, now, spec, id)));
       return job;
     }
 

@@ -65,6 +65,7 @@ public final class JobStories {
         new AttemptId(job.id(), worker),
         Peers.numbered(worker),
         ReservationId.NONE,
+        JobSamples.TOKEN,
         JobSamples.SLOT_ORIGIN,
         bids(worker));
   }

@@ -1,6 +1,8 @@
 package io.grapevine.testing;
 
 import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.coordination.StoreLimits;
+import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.selection.SelectionPolicy;
 import java.nio.file.Path;
@@ -24,9 +26,10 @@ public final class PeerSettings {
         Duration.ofSeconds(3),
         Duration.ofSeconds(5),
         Settings.queue(),
-        Settings.clients(),
-        5_000_000,
-        2_000_000,
+        new StoreLimits(
+            new StoredQueue.Size(10_000_000, 20L << 30),
+            new StoredQueue.Size(5_000_000, 10L << 30),
+            10_000),
         10_000,
         Duration.ofSeconds(20));
   }

@@ -87,7 +87,7 @@ public record Job(
       case JobEvent.Submitted submitted -> submitted(submitted);
       case JobEvent.Resumed(var _, var _, PeerId next) ->
           new Job(spec, next, submittedAt, status, refusals, attempts, outcome, finishedAt);
-      case JobEvent.Released(var _, var _, PeerId next) ->
+      case JobEvent.Released(var _, var _, PeerId next, var _) ->
           new Job(
               spec, next, submittedAt, JobStatus.QUEUED, refusals, attempts, outcome, finishedAt);
       case JobEvent.Deferred _ -> with(JobStatus.SCHEDULED, attempts);
@@ -105,14 +105,28 @@ public record Job(
       case JobEvent.AttemptEnded ended -> {
         List<Attempt> all =
             change(ended.attempt(), one -> one.ended(ended.at(), ended.end(), ended.detail()));
-        boolean isRetried = ended.verdict() != null && ended.verdict().retryable();
-        boolean waits = isRetried && all.stream().allMatch(attempt -> attempt.end() != null);
+        boolean waits =
+            mayBeRetried(ended) && all.stream().allMatch(attempt -> attempt.end() != null);
         yield with(waits ? JobStatus.QUEUED : status, all);
       }
       case JobEvent.StopRequested _, JobEvent.Narrowed _ -> this;
       case JobEvent.Concluded(var _, Instant at, Outcome end) ->
           new Job(spec, requester, submittedAt, end.status(), refusals, attempts, end, at);
     };
+  }
+
+  private static boolean mayBeRetried(JobEvent.AttemptEnded ended) {
+    if (ended.verdict() != null) {
+      return ended.verdict().retryable();
+    }
+    return !ended.end().hasResult()
+        && ended.end() != AttemptEnd.CANCELLED
+        && ended.end() != AttemptEnd.EXPIRED;
+  }
+
+  /** The job once the store has found it due, which leaves no entry in its history. */
+  public Job due() {
+    return status == JobStatus.SCHEDULED ? with(JobStatus.QUEUED, attempts) : this;
   }
 
   private Job with(JobStatus next, List<Attempt> changed) {

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An entry in the history of a job. The journal has the history, and {@link Job} is the state after
- * it. Each entry costs a row, so one entry may describe several steps of the protocol: {@link
- * Awarded} also has the offer and the bids that led to the award.
+ * it. One entry may describe several steps of the protocol: {@link Awarded} also has the offer and
+ * the bids that led to the award.
  */
 public sealed interface JobEvent {
   JobId job();
@@ -44,19 +44,27 @@ public sealed interface JobEvent {
     return changed;
   }
 
-  /** When the job first became due, and so its timeout began; empty if it has not yet. */
+  /** When the job's timeout began; empty if it has not been due yet. */
   static Optional<Instant> firstDueAt(List<JobEvent> history) {
+    for (JobEvent event : history.reversed()) {
+      if (event instanceof Released released) {
+        return Optional.of(released.dueAt());
+      }
+    }
     Submitted first = submission(history);
-    return first.spec().options().isScheduled()
-        ? history.stream().filter(Released.class::isInstance).map(JobEvent::at).findFirst()
-        : Optional.of(first.at());
+    return first.spec().options().isScheduled() ? Optional.empty() : Optional.of(first.at());
   }
 
   /** The job was accepted. */
   record Submitted(JobId job, Instant at, JobSpec spec, PeerId requester) implements JobEvent {}
 
-  /** A scheduled job has become due, and this requester runs it. */
-  record Released(JobId job, Instant at, PeerId requester) implements JobEvent {}
+  /**
+   * A requester has claimed the job from the store. This is recorded only if the job was scheduled,
+   * or was last with another requester.
+   *
+   * @param dueAt when the job's timeout began
+   */
+  record Released(JobId job, Instant at, PeerId requester, Instant dueAt) implements JobEvent {}
 
   /** The job returns to the store for its backoff, and is due again at {@code until}. */
   record Deferred(JobId job, Instant at, Instant until) implements JobEvent {}
@@ -77,6 +85,7 @@ public sealed interface JobEvent {
    * A slot was chosen; its worker is dialled.
    *
    * @param reservation the reservation id of the slot
+   * @param token lets a successor of this requester continue the attempt
    * @param slot the offer and the bid that won the slot
    * @param bids the workers that were considered, this one first; at most {@value Job#BIDS_MAX}
    */
@@ -86,6 +95,7 @@ public sealed interface JobEvent {
       AttemptId attempt,
       PeerId worker,
       ReservationId reservation,
+      AwardToken token,
       SlotOrigin slot,
       List<ScoredBid> bids)
       implements JobEvent {

@@ -57,6 +57,11 @@ public record JobSpec(
     return other.equals(batch) && !isBatch();
   }
 
+  /** The same job or batch with another id. */
+  public JobSpec withId(JobId other) {
+    return new JobSpec(other, type, payload, options, isBatch() ? other : batch, client);
+  }
+
   /** The same job with another payload. */
   public JobSpec withPayload(Content bytes) {
     return new JobSpec(id, type, bytes, options, batch, client);

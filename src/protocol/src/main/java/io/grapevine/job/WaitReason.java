@@ -20,6 +20,9 @@ public record WaitReason(
     int waiting,
     @Nullable Duration pausedFor) {
 
+  /** The jobs that wait in the store are counted up to this number for each client and kind. */
+  public static final int COUNTED_MAX = 10_000;
+
   /** A reason without a pause. */
   public WaitReason(Cause cause, List<AwaitedWorker> workers, List<Refusal> refusals, int waiting) {
     this(cause, workers, refusals, waiting, null);
@@ -49,6 +52,8 @@ public record WaitReason(
     /** Workers have hit a rate limit of a service that they call. The refusals give the details. */
     THROTTLED,
     /** This requester has reached its limit of active jobs. */
-    REQUESTER_FULL
+    REQUESTER_FULL,
+    /** Workers for the job are known, but only another requester knows how busy they are. */
+    SLOT
   }
 }

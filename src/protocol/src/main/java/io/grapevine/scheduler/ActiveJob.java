@@ -5,6 +5,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.StopSignal;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.queue.Lanes;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -14,6 +15,10 @@ import org.jspecify.annotations.Nullable;
 /** An unfinished job or batch, as the {@link Scheduler} drives it. */
 abstract sealed class ActiveJob implements WaitingJob permits JobAttempts, ActiveBatch {
   final JobSpec spec;
+
+  /** Its number among the {@link Lanes}; -1 for a share, which never waits in the store. */
+  final long lane;
+
   final Dispatcher dispatcher;
   final Effects effects;
   final WriteAhead writeAhead;
@@ -23,6 +28,7 @@ abstract sealed class ActiveJob implements WaitingJob permits JobAttempts, Activ
    */
   ActiveJob(JobSpec spec, Dispatcher dispatcher, Effects effects, Runnable finished) {
     this.spec = spec;
+    this.lane = spec.batch() == null || spec.isBatch() ? Lanes.of(spec) : -1;
     this.dispatcher = dispatcher;
     this.effects = effects;
     this.writeAhead = new WriteAhead(spec, effects, finished);
@@ -61,6 +67,11 @@ abstract sealed class ActiveJob implements WaitingJob permits JobAttempts, Activ
 
   /** Continues after a restart or a take-over. */
   abstract void resume(List<JobEvent> history);
+
+  /** Continues a job that was claimed from the store, where it waited without a worker. */
+  void claimed(List<JobEvent> history) {
+    resume(history);
+  }
 
   /** Handles {@link SchedulerEvent.CancelRequested}. */
   abstract void cancel(String reason, @Nullable StopSignal signal);

@@ -4,8 +4,10 @@ import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.AwardToken;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
+import io.grapevine.job.JobEvent;
 import io.grapevine.job.Receipt;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
@@ -20,6 +22,11 @@ final class Attempt {
   final AttemptId id;
   final PeerId worker;
   final Slot slot;
+
+  /** The requester that made the award, which is another one after a take-over. */
+  final PeerId awardedBy;
+
+  final AwardToken token;
   final ProgressThrottle progress = new ProgressThrottle();
   Phase phase = Phase.DIALING;
 
@@ -83,11 +90,13 @@ final class Attempt {
     OVER
   }
 
-  Attempt(AttemptId id, PeerId worker, Slot slot, Content payload) {
+  Attempt(JobEvent.Awarded award, PeerId awardedBy, Content payload) {
+    this.id = award.attempt();
+    this.worker = award.worker();
+    this.slot = new Slot(award.reservation(), award.slot());
+    this.awardedBy = awardedBy;
+    this.token = award.token();
     this.payload = payload;
-    this.id = id;
-    this.worker = worker;
-    this.slot = slot;
   }
 
   boolean isLive() {

@@ -31,6 +31,10 @@ final class Deadlines<K> {
     }
   }
 
+  boolean has(K key) {
+    return byKey.containsKey(key);
+  }
+
   Optional<Instant> earliest() {
     return byTime.isEmpty() ? Optional.empty() : Optional.of(byTime.first().at());
   }

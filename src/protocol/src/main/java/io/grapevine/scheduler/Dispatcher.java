@@ -58,6 +58,10 @@ import org.jspecify.annotations.Nullable;
  * head-of-line blocking and keeps a pass short however many jobs wait. At the end, each kind that
  * still has unserved jobs gets an offer if one is due (see {@link Offers}).
  *
+ * <p>Most waiting jobs are in the store, and a {@link Lane} stands for them in the queue. When a
+ * lane is next and has a slot, its first jobs are claimed. Until they arrive, no later job of that
+ * kind takes their slots.
+ *
  * <p>For example, 100 scrapes and one job that needs a GPU are waiting, and two workers have bid
  * four slots each for scrapes. The pass awards eight scrapes and skips the other 92 at once. The
  * GPU job finds no slot and causes an offer of its own. From then on, each result frees a slot for
@@ -91,6 +95,7 @@ final class Dispatcher {
   private final JobQueue queue;
   private final FairQueue fairQueue;
 
+  private final Backlog backlog;
   private final Matching matching;
   private final Effects effects;
   private final Function<JobId, WaitingJob> jobs;
@@ -145,11 +150,13 @@ final class Dispatcher {
       PeerId self,
       ToIntFunction<WorkType> capable,
       JobQueue queue,
+      Backlog backlog,
       Matching matching,
       Effects effects,
       Function<JobId, WaitingJob> jobs,
       Awarder awarder) {
     this.queue = queue;
+    this.backlog = backlog;
     this.fairQueue = queue.fairQueue();
     this.self = self;
     this.capable = capable;
@@ -250,21 +257,7 @@ final class Dispatcher {
     isDue = false;
     dueAt = Instant.MAX;
     matching.begin();
-    Map<Kind, JobId> unserved = new LinkedHashMap<>();
-    fairQueue.release();
-    Optional<JobId> next = fairQueue.next();
-    while (next.isPresent()) {
-      JobId job = next.get();
-      KindQueue kindQueue = fairQueue.queueOf(job).orElseThrow();
-      boolean mayStart = queue.mayStart(job);
-      if (!mayStart || !award(job, kindQueue.kind(), fairQueue.size(kindQueue.kind()), now)) {
-        fairQueue.hold(kindQueue);
-        if (mayStart) {
-          unserved.putIfAbsent(kindQueue.kind(), job);
-        }
-      }
-      next = fairQueue.next();
-    }
+    Map<Kind, JobId> unserved = serveWaiting(now);
     for (JobId job : List.copyOf(replacing)) {
       Kind kind = Kind.of(jobs.apply(job).spec());
       boolean isRejoining = now.isBefore(registry(kind).offers().unheardAt().plus(REJOIN_GRACE));
@@ -278,6 +271,56 @@ final class Dispatcher {
         .forEach(this::satisfied);
     unserved.forEach((kind, job) -> ask(kind, Math.max(1, fairQueue.size(kind)), job, now));
     dueAt = min(dueAt, matching.lookAgainAt());
+  }
+
+  /** Serves the queue in its order, and returns the first job of each kind that found no slot. */
+  private Map<Kind, JobId> serveWaiting(Instant now) {
+    Map<Kind, JobId> unserved = new LinkedHashMap<>();
+    Map<Kind, Integer> claims = new LinkedHashMap<>();
+    fairQueue.release();
+    for (Optional<JobId> next = fairQueue.next(); next.isPresent(); next = fairQueue.next()) {
+      JobId id = next.get();
+      WaitingJob job = jobs.apply(id);
+      KindQueue kindQueue = fairQueue.queueOf(id).orElseThrow();
+      Kind kind = kindQueue.kind();
+      int ahead = claims.getOrDefault(kind, 0);
+      if (!queue.mayStart(id)) {
+        fairQueue.hold(kindQueue);
+      } else if (job instanceof Lane lane) {
+        fairQueue.hold(kindQueue);
+        if (lane.isMoving() || claim(lane, kind, ahead, now)) {
+          claims.put(kind, ahead + 1);
+        } else {
+          unserved.putIfAbsent(kind, id);
+        }
+      } else if (ahead > 0 && !job.spec().isLive()) {
+        // A live job is exempt, because it must not depend on the store.
+        fairQueue.hold(kindQueue);
+      } else if (!award(id, kind, fairQueue.size(kind), now)) {
+        fairQueue.hold(kindQueue);
+        unserved.putIfAbsent(kind, id);
+      }
+    }
+    return unserved;
+  }
+
+  /**
+   * Claims jobs of a lane if its first job would get a slot now.
+   *
+   * @param ahead the lanes of this kind whose claims are under way, each of which needs a slot
+   */
+  private boolean claim(Lane lane, Kind kind, int ahead, Instant now) {
+    WorkerRegistry registry = registry(kind);
+    int free = registry.workers().stream().mapToInt(worker -> worker.free(now)).sum();
+    if (free <= ahead
+        || !backlog.mayClaim(lane)
+        || matching
+            .choose(lane, registry, fairQueue.size(kind), registry.offers().openSince(), now)
+            .isEmpty()) {
+      return false;
+    }
+    backlog.claim(lane, Math.ceilDiv(free, fairQueue.queuesOf(kind).size()));
+    return true;
   }
 
   private void satisfied(Kind kind) {
@@ -410,11 +453,13 @@ final class Dispatcher {
         && some.stream().flatMap(job -> fairQueue.queueOf(job).stream()).anyMatch(pauses);
   }
 
-  /** Explains to a client why a job has no worker yet. */
-  WaitReason waitReason(JobSpec job, Instant now) {
+  /** Explains to a client why a job, or the first one of a lane, has no worker yet. */
+  WaitReason waitReason(JobId id, Instant now) {
+    WaitingJob waiting = jobs.apply(id);
+    JobSpec job = waiting.spec();
     Kind kind = Kind.of(job);
     double usual = registry(kind).usualSeconds();
-    WaitingJob waiting = jobs.apply(job.id());
+
     List<KnownWorker> able = present(job, now).filter(one -> one.accepts(job)).toList();
     List<KnownWorker> allowed = able.stream().filter(one -> waiting.mayStartAt(one, now)).toList();
     List<KnownWorker> free =
@@ -425,9 +470,9 @@ final class Dispatcher {
             .filter(one -> free.stream().allMatch(other -> isBetter(job, one, other, usual, now)))
             .toList();
     Cause cause;
-    if (!fairQueue.has(job.id()) || (allowed.isEmpty() && !able.isEmpty())) {
+    if (!fairQueue.has(id) || (allowed.isEmpty() && !able.isEmpty())) {
       cause = Cause.RETRY;
-    } else if (!queue.mayStart(job.id())) {
+    } else if (!queue.mayStart(id)) {
       cause = Cause.REQUESTER_FULL;
     } else if (able.isEmpty()) {
       cause =

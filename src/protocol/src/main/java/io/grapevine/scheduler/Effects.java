@@ -3,6 +3,7 @@ package io.grapevine.scheduler;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -49,11 +50,20 @@ final class Effects {
 
   /** Adds the write of an entry; returns its number. */
   long write(JobEvent event, @Nullable Content result) {
-    unwritten++;
-    unanswered.merge(event.job(), 1, Integer::sum);
-    latestWrite++;
-    add(new SchedulerEffect.Write(latestWrite, event, result));
+    add(new SchedulerEffect.Write(nextWrite(event.job()), event, result));
     return latestWrite;
+  }
+
+  /** Adds the write that returns a job to the store; returns its number. */
+  long giveBack(JobId job, Duration pause) {
+    add(new SchedulerEffect.GiveBack(nextWrite(job), job, pause));
+    return latestWrite;
+  }
+
+  private long nextWrite(JobId job) {
+    unwritten++;
+    unanswered.merge(job, 1, Integer::sum);
+    return ++latestWrite;
   }
 
   /** The journal has answered one write of this job. */

@@ -4,7 +4,9 @@ import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.AwardCredential;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.scheduler.Attempt.Phase;
 import java.time.Duration;
@@ -61,6 +63,9 @@ final class FailureDetector {
   /** When a worker of this job last confirmed or sent a heartbeat. */
   private Instant heardAt = Instant.EPOCH;
 
+  /** How often the job has been resumed, which is the fencing token towards its workers. */
+  private int takeOvers;
+
   /**
    * The verdict that an attempt has to end without a result.
    *
@@ -109,6 +114,7 @@ final class FailureDetector {
             attempt.id,
             attempt.worker,
             attempt.slot.reservation(),
+            new AwardCredential(attempt.awardedBy, attempt.token, takeOvers),
             waiting,
             Duration.between(now(), attempt.dueAt),
             workTime,
@@ -261,6 +267,11 @@ final class FailureDetector {
   }
 
   // The requester was away
+
+  /** Counts a {@link JobEvent.Resumed} entry of the job. */
+  void resumed() {
+    takeOvers++;
+  }
 
   /** Whether a timer is seconds late, which shows that this machine was suspended. */
   boolean wasAsleep() {

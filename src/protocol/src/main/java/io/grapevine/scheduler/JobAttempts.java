@@ -5,6 +5,7 @@ import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.AwardToken;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
@@ -26,7 +27,6 @@ import io.grapevine.scheduler.Attempt.Phase;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -341,8 +341,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
       end(outcomes.expiredAtLimit(limits.getFirst().detail()), null);
     } else if (attempts.last().isPresent()) {
       end(outcomes.expired(endAll(AttemptEnd.EXPIRED, "")), null);
-    } else if (registry.workers().stream()
-        .anyMatch(worker -> worker.isPresent(now()) && worker.accepts(spec))) {
+    } else if (isAnyWorkerPresent()) {
       end(outcomes.expiredWaiting(), null);
     } else {
       Collection<Refusal> refusals = dispatcher.refusals(spec, now());
@@ -382,24 +381,20 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
    * @param bids the workers that were considered, this one first
    * @param waiting other jobs for which this worker could hold more slots
    */
-  void award(KnownWorker worker, List<ScoredBid> bids, int waiting) {
+  void award(KnownWorker worker, List<ScoredBid> bids, int waiting, AwardToken token) {
     isOffered = null;
     lastChance = Instant.MAX;
     AttemptId id = new AttemptId(spec.id(), attempts.all().size() + 1);
-    Attempt attempt = new Attempt(id, worker.id(), worker.useSlot(), payload());
+    Slot slot = worker.useSlot();
+    var award =
+        new JobEvent.Awarded(
+            spec.id(), now(), id, worker.id(), slot.reservation(), token, slot.origin(), bids);
+    Attempt attempt = new Attempt(award, config.self(), payload());
     registry.started(attempt, now());
     registry.throttle().started(attempt, items(), now());
     attempts.all().add(attempt);
     attempt.isEarly = maySendEarly(spec);
-    writeAhead.record(
-        new JobEvent.Awarded(
-            spec.id(),
-            now(),
-            id,
-            attempt.worker,
-            attempt.slot.reservation(),
-            attempt.slot.origin(),
-            bids));
+    writeAhead.record(award);
     detector.dial(attempt, waiting);
     if (attempt.isEarly) {
       writeAhead.sendPayload(attempt);
@@ -453,7 +448,10 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
           case LOST, REDIALING -> reason != DeclineReason.NO_CAPACITY;
         };
     String why = detail.isBlank() ? reason.toString() : reason + ": " + detail;
-    failOver(attempt, AttemptEnd.DECLINED, why, isStartPossible);
+    // A start that was recorded ahead of the payload is taken back if the worker never got that.
+    boolean isTakenBack = !isStartPossible && attempt.startedAt != null;
+    failOver(
+        attempt, isTakenBack ? AttemptEnd.NOT_BEGUN : AttemptEnd.DECLINED, why, isStartPossible);
   }
 
   void heartbeat(Attempt attempt, @Nullable Progress reported) {
@@ -624,6 +622,23 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
     }
   }
 
+  /**
+   * How long the job, which has no worker, would not start at some workers because it has failed
+   * there; zero if it may start at any.
+   */
+  Duration pauseLeft() {
+    return backoff
+        .end(now())
+        .map(end -> Duration.between(now(), min(end, deadline)))
+        .orElse(Duration.ZERO);
+  }
+
+  /** Whether a worker that accepts the job has been heard lately. */
+  boolean isAnyWorkerPresent() {
+    return registry.workers().stream()
+        .anyMatch(worker -> worker.isPresent(now()) && worker.accepts(spec));
+  }
+
   /** Leaves the job to the store, where a pause of hours costs no memory. */
   private void defer(BackoffPolicy pauses) {
     Duration asked =
@@ -689,8 +704,8 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
   // Restart
 
   /**
-   * Continues a job from its history. Workers that may have the job are dialled; if there are none,
-   * the job waits for a slot or is over.
+   * Continues a job from its history. Workers that may have the job are dialled, also if another
+   * requester gave it to them. If there are none, the job waits for a slot or is over.
    *
    * <p>The latest entries may be missing: only the submission, awards that a payload followed, and
    * the outcome are certain to be written before they take effect. So an award without a start may
@@ -698,26 +713,35 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
    */
   @Override
   void resume(List<JobEvent> history) {
-    List<Attempt> ofOthers = new ArrayList<>();
+    Optional<Attempt> endedLast = replayAll(history);
+    detector.resumed();
+    // Workers are dialled only when this is durable, so that no two requesters show the same
+    // number.
+    writeAhead.record(new JobEvent.Resumed(spec.id(), now(), config.self()), () -> {});
+    proceed(endedLast);
+  }
+
+  @Override
+  void claimed(List<JobEvent> history) {
+    proceed(replayAll(history));
+  }
+
+  /** Rebuilds the attempts, and returns the one that ended last. */
+  private Optional<Attempt> replayAll(List<JobEvent> history) {
     PeerId requester = JobEvent.submission(history).requester();
     Optional<Attempt> endedLast = Optional.empty();
     for (JobEvent event : history) {
       switch (event) {
-        case JobEvent.Resumed resumed -> requester = resumed.requester();
+        case JobEvent.Resumed resumed -> {
+          requester = resumed.requester();
+          detector.resumed();
+        }
         case JobEvent.Released released -> requester = released.requester();
         case JobEvent.Deferred _ -> startsBeforeBackoff = attempts.starts();
         case JobEvent.Awarded award -> {
-          Attempt attempt =
-              new Attempt(
-                  award.attempt(),
-                  award.worker(),
-                  new Slot(award.reservation(), award.slot()),
-                  payload());
+          Attempt attempt = new Attempt(award, requester, payload());
           attempt.phase = Phase.LOST;
           attempts.all().add(attempt);
-          if (!requester.equals(config.self())) {
-            ofOthers.add(attempt);
-          }
         }
         case JobEvent.AttemptStarted start -> attempts.get(start.attempt()).startedAt = start.at();
         // No outcome was stored, so the worker still keeps the result and can be asked for it
@@ -728,21 +752,24 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
         default -> replay(event);
       }
     }
-    if (!(history.getLast() instanceof JobEvent.Released && requester.equals(config.self()))) {
-      writeAhead.record(new JobEvent.Resumed(spec.id(), now(), config.self()));
-    }
+    return endedLast;
+  }
+
+  private void proceed(Optional<Attempt> replayedLast) {
     for (Attempt past : attempts.all()) {
       if (past.end == AttemptEnd.WORK_FAILED && past.failure != null && !isRetried(past.failure)) {
         failForGood(past, past.failure);
         return;
       }
     }
-    for (Attempt attempt : ofOthers.stream().filter(Attempt::isLive).toList()) {
-      // The attempt belongs to the previous requester. Its worker may have begun, but will not
-      // answer this one.
-      recordStart(attempt, false);
-      end(attempt, AttemptEnd.CONNECTION_LOST, "its requester is gone");
-      endedLast = Optional.of(attempt);
+    Optional<Attempt> endedLast = replayedLast;
+    for (Attempt attempt : attempts.live()) {
+      if (config.withFiles().contains(spec.type()) && !attempt.awardedBy.equals(config.self())) {
+        // Its worker exchanges files with the previous requester only.
+        recordStart(attempt, false);
+        end(attempt, AttemptEnd.CONNECTION_LOST, "its requester is gone");
+        endedLast = Optional.of(attempt);
+      }
     }
     if (hasWorker()) {
       attempts.live().forEach(attempt -> registry.started(attempt, attempt.start(now())));

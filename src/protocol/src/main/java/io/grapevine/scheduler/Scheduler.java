@@ -2,6 +2,7 @@ package io.grapevine.scheduler;
 
 import static io.grapevine.limits.Comparables.min;
 
+import io.grapevine.job.AwardToken;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -39,9 +40,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
+import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -75,25 +78,37 @@ import org.jspecify.annotations.Nullable;
  * {@link JobRecovery} reads their histories again later, and they resume exactly as after a
  * restart. An exception in the state machine of one job fails that job and no other.
  *
- * <p>Only jobs that are due are here. A {@linkplain io.grapevine.job.JobStatus#SCHEDULED scheduled}
- * job is in the store alone, which passes it in when it is due, in the same way as after a restart.
- * A job with a backoff returns there between its attempts.
+ * <p>Only jobs that run, or can start soon, are here. All others wait in the store, from which the
+ * {@link Backlog} claims them when there are slots. A job that has not started {@link #HOLD_LIMIT}
+ * after it came is given back, and so is a job with a backoff between its attempts.
  *
  * <p>Not thread-safe: one thread makes all calls.
  */
 public final class Scheduler {
   private static final String BATCH_FAULTED = "The batch failed because of a defect of Grapevine.";
 
+  /** How long a job waits for a slot in memory before it returns to the store. */
+  static final Duration HOLD_LIMIT = Duration.ofSeconds(3);
+
+  /**
+   * A job that returns during a pause is claimed again this soon, in case a new worker has come.
+   */
+  private static final Duration PAUSE_MAX = Duration.ofMinutes(1);
+
   private final SchedulerConfig config;
+  private final RandomGenerator random;
   private final Supplier<JobId> ids;
   private final Function<JobSpec, BatchPlan> plans;
   private final Effects effects;
   private final JobQueue queue;
   private final FairQueue fairQueue;
   private final Dispatcher dispatcher;
-  private final ClientQuotas quotas;
+  private final Backlog backlog;
   private final JobRecovery recovery = new JobRecovery();
   private final Deadlines<JobId> deadlines = new Deadlines<>();
+
+  /** When each job that waits for a slot has been here for too long. */
+  private final Deadlines<JobId> holds = new Deadlines<>();
 
   /** Submissions that are being written. */
   private final Map<JobId, Admission> admissions = new LinkedHashMap<>();
@@ -118,6 +133,7 @@ public final class Scheduler {
    * A scheduler without jobs.
    *
    * @param ids creates ids for the shares of batches, each later than all before
+   * @param random draws the secret tokens of awards
    * @param workDone seconds of work that each worker has done for any requester
    * @param capable number of peers that announce a work type; 0 if none is known
    * @param plans the plan of each batch
@@ -125,20 +141,23 @@ public final class Scheduler {
   public Scheduler(
       SchedulerConfig config,
       Supplier<JobId> ids,
+      RandomGenerator random,
       ToDoubleFunction<PeerId> workDone,
       ToIntFunction<WorkType> capable,
       Function<JobSpec, BatchPlan> plans) {
     this.config = config;
     this.ids = ids;
+    this.random = random;
     this.plans = plans;
     this.effects = new Effects(config.writesMax());
-    this.queue = new JobQueue(config.queue());
+    this.queue = new JobQueue(config.queue(), config.withFiles());
+    this.backlog = new Backlog(queue, effects);
     this.fairQueue = queue.fairQueue();
 
     Matching matching = new Matching(config.policy(), workDone);
     this.dispatcher =
-        new Dispatcher(config.self(), capable, queue, matching, effects, this::job, this::award);
-    this.quotas = new ClientQuotas(config.clients());
+        new Dispatcher(
+            config.self(), capable, queue, backlog, matching, effects, this::waiting, this::award);
   }
 
   /**
@@ -150,7 +169,12 @@ public final class Scheduler {
   public List<SchedulerEffect> handle(SchedulerEvent event, Instant now) {
     effects.begin(now);
     switch (event) {
-      case SchedulerEvent.Submitted submission -> submit(submission);
+      case SchedulerEvent.Submitted(var entry) -> submit(entry);
+      case SchedulerEvent.Enqueued(var job) -> inBacklog(() -> backlog.added(job));
+      case SchedulerEvent.LanesSeen(var lanes) -> inBacklog(() -> backlog.seen(lanes));
+      case SchedulerEvent.Claimed answer ->
+          inBacklog(() -> backlog.claimed(answer, this::recovered));
+      case SchedulerEvent.Disowned(var lost) -> suspendAll(job -> lost.contains(job.id()));
       case SchedulerEvent.Stored(var job, var write) -> stored(job, write);
       case SchedulerEvent.StoreFailed(var job, var write) -> storeFailed(job, write);
       case SchedulerEvent.Duplicate(var job) -> duplicate(job);
@@ -160,22 +184,12 @@ public final class Scheduler {
               JobAttempts.class,
               news.getClass().getSimpleName(),
               job -> job.handle(news));
-      case SchedulerEvent.OfferPublished(long offer, int recipients, int subscribers) ->
-          dispatcher
-              .published(offer, recipients, subscribers)
-              .ifPresent(
-                  job ->
-                      step(
-                          job,
-                          JobAttempts.class,
-                          "its offer",
-                          first -> first.offered(offer, recipients)));
+      case SchedulerEvent.OfferPublished offer -> published(offer);
       case SchedulerEvent.BidReceived(var bid) -> dispatcher.bidReceived(bid, now);
       case SchedulerEvent.RefusalReceived(var refusal) -> dispatcher.refusalReceived(refusal, now);
       case SchedulerEvent.Disconnected(var peer) -> dispatcher.disconnected(peer);
       case CancelRequested request -> cancel(request);
-      case SchedulerEvent.Recovered(var history, var cancellation) ->
-          recovered(history, cancellation);
+      case SchedulerEvent.Recovered job -> recovered(job, null);
       case SchedulerEvent.HistoriesRead(var _, var histories) -> recover(histories);
       case SchedulerEvent.ReadFailed(SchedulerEffect.ReadShares request) ->
           stepBatch(request.batch(), batch -> batch.readFailed(request));
@@ -194,24 +208,42 @@ public final class Scheduler {
     return effects.take();
   }
 
+  private void published(SchedulerEvent.OfferPublished offer) {
+    dispatcher
+        .published(offer.offer(), offer.recipients(), offer.subscribers())
+        .ifPresent(
+            id ->
+                step(
+                    id,
+                    JobAttempts.class,
+                    "its offer",
+                    job -> job.offered(offer.offer(), offer.recipients())));
+  }
+
+  private void inBacklog(Runnable change) {
+    change.run();
+    dispatcher.changed();
+  }
+
   /** When to send {@link SchedulerEvent.DeadlineReached}; empty if no timer is set. */
   public Optional<Instant> nextDeadline() {
     Optional<Instant> dispatch = awardsJobs() ? dispatcher.nextDeadline() : Optional.empty();
-    return Stream.of(deadlines.earliest(), recovery.nextDeadline(), dispatch)
+    return Stream.of(deadlines.earliest(), holds.earliest(), recovery.nextDeadline(), dispatch)
         .flatMap(Optional::stream)
         .min(Instant::compareTo);
   }
 
   /** The numbers of jobs and writes in progress. */
   public SchedulerLoad load() {
-    return new SchedulerLoad(queue.active(), queue.size(), effects.unwritten());
+    int unfinished = queue.size() + (config.durable() ? 0 : backlog.size());
+    return new SchedulerLoad(queue.active(), unfinished, effects.unwritten());
   }
 
-  /** The number of jobs and of items of batches that wait for a worker, by their types. */
+  /** The waiting work that the store cannot count, by its type: live jobs, and items of batches. */
   public Map<WorkType, Long> waitingByType() {
     Map<WorkType, Long> waiting = new TreeMap<>();
     for (ActiveJob job : jobs.values()) {
-      if (!job.isOver() && !job.hasWorker()) {
+      if (!job.isOver() && !job.hasWorker() && (job.spec.isLive() || job.spec.batch() != null)) {
         long count = job instanceof ActiveBatch batch ? batch.progress().queued() : 1;
         waiting.merge(job.spec.type(), count, Long::sum);
       }
@@ -233,20 +265,27 @@ public final class Scheduler {
         job.limit(now)
             .map(List::of)
             .orElseGet(() -> fairQueue.has(id) ? dispatcher.limits(job.spec, now) : List.of());
-    if (!limits.isEmpty()) {
-      int waiting = fairQueue.size(Kind.of(job.spec));
-      Instant pauseEnd = dispatcher.registry(Kind.of(job.spec)).throttle().pausedUntil();
-      return Optional.of(
-          new WaitReason(
-              WaitReason.Cause.THROTTLED,
-              List.of(),
-              limits,
-              waiting,
-              pauseEnd.isAfter(now) ? Duration.between(now, pauseEnd) : null));
-    }
-    return job.spec.isBatch() && !fairQueue.has(id)
+    return job.spec.isBatch() && !fairQueue.has(id) && limits.isEmpty()
         ? Optional.empty()
-        : Optional.of(dispatcher.waitReason(job.spec, now));
+        : Optional.of(waitReason(id, limits, now));
+  }
+
+  /**
+   * What the stored jobs of a lane wait for; empty if this requester has not seen that lane yet.
+   */
+  public Optional<WaitReason> waitReason(long lane, Instant now) {
+    return backlog.find(lane).map(it -> waitReason(it.id, dispatcher.limits(it.spec(), now), now));
+  }
+
+  private WaitReason waitReason(JobId id, List<Refusal> limits, Instant now) {
+    if (limits.isEmpty()) {
+      return dispatcher.waitReason(id, now);
+    }
+    Kind kind = Kind.of(waiting(id).spec());
+    Instant pauseEnd = dispatcher.registry(kind).throttle().pausedUntil();
+    Duration pause = pauseEnd.isAfter(now) ? Duration.between(now, pauseEnd) : null;
+    return new WaitReason(
+        WaitReason.Cause.THROTTLED, List.of(), limits, fairQueue.size(kind), pause);
   }
 
   /** Runs the deferred actions and awards jobs, until neither causes further work. */
@@ -269,25 +308,19 @@ public final class Scheduler {
     return !draining || !config.durable();
   }
 
-  private void submit(SchedulerEvent.Submitted submission) {
-    JobSpec spec = submission.entry().spec();
+  private void submit(JobEvent.Submitted entry) {
+    JobSpec spec = entry.spec();
     if (draining) {
-      reject(spec, Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN);
+      reject(spec, Rejection.STOPPING);
     } else if (needsStore(spec) && (effects.isBehind() || recovery.isFull() || !owned)) {
-      reject(spec, Rejection.STORE_UNAVAILABLE, JobQueueLimits.RETRY_AFTER_MIN);
+      reject(spec, Rejection.STORE_UNAVAILABLE);
+    } else if (queue.isBoundHere(spec) ? queue.hasRoom(spec) : backlog.mayHold(spec)) {
+      queue.enter(spec);
+      write(entry);
+    } else if (queue.isBoundHere(spec)) {
+      reject(spec, Rejection.QUEUE_FULL);
     } else {
-      Instant now = effects.now();
-      ClientQuotas.Account account = quotas.of(submission.client(), now);
-      if (account.open >= config.clients().openMax()) {
-        reject(spec, Rejection.CLIENT_HAS_TOO_MANY, queue.retryAfter(now));
-      } else if (!account.rate.tryUse(now)) {
-        reject(spec, Rejection.CLIENT_IS_TOO_FAST, account.rate.untilNext(now));
-      } else if (queue.enter(spec, account.name)) {
-        account.open++;
-        write(submission.entry());
-      } else {
-        reject(spec, Rejection.QUEUE_FULL, queue.retryAfter(now));
-      }
+      effects.add(new SchedulerEffect.Enqueue(entry));
     }
   }
 
@@ -296,8 +329,8 @@ public final class Scheduler {
     return !spec.isLive();
   }
 
-  private void reject(JobSpec spec, Rejection reason, Duration retryAfter) {
-    effects.add(new SchedulerEffect.Rejected(spec.id(), reason, retryAfter));
+  private void reject(JobSpec spec, Rejection reason) {
+    effects.add(new SchedulerEffect.Rejected(spec.id(), reason, JobQueueLimits.RETRY_AFTER_MIN));
   }
 
   private void write(JobEvent.Submitted entry) {
@@ -352,10 +385,57 @@ public final class Scheduler {
       queue.await(id, KindQueue.of(job.spec, job.pausing()), wanted);
     }
     deadlines.set(id, job.nextDeadline());
+    setHeld(job, !job.hasWorker() && !job.isOver());
     // A dispatch pass examines every known worker, so skip it if the job merely keeps its slot.
     if (wanted > 0 || !job.hasWorker()) {
       dispatcher.changed();
     }
+  }
+
+  /** Notes whether a job is without a worker, and starts the time after which it is given back. */
+  private void setHeld(ActiveJob job, boolean isHeld) {
+    JobId id = job.spec.id();
+    if (isHeld) {
+      queue.stop(id);
+    }
+    if (queue.mayReturn(job.spec)) {
+      backlog.setHeld(job, isHeld);
+      if (!isHeld || !holds.has(id)) {
+        holds.set(id, Optional.of(effects.now().plus(HOLD_LIMIT)).filter(_ -> isHeld));
+      }
+    }
+  }
+
+  /**
+   * Gives back a job that has not started in time, and the others of its lane, so that they keep
+   * their order. A job that pauses after a failure stays while a worker is in sight and memory is
+   * plentiful, because the store could only delay it for all workers alike.
+   */
+  private void holdExpired(JobId first) {
+    for (JobId id : backlog.heldWith(job(first))) {
+      step(
+          id,
+          JobAttempts.class,
+          "its return to the store",
+          job -> {
+            boolean stays =
+                job.pauseLeft().isPositive()
+                    && job.isAnyWorkerPresent()
+                    && queue.hasRoomToSpare(job.spec);
+            holds.set(id, Optional.empty());
+            if (!stays && !admissions.containsKey(id)) {
+              giveBack(job);
+            }
+          });
+    }
+  }
+
+  private void giveBack(JobAttempts job) {
+    Duration pause = min(job.pauseLeft(), PAUSE_MAX);
+    if (!pause.isPositive()) {
+      backlog.returning(job);
+    }
+    job.writeAhead.giveBack(pause);
   }
 
   private void stored(JobId id, long write) {
@@ -471,6 +551,12 @@ public final class Scheduler {
     for (JobId id : deadlines.due(effects.now())) {
       step(id, ActiveJob.class, "its deadline", ActiveJob::deadlineReached);
     }
+    for (JobId id : holds.due(effects.now())) {
+      // A job may have gone together with an earlier one of its lane.
+      if (jobs.containsKey(id) && !holds.has(id) && !job(id).isOver() && !job(id).hasWorker()) {
+        holdExpired(id);
+      }
+    }
     Set<JobId> unread = recovery.beginRead(effects.now(), id -> owned && !effects.isWriting(id));
     if (!unread.isEmpty()) {
       effects.add(new SchedulerEffect.ReadHistories(unread));
@@ -545,7 +631,7 @@ public final class Scheduler {
   }
 
   /**
-   * Jobs without a worker stay in the journal for the next start, or for another requester. The
+   * Jobs without a worker are left to the store, for the next start, or for another requester. The
    * client of a live job can ask another peer at once.
    */
   private void leaveIfDraining(JobId id) {
@@ -556,7 +642,10 @@ public final class Scheduler {
         && !job.hasWorker()
         && !job.isOver()
         && !admissions.containsKey(id)) {
-      if (needsStore(job.spec())) {
+      if (job instanceof JobAttempts waiting && queue.mayReturn(job.spec)) {
+        giveBack(waiting);
+        await(job);
+      } else if (needsStore(job.spec())) {
         finish(job.spec());
       } else {
         later.add(() -> cancel(id, "The peer of this job is about to stop."));
@@ -566,11 +655,11 @@ public final class Scheduler {
 
   private void loseOwnership() {
     owned = false;
-    jobs.values().stream()
-        .map(ActiveJob::spec)
-        .filter(Scheduler::needsStore)
-        .toList()
-        .forEach(this::suspend);
+    suspendAll(Scheduler::needsStore);
+  }
+
+  private void suspendAll(Predicate<JobSpec> isAffected) {
+    jobs.values().stream().map(ActiveJob::spec).filter(isAffected).toList().forEach(this::suspend);
   }
 
   /** Suspends a job until its history can be read. Its workers continue. */
@@ -584,13 +673,15 @@ public final class Scheduler {
     ActiveJob job = jobs.remove(id);
     if (job != null) {
       job.detach();
+      backlog.left(job);
     }
     fairQueue.remove(id);
     dispatcher.wantsReplacement(id, false);
     deadlines.set(id, Optional.empty());
+    holds.set(id, Optional.empty());
   }
 
-  /** The outcome of a job is durable, or the job has returned to the store for its backoff. */
+  /** The outcome of a job is durable, or the job has returned to the store. */
   private void concluded(JobSpec spec) {
     cancellations.remove(spec.id());
     finish(spec);
@@ -608,7 +699,7 @@ public final class Scheduler {
   }
 
   private void leaveQueue(JobId id) {
-    queue.over(id, effects.now()).ifPresent(quotas::leave);
+    queue.leave(id);
     dispatcher.changed();
   }
 
@@ -627,7 +718,7 @@ public final class Scheduler {
         fail(id, history, reason);
       } else {
         leaveQueue(id);
-        resume(id, history);
+        resume(new SchedulerEvent.Recovered(history), null);
       }
     }
     List.copyOf(jobs.keySet()).forEach(id -> stepBatch(id, batch -> batch.sharesRejected(missing)));
@@ -658,11 +749,15 @@ public final class Scheduler {
     return history.getLast() instanceof JobEvent.Concluded;
   }
 
-  /** Continues a job after a start, a take-over or its release, unless it is active already. */
-  private void recovered(List<JobEvent> history, @Nullable CancelRequested cancellation) {
-    JobId id = history.getFirst().job();
-    if (cancellation != null) {
-      cancellations.merge(id, cancellation, Scheduler::stronger);
+  /**
+   * Continues a job after a start, a take-over or a claim, unless it is active already.
+   *
+   * @param place in the queue; absent for one behind the other jobs of its client
+   */
+  private void recovered(SchedulerEvent.Recovered job, FairQueue.@Nullable Place place) {
+    JobId id = job.history().getFirst().job();
+    if (job.cancellation() != null) {
+      cancellations.merge(id, job.cancellation(), Scheduler::stronger);
     }
     if (queue.has(id)) {
       return;
@@ -671,12 +766,14 @@ public final class Scheduler {
       recovery.add(id, JobRecovery.Reason.SUSPENDED, effects.now());
     } else {
       recovery.remove(id);
-      resume(id, history);
+      resume(job, place);
     }
   }
 
   /** Continues a job from its history. */
-  private void resume(JobId id, List<JobEvent> history) {
+  private void resume(SchedulerEvent.Recovered found, FairQueue.@Nullable Place place) {
+    List<JobEvent> history = new ArrayList<>(found.history());
+    JobId id = history.getFirst().job();
     if (!owned) {
       // Its history may change until this requester has a lease again.
       recovery.add(id, JobRecovery.Reason.SUSPENDED, effects.now());
@@ -688,20 +785,21 @@ public final class Scheduler {
       return;
     }
     ActiveJob resumed;
-    List<JobEvent> whole = new ArrayList<>(history);
+    boolean isClaim;
     try {
       JobEvent.Submitted entry = JobEvent.submission(history);
-      queue.resume(entry.spec());
-      boolean isReleased = Job.of(history).status() == JobStatus.SCHEDULED;
-      if (isReleased) {
-        whole.add(new JobEvent.Released(id, effects.now(), config.self()));
+      Job before = Job.of(history);
+      isClaim = found.timeLeft() != null || before.status() == JobStatus.SCHEDULED;
+      Instant dueAt = dueAt(found);
+      queue.enter(entry.spec(), place == null ? fairQueue.newPlace(entry.spec()) : place);
+      resumed = add(entry, dueAt);
+      if (isClaim
+          && (before.status() == JobStatus.SCHEDULED
+              || !before.requester().equals(config.self()))) {
+        history.add(new JobEvent.Released(id, effects.now(), config.self(), dueAt));
+        resumed.writeAhead.record(history.getLast());
       }
-      effects.add(new SchedulerEffect.Resumed(whole));
-      // A clock that was set back gives the job no more time.
-      resumed = add(entry, min(JobEvent.firstDueAt(whole).orElseThrow(), effects.now()));
-      if (isReleased) {
-        resumed.writeAhead.record(whole.getLast());
-      }
+      effects.add(new SchedulerEffect.Resumed(history, isClaim));
     } catch (RuntimeException defect) {
       abort(id, "its recovery", defect);
       return;
@@ -711,12 +809,26 @@ public final class Scheduler {
         ActiveJob.class,
         "its recovery",
         job -> {
-          job.resume(whole);
+          if (isClaim) {
+            job.claimed(history);
+          } else {
+            job.resume(history);
+          }
           cancelAgain(job);
         });
     if (resumed.hasWorker()) {
       queue.start(id);
     }
+  }
+
+  /** When a job's timeout began. A clock that was set back gives the job no more time. */
+  private Instant dueAt(SchedulerEvent.Recovered job) {
+    Instant now = effects.now();
+    Instant dueAt =
+        job.timeLeft() == null
+            ? JobEvent.firstDueAt(job.history()).orElse(now)
+            : now.plus(job.timeLeft()).minus(JobEvent.submission(job.history()).spec().timeout());
+    return min(dueAt, now);
   }
 
   /** Publishes an outcome again that may not have been sent before. */
@@ -732,11 +844,21 @@ public final class Scheduler {
     return Objects.requireNonNull(jobs.get(id));
   }
 
+  private WaitingJob waiting(JobId id) {
+    return jobs.containsKey(id) ? job(id) : backlog.named(id);
+  }
+
   private void award(JobId id, KnownWorker worker, List<ScoredBid> bids, int waiting) {
     queue.start(id);
+    backlog.started(job(id));
+    AwardToken token = AwardToken.draw(random);
     Consumer<JobId> award =
         awarded ->
-            step(awarded, JobAttempts.class, "its award", job -> job.award(worker, bids, waiting));
+            step(
+                awarded,
+                JobAttempts.class,
+                "its award",
+                job -> job.award(worker, bids, waiting, token));
     if (job(id) instanceof ActiveBatch) {
       stepBatch(id, batch -> award.accept(startShare(batch, worker)));
     } else {

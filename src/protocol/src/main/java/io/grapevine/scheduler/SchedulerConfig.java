@@ -16,9 +16,9 @@ import java.util.Set;
  * @param dialTimeout for dialling a worker and its answer to the award
  * @param lease how long a worker may be silent before its attempt is given up
  * @param longRunning the work types whose jobs may run for hours
+ * @param withFiles the work types whose jobs may name files, which only their requester has
  * @param reconnect how long to redial a worker that may still have a job
- * @param queue limits of active and waiting jobs
- * @param clients limits of each client
+ * @param queue limits of the jobs in memory
  * @param durable whether jobs survive the end of the process
  * @param writesMax entries that may wait for the journal before new jobs are rejected
  */
@@ -28,9 +28,9 @@ public record SchedulerConfig(
     Duration dialTimeout,
     Duration lease,
     Set<WorkType> longRunning,
+    Set<WorkType> withFiles,
     ReconnectPolicy reconnect,
     JobQueueLimits queue,
-    ClientLimits clients,
     boolean durable,
     int writesMax) {
   /** Whether the job's work type may run for hours. A live job never counts: its client waits. */

@@ -2,6 +2,7 @@ package io.grapevine.scheduler;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.AwardCredential;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -55,6 +56,25 @@ public sealed interface SchedulerEffect {
     }
   }
 
+  /**
+   * Store a new job without claiming it, because others are ahead of it. If that succeeds, the
+   * answer is {@link SchedulerEvent.Enqueued}.
+   */
+  record Enqueue(JobEvent.Submitted entry) implements SchedulerEffect {}
+
+  /**
+   * Claim at most so many of the first jobs of a lane; answered by {@link SchedulerEvent.Claimed}.
+   */
+  record Claim(long lane, int jobs) implements SchedulerEffect {}
+
+  /**
+   * Give up the claim on a job without a worker, which keeps its place in its lane. It is numbered
+   * and answered like a {@link Write}.
+   *
+   * @param pause for which no requester claims the job; may be zero
+   */
+  record GiveBack(long write, JobId job, Duration pause) implements SchedulerEffect {}
+
   /** An entry is durable: notify watchers and meters. */
   record Notify(JobEvent event) implements SchedulerEffect {}
 
@@ -85,6 +105,7 @@ public sealed interface SchedulerEffect {
       AttemptId attempt,
       PeerId worker,
       ReservationId reservation,
+      AwardCredential credential,
       int waiting,
       Duration timeout,
       Duration timeLeft,
@@ -133,8 +154,12 @@ public sealed interface SchedulerEffect {
   /** An entry was left out of a history, because too many writes wait. */
   record EntryDropped(JobEvent event) implements SchedulerEffect {}
 
-  /** The scheduler continues a job of the journal. */
-  record Resumed(List<JobEvent> history) implements SchedulerEffect {}
+  /**
+   * The scheduler continues a job of the journal.
+   *
+   * @param isClaim whether the job comes from the queue in the store, as opposed to an interruption
+   */
+  record Resumed(List<JobEvent> history, boolean isClaim) implements SchedulerEffect {}
 
   /** A job failed because of a defect of this software, and ends with an internal failure. */
   record Faulted(JobId job, String on, RuntimeException fault) implements SchedulerEffect {}
@@ -172,11 +197,7 @@ public sealed interface SchedulerEffect {
     STOPPING,
     /** Too many writes wait, or the journal does not accept any. */
     STORE_UNAVAILABLE,
-    /** The client has too many unfinished jobs here. */
-    CLIENT_HAS_TOO_MANY,
-    /** The client submits too fast. */
-    CLIENT_IS_TOO_FAST,
-    /** The queue for this priority is full. */
+    /** Too many live jobs, or jobs with files, wait in the memory of this requester. */
     QUEUE_FULL
   }
 }

@@ -10,6 +10,7 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.StopSignal;
+import io.grapevine.job.WaitReason;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.DeclineReason;
@@ -28,12 +29,51 @@ import org.jspecify.annotations.Nullable;
 public sealed interface SchedulerEvent {
 
   /**
-   * A client submits a job or a batch; the request has been checked. Answered by {@link
-   * SchedulerEffect.Rejected}, or by a {@link SchedulerEffect.Write} of the entry.
-   *
-   * @param client whose quota applies
+   * A client submits a job or a batch that is due; the request has been checked. Answered by {@link
+   * SchedulerEffect.Rejected}, {@link SchedulerEffect.Enqueue}, or a {@link SchedulerEffect.Write}
+   * of the entry.
    */
-  record Submitted(JobEvent.Submitted entry, String client) implements SchedulerEvent {}
+  record Submitted(JobEvent.Submitted entry) implements SchedulerEvent {}
+
+  /** The store has a job of {@link SchedulerEffect.Enqueue}. */
+  record Enqueued(JobSpec job) implements SchedulerEvent {}
+
+  /**
+   * The lanes in which due jobs wait in the store. It comes about once a second while there are
+   * any.
+   */
+  record LanesSeen(List<Count> lanes) implements SchedulerEvent {
+
+    /**
+     * One lane.
+     *
+     * @param first its first job, of whose payload only the size is known
+     * @param jobs its length, up to {@link WaitReason#COUNTED_MAX}
+     */
+    public record Count(long lane, JobSpec first, int jobs) {}
+  }
+
+  /**
+   * The answer to {@link SchedulerEffect.Claim}.
+   *
+   * @param jobs that belong to this requester now, in the order of their lane
+   * @param rest what is left in the lane
+   */
+  record Claimed(long lane, List<Recovered> jobs, Rest rest) implements SchedulerEvent {
+
+    /** What a claim has left in its lane. */
+    public enum Rest {
+      NONE,
+      MORE,
+      /** The claim has failed. */
+      UNKNOWN
+    }
+  }
+
+  /**
+   * The store does not list these jobs for this requester, as after a fail-over of the database.
+   */
+  record Disowned(Set<JobId> jobs) implements SchedulerEvent {}
 
   /** The journal has stored an entry and all earlier ones of that job. */
   record Stored(JobId job, long write) implements SchedulerEvent {}
@@ -76,15 +116,18 @@ public sealed interface SchedulerEvent {
   }
 
   /**
-   * The journal has an unfinished job for this requester: after a start or a take-over, or because
-   * a scheduled job has become due.
+   * The journal has an unfinished job for this requester: after a start, a take-over or a claim.
    *
    * @param cancellation applies before the job can get a worker; absent if none is stored
+   * @param timeLeft of the job's timeout, which may be negative; present only after a claim
    */
-  record Recovered(List<JobEvent> history, @Nullable CancelRequested cancellation)
+  record Recovered(
+      List<JobEvent> history, @Nullable CancelRequested cancellation, @Nullable Duration timeLeft)
       implements SchedulerEvent {
+
+    /** A job that belonged to a requester already. */
     public Recovered(List<JobEvent> history) {
-      this(history, null);
+      this(history, null, null);
     }
   }
 
@@ -127,7 +170,7 @@ public sealed interface SchedulerEvent {
 
   /**
    * The peer is about to stop. New jobs are rejected. With a durable journal, jobs without a worker
-   * stay there for the next start or another requester.
+   * return to it for the next start or another requester.
    */
   record Drain() implements SchedulerEvent {}
 

@@ -1,6 +1,7 @@
 package io.grapevine.scheduler;
 
 import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.AwardToken;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
@@ -91,9 +92,9 @@ final class ShareAttempts extends LongRunningAttempts {
   }
 
   @Override
-  void award(KnownWorker worker, List<ScoredBid> bids, int waiting) {
+  void award(KnownWorker worker, List<ScoredBid> bids, int waiting, AwardToken token) {
     if (narrowForRestart()) {
-      super.award(worker, bids, waiting);
+      super.award(worker, bids, waiting, token);
     }
   }
 

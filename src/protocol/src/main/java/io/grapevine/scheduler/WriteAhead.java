@@ -8,6 +8,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.StopSignal;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -26,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  *       Otherwise a restarted requester could start the job again.
  *   <li>No deadline applies while an award is being written, because the worker's answers wait,
  *       too.
+ *   <li>An attempt is cancelled at its worker only when its end is durable. A requester whose job
+ *       was taken over cannot write, so it never cancels what now belongs to another.
  *   <li>The result is acknowledged and the outcome published only when the outcome is durable.
  * </ul>
  */
@@ -39,7 +42,8 @@ final class WriteAhead {
   private long committed;
 
   /**
-   * The number of the write that concludes or defers the job, or 0. All later actions wait for it.
+   * The number of the write that concludes the job or returns it to the store, or 0. All later
+   * actions wait for it.
    */
   private long barrier;
 
@@ -154,7 +158,7 @@ final class WriteAhead {
     if (isWithdrawn) {
       effects.add(effect);
     } else {
-      inOrder(() -> effects.add(effect));
+      afterCommit(unwritten.isEmpty() ? 0 : unwritten.getLast().write(), () -> effects.add(effect));
     }
   }
 
@@ -183,7 +187,18 @@ final class WriteAhead {
     }
   }
 
-  /** Whether the job has an outcome or is deferred, so that nothing more happens to it here. */
+  /**
+   * Returns the job to its lane in the store. Called at most once, instead of {@link #conclude}.
+   */
+  void giveBack(Duration pause) {
+    barrier = effects.giveBack(spec.id(), pause);
+    inOrder(finished);
+  }
+
+  /**
+   * Whether the job has an outcome or returns to the store, so that nothing more happens to it
+   * here.
+   */
   boolean isConcluded() {
     return barrier > 0;
   }

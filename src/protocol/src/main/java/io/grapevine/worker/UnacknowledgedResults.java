@@ -6,6 +6,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.message.DeclineReason;
+import io.grapevine.limits.BoundedMap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -35,6 +36,8 @@ final class UnacknowledgedResults {
 
   private static final Duration RETRY_PAUSE_MAX = Duration.ofMinutes(1);
 
+  private static final int FAILURES_MAX = 1_000;
+
   private final WorkerContext context;
   private final WorkerConfig config;
   private final SequencedMap<Assignment, Kept> results = new LinkedHashMap<>();
@@ -44,6 +47,9 @@ final class UnacknowledgedResults {
 
   /** The results whose write to disk failed, with the time of the next try. */
   private final Map<Kept, Instant> retries = new LinkedHashMap<>();
+
+  /** The latest failures of handlers. Nothing acknowledges them, so any may have been missed. */
+  private final Map<Assignment, Failure> failures = new BoundedMap<>(FAILURES_MAX);
 
   private long diskBytes;
 
@@ -112,6 +118,12 @@ final class UnacknowledgedResults {
     }
   }
 
+  /** A handler has failed. A requester that presents the award again hears that verdict. */
+  void failed(Assignment assignment, Failure failure) {
+    context.bids.end(assignment);
+    failures.put(assignment, failure);
+  }
+
   private void send(StoredResult about, Content result) {
     context.emit(
         new WorkerEffect.SendResult(
@@ -119,8 +131,8 @@ final class UnacknowledgedResults {
   }
 
   /**
-   * Answers a repeated award of an attempt that has ended, with its result if that is still kept.
-   * Returns false if the attempt is not known to have ended.
+   * Answers a repeated award of an attempt that has ended, with its result or failure if that is
+   * still kept. Returns false if the attempt is not known to have ended.
    */
   boolean answerAgain(Assignment assignment) {
     Kept kept = results.get(assignment);
@@ -132,6 +144,12 @@ final class UnacknowledgedResults {
       } else {
         send(kept.about, kept.content);
       }
+      return true;
+    }
+    Failure failure = failures.get(assignment);
+    if (failure != null) {
+      context.emit(new WorkerEffect.ConfirmAward(assignment, false));
+      context.emit(new WorkerEffect.SendFailure(assignment, failure, true, Duration.ZERO));
       return true;
     }
     if (context.bids.isEnded(assignment)) {

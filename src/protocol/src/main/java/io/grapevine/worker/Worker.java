@@ -40,6 +40,9 @@ import java.util.stream.Stream;
  * <p>A requester cannot cancel an attempt whose stream is broken. So the worker asks about such an
  * attempt every few seconds, and stops it as soon as the two meet again and it is not wanted.
  *
+ * <p>An attempt outlives its requester: the one that takes the job over attaches to it, and gets
+ * the result. {@link AttemptHolders} says which requester is obeyed.
+ *
  * <p>No message of a requester makes the worker throw: an invalid one is declined or ignored.
  */
 public final class Worker {
@@ -161,6 +164,7 @@ public final class Worker {
       }
       case WorkerEvent.JobClosed(PeerId requester, JobId job) -> jobClosed(requester, job);
       case WorkerEvent.AwardReceived award -> awardReceived(award);
+      case WorkerEvent.SuccessorArrived it -> successorArrived(it.award(), it.isEntitled());
       // Send heartbeats during the transfer, because a large payload on a slow link can outlast the
       // lease.
       case WorkerEvent.PayloadArriving(Assignment id) ->
@@ -215,11 +219,7 @@ public final class Worker {
 
   private void awardReceived(WorkerEvent.AwardReceived event) {
     Assignment assignment = event.assignment();
-    if (results.answerAgain(assignment)) {
-      return;
-    }
-    if (live.containsKey(assignment)) {
-      confirm(live.get(assignment), event);
+    if (attach(event)) {
       return;
     }
     if (context.isDraining) {
@@ -242,6 +242,31 @@ public final class Worker {
       // The attempt must never start later, because the requester now turns to other workers.
       context.decline(assignment, DeclineReason.NO_CAPACITY, "every slot is taken");
       context.bids.end(assignment);
+    }
+  }
+
+  /** Continues an attempt that is known here, or delivers its end. Returns false for any other. */
+  private boolean attach(WorkerEvent.AwardReceived award) {
+    LiveAttempt attempt = live.get(award.assignment());
+    if (attempt != null) {
+      confirm(attempt, award);
+    }
+    return attempt != null || results.answerAgain(award.assignment());
+  }
+
+  private void successorArrived(WorkerEvent.AwardReceived award, boolean isEntitled) {
+    Assignment assignment = award.assignment();
+    if (isEntitled && attach(award)) {
+      return;
+    }
+    boolean isKnown =
+        live.containsKey(assignment) || results.has(assignment) || context.bids.isEnded(assignment);
+    if (!isKnown && context.bids.find(assignment, context.now()).isPresent()) {
+      // The successor will award the job anew, so the first requester must not begin it any more.
+      context.bids.end(assignment);
+      context.decline(assignment, DeclineReason.NO_CAPACITY, "the attempt had not begun");
+    } else {
+      context.decline(assignment, DeclineReason.NO_BID, "this worker has no such attempt");
     }
   }
 
@@ -356,7 +381,7 @@ public final class Worker {
       context.capacity.adapt(attempt.type(), limit -> limit.failed(context.now()));
     }
     Duration slotFor = free(attempt);
-    context.bids.end(attempt.assignment);
+    results.failed(attempt.assignment, failure);
     context.report(new WorkerReport.RunEnded(attempt.assignment, false));
     sendFailure(attempt, failure, slotFor);
   }

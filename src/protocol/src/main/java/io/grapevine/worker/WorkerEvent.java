@@ -53,6 +53,14 @@ public sealed interface WorkerEvent {
       @Nullable String submitter)
       implements WorkerEvent {}
 
+  /**
+   * A requester presents an award that another one has made, whose job it has taken over. It may
+   * continue the attempt, but never begin it.
+   *
+   * @param isEntitled whether it has shown the award's token, as {@link AttemptHolders} decides
+   */
+  record SuccessorArrived(AwardReceived award, boolean isEntitled) implements WorkerEvent {}
+
   /** Part of the payload of a confirmed award has come. */
   record PayloadArriving(Assignment assignment) implements WorkerEvent {}
 

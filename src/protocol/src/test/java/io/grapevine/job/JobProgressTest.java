@@ -58,6 +58,7 @@ class JobProgressTest {
                 attempt(number),
                 peer(number),
                 reservation(number),
+                JobSamples.TOKEN,
                 JobSamples.SLOT_ORIGIN,
                 List.of()));
   }

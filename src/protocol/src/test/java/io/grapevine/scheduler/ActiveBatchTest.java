@@ -343,7 +343,7 @@ class ActiveBatchTest {
         START,
         plan,
         config,
-        JobFixture.dispatcher(config, new JobQueue(config.queue()), effects),
+        JobFixture.dispatcher(config, new JobQueue(config.queue(), Set.of()), effects),
         effects,
         share -> cancelled.add(share.job()),
         () -> {});

@@ -32,6 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,7 +63,7 @@ final class JobFixture {
     this.history = new ArrayList<>(history);
     this.config = Settings.scheduler(peer(requester));
 
-    Dispatcher dispatcher = dispatcher(config, new JobQueue(config.queue()), effects);
+    Dispatcher dispatcher = dispatcher(config, new JobQueue(config.queue(), Set.of()), effects);
     this.registry = dispatcher.registry(Kind.of(spec));
     this.attempts = JobAttempts.of(spec, START, config, dispatcher, effects, () -> {});
   }

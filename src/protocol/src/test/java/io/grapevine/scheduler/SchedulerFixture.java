@@ -208,8 +208,7 @@ final class SchedulerFixture {
   }
 
   void submit(JobSpec spec) {
-    handle(
-        new SchedulerEvent.Submitted(new JobEvent.Submitted(spec.id(), now, spec, SELF), client));
+    handle(new SchedulerEvent.Submitted(new JobEvent.Submitted(spec.id(), now, spec, SELF)));
   }
 
   void submitBatch(int number, int items) {

@@ -314,8 +314,7 @@ class SchedulerTest {
         new JobEvent.Submitted(
             job(1), START, spec(1, 3, Delivery.AT_LEAST_ONCE), SchedulerFixture.SELF);
     Scheduler scheduler = fixture.scheduler;
-    List<SchedulerEffect> first =
-        scheduler.handle(new SchedulerEvent.Submitted(entry, "client"), START);
+    List<SchedulerEffect> first = scheduler.handle(new SchedulerEvent.Submitted(entry), START);
     Offer offer = only(first, SchedulerEffect.PublishOffer.class).offer();
     List<SchedulerEffect> award =
         scheduler.handle(
@@ -392,7 +391,7 @@ class SchedulerTest {
     JobEvent.Submitted entry =
         new JobEvent.Submitted(
             job(1), START, spec(1, 3, Delivery.AT_LEAST_ONCE), SchedulerFixture.SELF);
-    fixture.scheduler.handle(new SchedulerEvent.Submitted(entry, "client"), START);
+    fixture.scheduler.handle(new SchedulerEvent.Submitted(entry), START);
     fixture.handle(new SchedulerEvent.StoreFailed(job(1), 1));
     fixture.handle(new SchedulerEvent.CancelRequested(job(1), "changed my mind"));
     Map<JobId, List<JobEvent>> journal = Map.of(job(1), List.of(entry));
@@ -446,7 +445,7 @@ class SchedulerTest {
     JobEvent.Submitted entry =
         new JobEvent.Submitted(
             job(1), START, spec(1, 3, Delivery.AT_LEAST_ONCE), SchedulerFixture.SELF);
-    failWrites(new SchedulerEvent.Submitted(entry, "client"));
+    failWrites(new SchedulerEvent.Submitted(entry));
     assertThat(fixture.effects).doesNotContain(new SchedulerEffect.Discarded(job(1)));
     fixture.handle(new SchedulerEvent.HistoriesRead(historiesToRead(), Map.of()));
     assertThat(fixture.effects).contains(new SchedulerEffect.Discarded(job(1)));

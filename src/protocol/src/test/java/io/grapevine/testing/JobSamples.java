@@ -1,6 +1,8 @@
 package io.grapevine.testing;
 
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.AwardCredential;
+import io.grapevine.job.AwardToken;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
@@ -38,6 +40,8 @@ public final class JobSamples {
   /** One minute and three attempts. */
   public static final JobOptions OPTIONS =
       JobOptions.builder().timeout(Duration.ofMinutes(1)).maxAttempts(3).build();
+
+  public static final AwardToken TOKEN = new AwardToken(0x70, 0x4e);
 
   private JobSamples() {}
 
@@ -94,5 +98,10 @@ public final class JobSamples {
     KeyedDigest digest = new KeyedDigest(key);
     digest.add(content);
     return digest.finish();
+  }
+
+  /** The credential of a requester that has made an award itself. */
+  public static AwardCredential credential(PeerId requester) {
+    return new AwardCredential(requester, TOKEN, 0);
   }
 }

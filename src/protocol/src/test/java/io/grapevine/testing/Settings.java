@@ -3,7 +3,6 @@ package io.grapevine.testing;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.queue.JobQueueLimits;
@@ -28,9 +27,9 @@ public final class Settings {
         Duration.ofSeconds(3),
         Duration.ofSeconds(5),
         Set.of(LONG_RUNNING),
+        Set.of(),
         ReconnectPolicy.defaults(),
         queue(),
-        clients(),
         true,
         10_000);
   }
@@ -42,10 +41,6 @@ public final class Settings {
 
   public static JobQueueLimits queue() {
     return new JobQueueLimits(1_000, 256L << 20, 10_000, 32L << 20);
-  }
-
-  public static ClientLimits clients() {
-    return new ClientLimits(10_000, 10_000, 20_000, 10_000);
   }
 
   /** A worker without attributes and a disk. */

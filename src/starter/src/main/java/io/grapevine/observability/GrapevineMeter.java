@@ -42,7 +42,17 @@ public enum GrapevineMeter {
   JOBS_FINISHED(COUNTER, "Jobs that ended", "type", "kind", "outcome"),
   JOBS_ACTIVE(GAUGE, "Jobs that run"),
   JOBS_ACTIVE_LIMIT(GAUGE, "Most jobs that run at once"),
-  JOBS_WAITING(GAUGE, "Jobs and items of batches that are due and wait for a worker", "type"),
+  JOBS_WAITING(
+      GAUGE,
+      "Jobs and items of batches that are due and wait for a worker. All requesters on a store"
+          + " report the same jobs, so take the maximum for each store before you sum",
+      "type",
+      "store"),
+  JOBS_WAITING_OLDEST_SECONDS(
+      GAUGE,
+      "How long the oldest of the stored jobs that wait for a worker has been due",
+      "type",
+      "store"),
   JOBS_SCHEDULED(GAUGE, "Jobs in the store that are not due yet; the same at all its requesters"),
   JOBS_RESUMED(
       COUNTER,

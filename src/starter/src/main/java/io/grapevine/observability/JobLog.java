@@ -70,6 +70,16 @@ public final class JobLog implements CoordinationListener {
   }
 
   @Override
+  public void jobClaimed(List<JobEvent> history) {
+    jobResumed(history);
+  }
+
+  @Override
+  public void jobReturned(JobId job) {
+    jobs.remove(job);
+  }
+
+  @Override
   public void jobResumed(List<JobEvent> history) {
     JobEvent first = history.getFirst();
     jobs.put(
@@ -78,7 +88,7 @@ public final class JobLog implements CoordinationListener {
   }
 
   @Override
-  public void jobScheduled(JobEvent.Submitted entry) {
+  public void jobEnqueued(JobEvent.Submitted entry) {
     logSubmission(entry);
   }
 

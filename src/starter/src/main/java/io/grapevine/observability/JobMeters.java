@@ -1,5 +1,6 @@
 package io.grapevine.observability;
 
+import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.observability.GrapevineMeter.ATTEMPTS;
 import static io.grapevine.observability.GrapevineMeter.BIDS;
 import static io.grapevine.observability.GrapevineMeter.EVENTS_DROPPED;
@@ -23,6 +24,7 @@ import static io.grapevine.observability.GrapevineMeter.WORKER_SKIPS;
 import static io.grapevine.observability.GrapevineMeter.tag;
 import static io.grapevine.observability.GrapevineMeter.tagsOf;
 
+import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.job.AttemptEnd;
@@ -48,8 +50,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,18 +80,31 @@ public final class JobMeters implements CoordinationListener {
   private final Set<WorkType> tagged;
   private final int taggedMax;
 
-  /** The gauges of waiting jobs, by the tags of their types. */
-  private final Map<String, AtomicLong> waiting = new ConcurrentHashMap<>();
+  private final String store;
+
+  /** What waits for a worker, by the tags of the types. */
+  private volatile Map<String, Waiting> waiting = Map.of();
 
   private final Map<JobId, MeteredJob> jobs = new BoundedMap<>(JOBS_MAX);
 
+  private record Waiting(long stored, long inMemory, Duration oldest) {
+    static final Waiting NONE = new Waiting(0, 0, Duration.ZERO);
+
+    Waiting plus(Waiting other) {
+      return new Waiting(
+          stored + other.stored, inMemory + other.inMemory, max(oldest, other.oldest));
+    }
+  }
+
   /**
+   * @param store identifies the store, and is the same at all its requesters
    * @param known work types that always have a tag value of their own; of all others the first
    *     {@value #OTHER_TYPES_MAX} have one, and the rest is counted as {@code other}
    */
-  public JobMeters(MeterRegistry registry, PeerId self, Set<WorkType> known) {
+  public JobMeters(MeterRegistry registry, PeerId self, String store, Set<WorkType> known) {
     this.registry = registry;
     this.self = self;
+    this.store = store;
     this.tagged = new HashSet<>(known);
     this.taggedMax = known.size() + OTHER_TYPES_MAX;
     known.forEach(type -> declareJobs(type.name()));
@@ -99,8 +113,13 @@ public final class JobMeters implements CoordinationListener {
   }
 
   private void declareJobs(String type) {
-    GrapevineMeter.JOBS_WAITING.gauge(
-        registry, waiting.computeIfAbsent(type, _ -> new AtomicLong())::get, type);
+    Supplier<Waiting> now = () -> waiting.getOrDefault(type, Waiting.NONE);
+    GrapevineMeter.JOBS_WAITING.gauge(registry, () -> now.get().stored(), type, store);
+    // What only this requester knows counts as a store of its own, so one formula sums up
+    // everything.
+    GrapevineMeter.JOBS_WAITING.gauge(registry, () -> now.get().inMemory(), type, self.toString());
+    GrapevineMeter.JOBS_WAITING_OLDEST_SECONDS.gauge(
+        registry, () -> now.get().oldest().toSeconds(), type, store);
     JOBS_SUBMITTED.declare(
         registry, List.of(type), tagsOf(JobKind.SINGLE, JobKind.BATCH, JobKind.SHARE));
     JOBS_FINISHED.declare(registry, List.of(type), tagsOf(JobKind.values()), OUTCOMES);
@@ -156,8 +175,7 @@ public final class JobMeters implements CoordinationListener {
     JobEvent first = history.getFirst();
     Instant dueAt = JobEvent.firstDueAt(history).orElse(first.at());
     jobs.put(first.job(), new MeteredJob(dueAt, JobKind.of(first), true));
-    if (first instanceof JobEvent.Submitted submitted
-        && !(history.getLast() instanceof JobEvent.Released)) {
+    if (first instanceof JobEvent.Submitted submitted) {
       PeerId owner = submitted.requester();
       for (JobEvent event : history) {
         owner = event instanceof JobEvent.Resumed resumed ? resumed.requester() : owner;
@@ -168,15 +186,39 @@ public final class JobMeters implements CoordinationListener {
   }
 
   @Override
-  public void jobScheduled(JobEvent.Submitted entry) {
+  public void jobEnqueued(JobEvent.Submitted entry) {
     JOBS_SUBMITTED.increment(registry, typeTag(entry.spec().type()), tag(JobKind.of(entry)));
   }
 
   @Override
-  public void waitingCounted(Map<WorkType, Long> byType) {
-    Map<String, Long> byTag = new HashMap<>();
-    byType.forEach((type, count) -> byTag.merge(typeTag(type), count, Long::sum));
-    waiting.forEach((tag, gauge) -> gauge.set(byTag.getOrDefault(tag, 0L)));
+  public void waitingCounted(
+      Map<WorkType, StoredQueue.Due> stored, Map<WorkType, Long> inMemory, Instant now) {
+    Map<String, Waiting> byTag = new HashMap<>();
+    stored.forEach(
+        (type, due) ->
+            byTag.merge(
+                typeTag(type),
+                new Waiting(due.jobs(), 0, max(Duration.ZERO, Duration.between(due.since(), now))),
+                Waiting::plus));
+    inMemory.forEach(
+        (type, count) ->
+            byTag.merge(typeTag(type), new Waiting(0, count, Duration.ZERO), Waiting::plus));
+    waiting = byTag;
+  }
+
+  @Override
+  public void jobClaimed(List<JobEvent> history) {
+    JobEvent first = history.getFirst();
+    boolean hadAward = history.stream().anyMatch(JobEvent.Awarded.class::isInstance);
+    jobs.put(
+        first.job(),
+        new MeteredJob(
+            JobEvent.firstDueAt(history).orElse(first.at()), JobKind.of(first), hadAward));
+  }
+
+  @Override
+  public void jobReturned(JobId job) {
+    jobs.remove(job);
   }
 
   @Override

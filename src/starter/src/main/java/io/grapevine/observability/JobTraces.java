@@ -16,10 +16,10 @@ import io.micrometer.tracing.Span;
 import io.micrometer.tracing.TraceContext;
 import io.micrometer.tracing.Tracer;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,8 +41,12 @@ public final class JobTraces implements CoordinationListener, JobTracing {
   private final CoordinationListener log;
   private final Map<JobId, JobSpans> jobs = new BoundedMap<>(JobMeters.JOBS_MAX);
 
-  /** The trace contexts of the requests whose jobs have not reached the loop thread yet. */
-  private final Map<JobId, TraceContext> requests = new ConcurrentHashMap<>();
+  /**
+   * The spans of the requests that have submitted jobs. A job that waits in the store continues its
+   * trace if this requester claims it, and has not forgotten it by then.
+   */
+  private final Map<JobId, TraceContext> requests =
+      Collections.synchronizedMap(new BoundedMap<>(AWARDS_MAX));
 
   /** The traces that awards carried; guarded by itself. */
   private final Map<Assignment, TraceParent> awards = new BoundedMap<>(AWARDS_MAX);
@@ -57,9 +61,7 @@ public final class JobTraces implements CoordinationListener, JobTracing {
 
   @Override
   public void jobSubmitted(JobEvent.Submitted submitted) {
-    if (requests.size() < JobMeters.JOBS_MAX) {
-      spans.current().ifPresent(request -> requests.put(submitted.job(), request));
-    }
+    spans.current().ifPresent(request -> requests.put(submitted.job(), request));
   }
 
   @Override
@@ -101,8 +103,24 @@ public final class JobTraces implements CoordinationListener, JobTracing {
   }
 
   @Override
-  public void jobScheduled(JobEvent.Submitted entry) {
-    log.jobScheduled(entry);
+  public void jobEnqueued(JobEvent.Submitted entry) {
+    log.jobEnqueued(entry);
+  }
+
+  @Override
+  public void jobClaimed(List<JobEvent> history) {
+    submitted(JobEvent.submission(history));
+    inside(history.getFirst().job(), () -> log.jobClaimed(history));
+  }
+
+  @Override
+  public void jobReturned(JobId id) {
+    JobSpans job = jobs.remove(id);
+    if (job != null) {
+      requests.put(id, job.job().context());
+      job.end(Instant.now());
+    }
+    log.jobReturned(id);
   }
 
   @Override

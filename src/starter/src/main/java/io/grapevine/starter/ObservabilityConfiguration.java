@@ -41,6 +41,7 @@ class ObservabilityConfiguration {
       HandlerCatalog catalog,
       KeyPair identity,
       PeerNames names,
+      Store store,
       ObjectProvider<Spans> tracer) {
     // An empty composite registry discards all measurements.
     MeterRegistry registry = registries.getIfUnique(CompositeMeterRegistry::new);
@@ -54,7 +55,13 @@ class ObservabilityConfiguration {
     }
     return new PeerObservers(
         new NetworkMeters(registry),
-        List.of(new JobMeters(registry, identity.peerId(), catalog.concurrency().keySet()), jobs),
+        List.of(
+            new JobMeters(
+                registry,
+                identity.peerId(),
+                store.network().storeId(),
+                catalog.concurrency().keySet()),
+            jobs),
         tracing);
   }
 

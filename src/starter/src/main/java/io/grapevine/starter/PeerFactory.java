@@ -192,6 +192,7 @@ final class PeerFactory {
 
     PeerNetwork peers = listen(identity, location, observers);
     Swarm host = peers.host();
+    InstantSource clock = store.database().clock();
     JobFiles files = files(localWorker, host, store, observers);
     var limits = new NetworkConfig(spool, files, catalog::hasSecrets, jobs.allowedWorkers());
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
@@ -207,10 +208,10 @@ final class PeerFactory {
                 catalog,
                 work,
                 runner,
-                jobs.toConfig(roles.contains(Role.REQUESTER)),
+                jobs.toConfig(roles.contains(Role.REQUESTER), journal.isDurable()),
                 observers.coordination(),
                 probe,
-                new MonotonicClock(),
+                new MonotonicClock(clock),
                 new SecureRandom(),
                 Version.CURRENT,
                 names,
@@ -218,12 +219,12 @@ final class PeerFactory {
                 files,
                 Objects.requireNonNullElse(sender, CallbackAdmission.NONE)));
     spool.addPeer(coordination::usesSpoolFor);
-    Schedules schedules = new Schedules(journal.schedules(), coordination, InstantSource.system());
+    Schedules schedules = new Schedules(journal.schedules(), coordination, clock);
     if (roles.contains(Role.REQUESTER)) {
       schedules.start();
     }
     LedgerSync ledgerSync =
-        LedgerSync.start(peers, ledger, new MonotonicClock(), observers.network());
+        LedgerSync.start(peers, ledger, new MonotonicClock(clock), observers.network());
     if (host instanceof Host own) {
       membership.serve(own, names);
     } else {
@@ -288,7 +289,7 @@ final class PeerFactory {
     TargetPolicy policy =
         new TargetPolicy(
             callbacks.allowedNetworks(), () -> LocalMachine.addresses(host.addresses()));
-    InstantSource clock = InstantSource.system();
+    InstantSource clock = journal.database().clock();
     WebhookClient client =
         new WebhookClient(policy, NameResolver.system(), tls, callbackSecrets::of, clock);
     CallbackSender sender = new CallbackSender(journal.callbacks(), client, clock);

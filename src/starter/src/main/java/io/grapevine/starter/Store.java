@@ -17,7 +17,6 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.StoreException;
-import java.time.InstantSource;
 import java.util.List;
 
 /** The database of a peer, with the retention limits for jobs and outcomes. */
@@ -52,7 +51,7 @@ record Store(Database database, JournalConfig jobsKept, int outcomesKept) implem
   }
 
   SqlJobJournal journal(PeerId self) {
-    return SqlJobJournal.open(database, self, jobsKept, InstantSource.system());
+    return SqlJobJournal.open(database, self, jobsKept, database.clock());
   }
 
   OutcomeLedger ledger(PeerId self) {

@@ -15,7 +15,6 @@ import io.grapevine.starter.OutboxTable.Row;
 import io.grapevine.starter.settings.OutboxProperties;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -136,7 +135,7 @@ final class TransactionalOutbox implements SmartLifecycle {
     jobsOfTransaction().add(entry.job());
     table.insert(entry, key);
     // Another transaction with this key may have committed, and its row be gone, since the check.
-    Optional<Submission> earlier = request.key().flatMap(peer::recall);
+    Optional<Submission> earlier = peer.recall(request);
     if (earlier.isPresent()) {
       table.delete(List.of(entry.job()));
     }
@@ -162,7 +161,7 @@ final class TransactionalOutbox implements SmartLifecycle {
   }
 
   private JobEvent.Submitted entry(JobSpec job) {
-    return new JobEvent.Submitted(job.id(), Instant.now(), job, peer.names().self());
+    return new JobEvent.Submitted(job.id(), peer.now(), job, peer.names().self());
   }
 
   private List<JobId> jobsOfTransaction() {
@@ -294,7 +293,7 @@ final class TransactionalOutbox implements SmartLifecycle {
   }
 
   private void relayLeftBehind() {
-    long youngest = System.currentTimeMillis() - HEAD_START.toMillis();
+    long youngest = peer.now().minus(HEAD_START).toEpochMilli();
     List<JobId> page = table.idsAfter(null);
     while (isRunning && !page.isEmpty()) {
       List<JobId> left = new ArrayList<>();

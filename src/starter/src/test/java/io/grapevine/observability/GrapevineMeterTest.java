@@ -52,7 +52,7 @@ class GrapevineMeterTest {
   @Test
   void everyCounterIsAtZeroBeforeItsFirstEvent() {
     MeterRegistry registry = new SimpleMeterRegistry();
-    var _ = new JobMeters(registry, Peers.SELF, Set.of(new WorkType("echo")));
+    var _ = new JobMeters(registry, Peers.SELF, "store", Set.of(new WorkType("echo")));
     var _ = new NetworkMeters(registry);
     // The tags of tokens are the names of models and machines. The others read a running total, and
     // exist as soon as they are bound to it.
@@ -95,7 +95,7 @@ class GrapevineMeterTest {
     JobStories.start(service, job);
     JobStories.failOver(service, job);
     JobStories.deliver(service, job, 2, "application/json", "{}");
-    JobMeters meters = new JobMeters(registry, Peers.SELF, Set.of());
+    JobMeters meters = new JobMeters(registry, Peers.SELF, "store", Set.of());
     service.journal().history(job.id()).forEach(meters::jobEvent);
     CoordinationSnapshot snapshot =
         new CoordinationSnapshot(1, 2, 11, 3, 4, 5, 6, 7, new LedgerStats(8, 12, 13), 9, 10);

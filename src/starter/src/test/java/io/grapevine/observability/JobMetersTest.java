@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class JobMetersTest {
   private final MeterRegistry registry = new SimpleMeterRegistry();
   private final JobMeters meters =
-      new JobMeters(registry, Peers.SELF, Set.of(new WorkType("echo")));
+      new JobMeters(registry, Peers.SELF, "store", Set.of(new WorkType("echo")));
   private final FakeCoordinationService service = new FakeCoordinationService();
 
   @Test
@@ -199,6 +199,7 @@ class JobMetersTest {
               new AttemptId(id, number),
               Peers.numbered(number),
               ReservationId.NONE,
+              JobSamples.TOKEN,
               JobSamples.SLOT_ORIGIN,
               List.of()));
     }

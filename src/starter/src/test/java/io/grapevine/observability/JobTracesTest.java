@@ -149,6 +149,7 @@ class JobTracesTest {
         new AttemptId(job.id(), attempt),
         Peers.numbered(attempt),
         ReservationId.NONE,
+        JobSamples.TOKEN,
         JobSamples.SLOT_ORIGIN,
         List.of());
   }

@@ -27,7 +27,7 @@ class OtherMetersTest {
 
   @Test
   void reportsOfTheWorkerAreCounted() {
-    JobMeters meters = new JobMeters(registry, Peers.SELF, Set.of());
+    JobMeters meters = new JobMeters(registry, Peers.SELF, "store", Set.of());
     long offer = 1;
     Assignment assignment =
         new Assignment(Peers.SELF, new AttemptId(JobId.at(1, 2, 3), 1), ReservationId.NONE);

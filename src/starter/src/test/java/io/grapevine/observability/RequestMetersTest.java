@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 class RequestMetersTest {
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-  private final JobMeters meters = new JobMeters(registry, Peers.SELF, Set.of());
+  private final JobMeters meters = new JobMeters(registry, Peers.SELF, "store", Set.of());
   private final FakeCoordinationService service = new FakeCoordinationService();
 
   @Test

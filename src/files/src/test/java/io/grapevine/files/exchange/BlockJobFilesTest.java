@@ -24,6 +24,7 @@ import io.grapevine.job.data.BlobId;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.NoFiles;
 import io.grapevine.work.Runs;
 import io.grapevine.worker.Assignment;
@@ -103,6 +104,7 @@ class BlockJobFilesTest extends NoFiles implements WorkCatalog {
                 attempt.attempt(),
                 peer(2),
                 attempt.reservation(),
+                JobSamples.TOKEN,
                 SLOT_ORIGIN,
                 List.of())));
 

@@ -45,7 +45,7 @@ public record UsageStore(Database database) {
           rows.add(ADD, values);
           rows.add("DELETE FROM client_usage WHERE day <= ?", number - DAYS_KEPT);
         };
-    var _ = database.writer().submit(write);
+    var _ = database.writer().submit(Write.once(database.clock(), write));
   }
 
   /**

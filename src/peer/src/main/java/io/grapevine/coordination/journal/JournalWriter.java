@@ -41,16 +41,24 @@ public final class JournalWriter {
 
   /** Appends an entry. */
   public void write(SchedulerEffect.Write write) {
-    JobId job = write.event().job();
-    CompletableFuture<Void> written = attempt(() -> journal.append(write.event(), write.result()));
+    answer(write.event().job(), write.write(), () -> journal.append(write.event(), write.result()));
+  }
+
+  /** Returns a job to the store. */
+  public void giveBack(SchedulerEffect.GiveBack it) {
+    answer(it.job(), it.write(), () -> journal.giveBack(it.job(), it.pause()));
+  }
+
+  private void answer(JobId job, long write, Supplier<CompletableFuture<Void>> writing) {
+    CompletableFuture<Void> written = attempt(writing);
     Consumer<SchedulerEvent> receiver = receiver(written);
     var _ =
         written.whenComplete(
             (_, failure) ->
                 receiver.accept(
                     failure == null
-                        ? new SchedulerEvent.Stored(job, write.write())
-                        : new SchedulerEvent.StoreFailed(job, write.write())));
+                        ? new SchedulerEvent.Stored(job, write)
+                        : new SchedulerEvent.StoreFailed(job, write)));
   }
 
   /**

@@ -3,15 +3,17 @@ package io.grapevine.coordination.journal;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.ScheduledJobs;
 import io.grapevine.coordination.SharedStore;
+import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.List;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -72,8 +75,38 @@ public final class LiveJobJournal implements JobJournal {
   }
 
   @Override
-  public Optional<Submission> recall(Key key) {
-    return lasting.recall(key);
+  public CompletableFuture<Submission> enqueue(JobEvent.Submitted event, @Nullable Key key) {
+    return lasting.enqueue(event, key);
+  }
+
+  @Override
+  public void claim(long lane, int jobs) {
+    lasting.claim(lane, jobs);
+  }
+
+  @Override
+  public CompletableFuture<Void> giveBack(JobId job, Duration pause) {
+    return lasting.giveBack(job, pause);
+  }
+
+  @Override
+  public boolean isClaimed(JobId job) {
+    return live.containsKey(job) || lasting.isClaimed(job);
+  }
+
+  @Override
+  public List<CancelRequested> cancellations() {
+    return lasting.cancellations();
+  }
+
+  @Override
+  public Optional<Submission> recall(Key key, Function<JobId, JobSpec> request) {
+    return lasting.recall(key, request);
+  }
+
+  @Override
+  public Optional<JobId> jobOf(Key key) {
+    return lasting.jobOf(key);
   }
 
   @Override
@@ -125,8 +158,8 @@ public final class LiveJobJournal implements JobJournal {
   }
 
   @Override
-  public ScheduledJobs scheduled() {
-    return lasting.scheduled();
+  public StoredQueue queue() {
+    return lasting.queue();
   }
 
   @Override

@@ -26,7 +26,12 @@ public final class MonotonicClock implements InstantSource {
 
   /** Starts at the system's time. */
   public MonotonicClock() {
-    this(InstantSource.system(), System::nanoTime);
+    this(InstantSource.system());
+  }
+
+  /** Follows another wall clock, such as that of a database. */
+  public MonotonicClock(InstantSource wall) {
+    this(wall, System::nanoTime);
   }
 
   /** Starts at the time of a wall clock, and advances with a counter of nanoseconds. */
@@ -35,6 +40,11 @@ public final class MonotonicClock implements InstantSource {
     this.nanoTime = nanoTime;
     this.last = wall.instant();
     this.lastNanos = nanoTime.getAsLong();
+  }
+
+  /** The clock that this one follows. */
+  public InstantSource wall() {
+    return wall;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.grapevine.coordination.monitoring;
 
+import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -7,6 +8,7 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.worker.WorkerReport;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
@@ -37,11 +39,24 @@ public interface CoordinationListener {
    */
   default void jobResumed(List<JobEvent> history) {}
 
-  /** A job was accepted, and waits in the store. {@link #jobResumed} follows when it is due. */
-  default void jobScheduled(JobEvent.Submitted entry) {}
+  /** A job was accepted, and waits in the store. {@link #jobClaimed} follows at some requester. */
+  default void jobEnqueued(JobEvent.Submitted entry) {}
 
-  /** Reports once a second how many due jobs and batch items wait for a worker. */
-  default void waitingCounted(Map<WorkType, Long> byType) {}
+  /** This requester has claimed a job that waited in the store. */
+  default void jobClaimed(List<JobEvent> history) {}
+
+  /** This requester gives a job back to the store, because it has no slot for it. */
+  default void jobReturned(JobId job) {}
+
+  /**
+   * Reports once a second what waits for a worker.
+   *
+   * @param stored the due jobs of all requesters on this store
+   * @param inMemory the live jobs and the items of batches, which only this requester knows
+   * @param now by the clock of the store
+   */
+  default void waitingCounted(
+      Map<WorkType, StoredQueue.Due> stored, Map<WorkType, Long> inMemory, Instant now) {}
 
   /** A new entry in the history of a job of this requester. */
   default void jobEvent(JobEvent event) {}

@@ -20,6 +20,7 @@ import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the events of the network to the scheduler and the worker on the loop thread, and to the
@@ -72,6 +73,11 @@ record NetworkReceiver(
         .find(attempt.job())
         .filter(job -> job.awaits(attempt, from))
         .isPresent();
+  }
+
+  @Override
+  public boolean allows(PeerId requester, @Nullable String submitter) {
+    return components.worker().allows(requester, submitter);
   }
 
   @Override

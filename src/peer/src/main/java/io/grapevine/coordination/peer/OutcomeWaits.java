@@ -11,7 +11,6 @@ import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobStatus;
 import io.grapevine.job.StopSignal;
 import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
@@ -66,19 +65,10 @@ final class OutcomeWaits {
     CancelRequested request = new CancelRequested(id, reason, signal);
     Optional<Job> job = journal.find(id);
     boolean isOpen = job.isPresent() && !job.get().status().isFinal();
-    if (isOpen
-        && (isScheduled(job.orElseThrow()) || journal.shared().requesterOf(id).isPresent())) {
-      cancelElsewhere(request);
-      return job.map(found -> new Cancellation(found, false));
-    }
     if (isOpen && job.orElseThrow().spec().isLive()) {
       tellScheduler(request);
-    } else if (isOpen) {
-      cancelHere(request);
-      // The job may have left the scheduler for its backoff just before the request arrived.
-      if (journal.find(id).filter(OutcomeWaits::isScheduled).isPresent()) {
-        cancelElsewhere(request);
-      }
+    } else if (isOpen && !(journal.isClaimed(id) && cancelHere(request))) {
+      cancelElsewhere(request);
     }
     return job.map(found -> new Cancellation(found, found.status().isFinal()));
   }
@@ -105,19 +95,23 @@ final class OutcomeWaits {
    * Waits until the outcome or the signal is durable, since a restart would otherwise run the job
    * that its client has cancelled. The request is repeated meanwhile: after a take-over, the store
    * assigns a job to this peer before the scheduler knows about it.
+   *
+   * @return false if the job has returned to the store before the request arrived
    */
-  private void cancelHere(CancelRequested request) {
+  private boolean cancelHere(CancelRequested request) {
     // Note the store's health now, so that a fault that clears during the wait is still reported.
     StoreTrouble trouble = journal.health().trouble();
-    Predicate<Job> isStored =
-        isStored(request.job(), request.signal()).or(OutcomeWaits::isScheduled);
+    Predicate<Job> isStored = isStored(request.job(), request.signal());
     try {
       for (long left = trouble == null ? CANCEL_LIMIT.dividedBy(RECHECK_INTERVAL) : 1;
           left > 0;
           left--) {
         tellScheduler(request);
         if (await(request.job(), RECHECK_INTERVAL, isStored).filter(isStored.negate()).isEmpty()) {
-          return;
+          return true;
+        }
+        if (!journal.isClaimed(request.job())) {
+          return false;
         }
       }
     } catch (InterruptedException stopping) {
@@ -144,10 +138,6 @@ final class OutcomeWaits {
     return journal.history(id).stream()
         .anyMatch(
             event -> event instanceof JobEvent.StopRequested stop && stop.signal().covers(signal));
-  }
-
-  private static boolean isScheduled(Job job) {
-    return job.status() == JobStatus.SCHEDULED;
   }
 
   private static boolean isOver(Job job) {

@@ -12,6 +12,7 @@ import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.loop.EventLoop;
@@ -19,11 +20,13 @@ import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.coordination.monitoring.CoordinationSnapshot;
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
@@ -40,8 +43,7 @@ import io.grapevine.scheduler.SchedulerLoad;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
-import java.util.HashMap;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -85,6 +87,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private final EventLoop loop;
   private final SchedulerDriver scheduler;
   private final RequestAdmission admission;
+  private final Quotas quotas;
   private final JobIds ids;
   private final LiveJobs live;
   private final WorkerDriver worker;
@@ -132,7 +135,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             listeners,
             loop);
     this.live = new LiveJobs(this, components.journal());
-    this.admission = new RequestAdmission(bounds, components.catalog(), InstantSource.system());
+    this.admission = new RequestAdmission(bounds, components.catalog(), clock.wall());
+    this.quotas = new Quotas(bounds.limits(), components.journal().queue(), clock);
     this.worker = new WorkerDriver(components, listeners, loop);
     this.announcer = new Announcer(this::announcement, this::announce, clock.instant());
     this.shutdown = new GracefulShutdown(components, loop, scheduler, worker);
@@ -208,15 +212,16 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   public Optional<Submission> answerWithoutNewJob(JobRequest request, Predicate<JobId> isOnItsWay) {
     return admission
         .check(request)
-        .or(() -> request.key().flatMap(scheduler::recall))
+        .or(() -> recall(request))
         .or(() -> schedulingRefusal(request, isOnItsWay))
         .or(() -> components.files().refusal(request))
-        .or(() -> callbackRefusal(request));
+        .or(() -> callbackRefusal(request))
+        .or(() -> quotas.refusal(request));
   }
 
-  /** The answer for an idempotency key that the store knows; empty if it is new. */
-  public Optional<Submission> recall(JobJournal.Key key) {
-    return scheduler.recall(key);
+  /** The answer for a request whose idempotency key the store knows; empty if it is new. */
+  public Optional<Submission> recall(JobRequest request) {
+    return request.key().flatMap(key -> scheduler.recall(key, id -> admission.spec(request, id)));
   }
 
   /** Creates the job for a valid request, with a new id. This second step stores nothing. */
@@ -242,11 +247,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     }
     var entry = new JobEvent.Submitted(id, clock.instant(), spec, components.network().self());
     if (spec.options().isScheduled()) {
-      Submission answer = scheduler.schedule(entry, key);
-      if (answer instanceof Submission.Accepted) {
-        scheduled(entry);
-      }
-      return answer;
+      return scheduler.schedule(entry, key);
     }
     live.submitted(entry);
     listeners.notifyEach(each -> each.jobSubmitted(entry));
@@ -269,7 +270,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             .flatMap(option -> components.files().refusalOfScheduled(request, option));
     return ofFiles.isPresent() || !request.options().isScheduled()
         ? ofFiles
-        : admission.checkAgainst(components.journal(), request, isOnItsWay);
+        : admission.checkPredecessors(components.journal(), request, isOnItsWay);
   }
 
   /** Why a schedule cannot have this job; empty if it can. */
@@ -291,10 +292,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return new JobEvent.Submitted(id, clock.instant(), job.apply(id), components.network().self());
   }
 
-  /** Reports a job that has entered the store as scheduled. */
+  /** Reports a job that a schedule has put into the store. */
   void scheduled(JobEvent.Submitted entry) {
-    watches.notify(entry);
-    listeners.notifyEach(each -> each.jobScheduled(entry));
+    scheduler.enqueued(entry);
   }
 
   private Optional<Submission> callbackRefusal(JobRequest request) {
@@ -314,7 +314,34 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   @Override
   public Optional<WaitReason> waitReason(JobId id) {
-    return scheduler.waitReason(id);
+    if (components.journal().isClaimed(id)) {
+      return scheduler.waitReason(id);
+    }
+    // Every requester makes offers for every lane, so it knows what the stored jobs wait for.
+    return journal()
+        .queue()
+        .hold(id)
+        .filter(hold -> hold.reason() == StoredQueue.Reason.WORKER)
+        .flatMap(hold -> scheduler.waitReason(hold.lane()))
+        .or(() -> journal().find(id).flatMap(this::waitReasonFromAfar));
+  }
+
+  /** What the history and the announcements tell of a job that this scheduler knows nothing of. */
+  private Optional<WaitReason> waitReasonFromAfar(Job job) {
+    if (job.status() != JobStatus.QUEUED && job.status() != JobStatus.SOLICITING) {
+      return Optional.empty();
+    }
+    WaitReason.Cause cause;
+    if (directory.capable(job.spec().type(), clock.instant()) == 0) {
+      cause = WaitReason.Cause.NO_WORKER;
+    } else if (job.spec().isBatch() && journal().shared().requesterOf(job.id()).isPresent()) {
+      return Optional.empty();
+    } else {
+      boolean hasFailed =
+          !job.attempts().isEmpty() && job.attempts().getLast().end() == AttemptEnd.WORK_FAILED;
+      cause = hasFailed ? WaitReason.Cause.RETRY : WaitReason.Cause.SLOT;
+    }
+    return Optional.of(new WaitReason(cause, List.of(), List.of(), 1));
   }
 
   @Override
@@ -383,14 +410,19 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
    * only.
    */
   private int queueDepth() {
-    Map<WorkType, Long> waiting = new HashMap<>(scheduler.waitingByType());
-    components
-        .journal()
-        .scheduled()
-        .dueByType()
-        .forEach((type, due) -> waiting.merge(type, due, Long::sum));
-    listeners.notifyEach(each -> each.waitingCounted(waiting));
-    return (int) waiting.values().stream().mapToLong(Long::longValue).sum();
+    Map<WorkType, StoredQueue.Due> stored = journal().queue().due();
+    Map<WorkType, Long> inMemory = scheduler.waitingByType();
+    listeners.notifyEach(each -> each.waitingCounted(stored, inMemory, now()));
+    return (int)
+        Stream.concat(
+                stored.values().stream().map(StoredQueue.Due::jobs), inMemory.values().stream())
+            .mapToLong(Long::longValue)
+            .sum();
+  }
+
+  /** The time, by the clock that all requesters on this store share. */
+  public Instant now() {
+    return clock.wall().instant();
   }
 
   /** The work types that this peer knows. */
@@ -475,7 +507,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return new CoordinationSnapshot(
         jobs.active(),
         components.bounds().queue().activeMax(),
-        components.journal().scheduled().count(),
+        components.journal().queue().scheduled(),
         load.reserved(),
         load.running(),
         ownTypes.isEmpty() ? 0 : load.slots(),

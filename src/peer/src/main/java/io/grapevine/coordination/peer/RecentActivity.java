@@ -48,6 +48,16 @@ final class RecentActivity implements CoordinationListener, DeadlineListener {
   }
 
   @Override
+  public void jobClaimed(List<JobEvent> history) {
+    jobResumed(history);
+  }
+
+  @Override
+  public void jobReturned(JobId job) {
+    dueAt.remove(job);
+  }
+
+  @Override
   public void jobResumed(List<JobEvent> history) {
     jobEvent(history.getFirst());
     if (JobEvent.submission(history).spec().options().isScheduled()) {

@@ -146,8 +146,11 @@ final class RequestAdmission {
     return all.keySet().stream().filter(name -> all.get(name) != null).findFirst();
   }
 
-  /** Why the store cannot keep this scheduled job; empty if it can. Waits for the store. */
-  Optional<Submission> checkAgainst(
+  /**
+   * Why a job cannot wait for the jobs that it names in {@code after}; empty if it can. Waits for
+   * the store.
+   */
+  Optional<Submission> checkPredecessors(
       JournalReader journal, JobRequest request, Predicate<JobId> isOnItsWay) {
     for (JobId id : requireNonNullElse(request.options().after(), List.<JobId>of())) {
       if (!isOnItsWay.test(id)
@@ -156,20 +159,7 @@ final class RequestAdmission {
             "after", "names %s, which is no stored job or batch of this client".formatted(id));
       }
     }
-    if (journal.scheduled().count(request.client()) >= config.clientScheduledMax()) {
-      return Optional.of(
-          new Submission.OverQuota(
-              "This client already has %d scheduled jobs, the limit for one client."
-                  .formatted(config.clientScheduledMax()),
-              Duration.ofMinutes(1)));
-    }
-    return journal.scheduled().count() < config.scheduledMax()
-        ? Optional.empty()
-        : Optional.of(
-            new Submission.NotAccepting(
-                "The store has %d scheduled jobs, its limit. Retry later, or raise grapevine.jobs.scheduled-max."
-                    .formatted(config.scheduledMax()),
-                Duration.ofMinutes(1)));
+    return Optional.empty();
   }
 
   private static boolean mayPrecede(JobSpec job, JobRequest successor) {

@@ -1,5 +1,8 @@
 package io.grapevine.coordination.peer;
 
+import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.toSet;
+
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.JobJournal;
@@ -7,6 +10,7 @@ import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.coordination.journal.JournalWriter;
 import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.coordination.loop.DeadlineListener;
@@ -16,11 +20,11 @@ import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.Scheduler;
 import io.grapevine.scheduler.SchedulerConfig;
@@ -32,6 +36,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,6 +48,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
@@ -72,7 +78,7 @@ import org.slf4j.LoggerFactory;
  * event that fails that one job, so a defect does not stop the peer.
  *
  * <p>Methods belong to the loop thread unless they say otherwise. The {@link JobJournal.Ownership}
- * methods run on the thread of the lease, and reach the scheduler by posting events.
+ * methods run on threads of the store, and reach the scheduler by posting events.
  */
 final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private static final Logger LOG = LoggerFactory.getLogger(SchedulerDriver.class);
@@ -106,8 +112,8 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private final Queue<SchedulerEvent> next = new ArrayDeque<>();
 
   /**
-   * Completes when the files of all jobs taken over so far are fetched. Only the thread of the
-   * lease uses it.
+   * Completes when the files of all jobs taken over so far are fetched. The store hands over one
+   * job at a time, so it needs no lock.
    */
   private CompletableFuture<?> takeOvers = CompletableFuture.completedFuture(null);
 
@@ -146,15 +152,19 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
             bounds.dialTimeout(),
             bounds.lease(),
             components.catalog().longRunning(),
+            components.catalog().all().stream()
+                .map(WorkTypeDescription::type)
+                .filter(components.files()::mayHaveTrees)
+                .collect(toSet()),
             ReconnectPolicy.defaults(),
             bounds.queue(),
-            bounds.clients(),
             journal.isDurable(),
             bounds.mailboxCapacity());
     this.scheduler =
         new Scheduler(
             config,
             ids,
+            components.random(),
             workDone,
             capable,
             batch -> components.catalog().plan(batch.type(), batch.payload()));
@@ -177,17 +187,13 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     if (!unfinished.isEmpty()) {
       LOG.info("{} unfinished jobs continue", unfinished.size());
     }
-    unfinished.forEach(history -> resume(recovered(history)));
-  }
-
-  /**
-   * Builds the recovery event for a job, including any stored cancellation. The two must arrive
-   * together, because the previous requester may have released the job only to cancel it. Blocks on
-   * the journal.
-   */
-  private SchedulerEvent.Recovered recovered(List<JobEvent> history) {
-    return new SchedulerEvent.Recovered(
-        history, journal.scheduled().cancellation(history.getFirst().job()).orElse(null));
+    // A cancellation must arrive with its job, which may have been claimed only to be cancelled.
+    Map<JobId, SchedulerEvent.CancelRequested> cancellations = new HashMap<>();
+    journal.cancellations().forEach(request -> cancellations.put(request.job(), request));
+    for (List<JobEvent> history : unfinished) {
+      resume(
+          new SchedulerEvent.Recovered(history, cancellations.get(history.getFirst().job()), null));
+    }
   }
 
   /**
@@ -211,7 +217,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     CompletableFuture<Submission> answer = new CompletableFuture<>();
     files.share(entry.spec());
     submissions.put(entry.job(), new Pending(key, answer));
-    if (!post(new SchedulerEvent.Submitted(entry, entry.spec().client()))) {
+    if (!post(new SchedulerEvent.Submitted(entry))) {
       reject(entry.job(), SchedulerEffect.Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN);
     }
     return answer
@@ -230,12 +236,37 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     if (isStopping) {
       return rejection(SchedulerEffect.Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN);
     }
-    return journal
-        .admit(entry, key, null)
-        .exceptionally(failure -> unavailable(troubleOf(failure)))
+    return enqueue(entry, key)
         .completeOnTimeout(
             unavailable(StoreTrouble.SLOW), ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS)
         .join();
+  }
+
+  private CompletableFuture<Submission> enqueue(
+      JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
+    return journal
+        .enqueue(entry, key)
+        .exceptionally(failure -> unavailable(troubleOf(failure)))
+        .thenApply(
+            answer -> {
+              if (answer instanceof Submission.Accepted) {
+                enqueued(entry);
+              }
+              return answer;
+            });
+  }
+
+  /** Reports a job that has entered the store without being claimed. For any thread. */
+  void enqueued(JobEvent.Submitted entry) {
+    loop.post(
+        EventPriority.COMMANDS,
+        () -> {
+          watches.notify(entry);
+          listeners.notifyEach(each -> each.jobEnqueued(entry));
+          if (!entry.spec().options().isScheduled()) {
+            handle(new SchedulerEvent.Enqueued(entry.spec()));
+          }
+        });
   }
 
   /** See {@link Scheduler#waitingByType}. */
@@ -270,9 +301,9 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   }
 
   /** The answer for a key that was used before; empty if it is new. Waits for the journal. */
-  Optional<Submission> recall(JobJournal.Key key) {
+  Optional<Submission> recall(JobJournal.Key key, Function<JobId, JobSpec> request) {
     try {
-      return journal.recall(key);
+      return journal.recall(key, request);
     } catch (JournalException unreadable) {
       return Optional.of(unavailable(unreadable.trouble()));
     }
@@ -283,14 +314,22 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     return loop.post(EventPriority.COMMANDS, () -> handle(event));
   }
 
-  /** What a job waits for; empty if it has a worker. Waits for the loop thread. */
+  /** What a claimed job waits for; empty if it has a worker. Waits for the loop thread. */
   Optional<WaitReason> waitReason(JobId job) {
+    return ask(() -> scheduler.waitReason(job, clock.instant()));
+  }
+
+  /**
+   * What the jobs of a lane wait for; empty if the scheduler has not seen it. Waits for the loop
+   * thread.
+   */
+  Optional<WaitReason> waitReason(long lane) {
+    return ask(() -> scheduler.waitReason(lane, clock.instant()));
+  }
+
+  private Optional<WaitReason> ask(Supplier<Optional<WaitReason>> question) {
     CompletableFuture<Optional<WaitReason>> answer = new CompletableFuture<>();
-    boolean isPosted =
-        loop.post(
-            EventPriority.COMMANDS,
-            () -> answer.complete(scheduler.waitReason(job, clock.instant())));
-    return isPosted
+    return loop.post(EventPriority.COMMANDS, () -> answer.complete(question.get()))
         ? answer.completeOnTimeout(Optional.empty(), ANSWER_MILLIS, TimeUnit.MILLISECONDS).join()
         : Optional.empty();
   }
@@ -338,27 +377,19 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     return config.queue().activeMax() > 0 && !isStopping;
   }
 
-  /** Leaves scheduled jobs and those of dead requesters to others. For any thread. */
+  /** Leaves waiting jobs and those of dead requesters to others. For any thread. */
   void stopTakingOver() {
     isStopping = true;
   }
 
   @Override
-  public void released(
-      List<JobEvent> history, SchedulerEvent.@Nullable CancelRequested cancellation) {
-    post(new SchedulerEvent.Recovered(history, cancellation));
+  public void report(SchedulerEvent news) {
+    post(news);
   }
 
   @Override
-  public void cancel(SchedulerEvent.CancelRequested request) {
-    post(request);
-  }
-
-  @Override
-  public void takenOver(List<JobEvent> history) {
-    LOG.info("job {} is taken over from another requester", history.getFirst().job());
-
-    SchedulerEvent.Recovered job = recovered(history);
+  public void takenOver(SchedulerEvent.Recovered job) {
+    List<JobEvent> history = job.history();
     if (files.mayHaveTrees(JobEvent.submission(history).spec().type())) {
       // Take jobs over sequentially, so that a batch is resumed before its shares.
       takeOvers =
@@ -400,6 +431,12 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private void perform(SchedulerEffect effect) {
     switch (effect) {
       case SchedulerEffect.Write write -> write(write);
+      case SchedulerEffect.Enqueue(var entry) -> enqueueForClient(entry);
+      case SchedulerEffect.Claim(long lane, int jobs) -> journal.claim(lane, jobs);
+      case SchedulerEffect.GiveBack it -> {
+        writer.giveBack(it);
+        listeners.notifyEach(each -> each.jobReturned(it.job()));
+      }
       case SchedulerEffect.Notify(JobEvent event) -> notify(event);
       case SchedulerEffect.Dial award -> {
         files.allow(award.job(), award.worker());
@@ -410,8 +447,10 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
           reject(job, reason, retryAfter);
       case SchedulerEffect.Discarded(JobId job) -> files.release(job);
       case SchedulerEffect.EntryDropped _ -> listeners.eventDropped(Dropped.HISTORY);
-      case SchedulerEffect.Resumed(var history) ->
-          listeners.notifyEach(each -> each.jobResumed(history));
+      case SchedulerEffect.Resumed it when it.isClaim() ->
+          listeners.notifyEach(each -> each.jobClaimed(it.history()));
+      case SchedulerEffect.Resumed it ->
+          listeners.notifyEach(each -> each.jobResumed(it.history()));
       case SchedulerEffect.Faulted it when DamagedDataException.isCauseOf(it.fault()) ->
           LOG.error("job {} ends, because its stored data is damaged", it.job());
       case SchedulerEffect.Faulted(JobId job, String on, RuntimeException defect) -> {
@@ -446,6 +485,11 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
               .exceptionally(failure -> unavailable(troubleOf(failure)))
               .thenAccept(client.answer()::complete);
     }
+  }
+
+  private void enqueueForClient(JobEvent.Submitted entry) {
+    Pending client = requireNonNull(submissions.remove(entry.job()));
+    var _ = enqueue(entry, client.key()).thenAccept(client.answer()::complete);
   }
 
   private void notify(JobEvent event) {
@@ -522,23 +566,13 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   }
 
   private Submission rejection(SchedulerEffect.Rejection reason, Duration retryAfter) {
-    ClientLimits limits = config.clients();
+
     return switch (reason) {
       case STOPPING ->
           new Submission.NotAccepting(
               "This peer is about to stop. Use another peer, or retry later.", retryAfter);
       case STORE_UNAVAILABLE -> new Submission.StorageUnavailable(trouble(), retryAfter);
       case QUEUE_FULL -> new Submission.QueueFull(retryAfter);
-      case CLIENT_HAS_TOO_MANY ->
-          new Submission.OverQuota(
-              "This client already has %d unfinished jobs here, the limit for one client."
-                  .formatted(limits.openMax()),
-              retryAfter);
-      case CLIENT_IS_TOO_FAST ->
-          new Submission.OverQuota(
-              "This client submits too fast. The limit for one client is %d jobs per second, and %d at once."
-                  .formatted(limits.perSecond(), limits.burst()),
-              retryAfter);
     };
   }
 }

@@ -3,6 +3,8 @@ package io.grapevine.network.wire;
 import static io.grapevine.network.wire.WireFields.require;
 
 import com.google.protobuf.ByteString;
+import io.grapevine.job.AwardCredential;
+import io.grapevine.job.AwardToken;
 import io.grapevine.job.Client;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
@@ -12,6 +14,7 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +26,7 @@ public final class WorkCodec {
   private static final int MEDIA_TYPE_LENGTH_MAX = 255;
   private static final int PROGRESS_MESSAGE_LENGTH_MAX = 200;
   private static final int PERCENT_MAX = 100;
+  private static final int TOKEN_SIZE = 16;
 
   private WorkCodec() {}
 
@@ -96,6 +100,9 @@ public final class WorkCodec {
             .setJobId(WireFields.jobId(award.attempt().job()))
             .setAttempt(award.attempt().number())
             .setReservation(award.reservation().value())
+            .setToken(token(award.credential().token()))
+            .setAwardedBy(WireFields.peerId(award.credential().awardedBy()))
+            .setTakeOver(award.credential().takeOver())
             .setWorkType(award.type().name())
             .setPayloadSize(award.payloadSize())
             .setPayloadDigest(WireFields.digest(award.payloadDigest()))
@@ -155,6 +162,7 @@ public final class WorkCodec {
     return new WorkMessage.Award(
         WireFields.attemptId(award.getJobId(), award.getAttempt()),
         new ReservationId(award.getReservation()),
+        credential(award),
         WireFields.workType(award.getWorkType()),
         WireFields.size(award.getPayloadSize()),
         WireFields.digest(award.getPayloadDigest()),
@@ -166,6 +174,20 @@ public final class WorkCodec {
             award.getWaiting(), 0, io.grapevine.job.message.Offer.JOBS_MAX, "waiting"),
         award.getSubmitter().isEmpty() ? null : submitter(award),
         award.getTakesBlocks());
+  }
+
+  private static ByteString token(AwardToken token) {
+    return ByteString.copyFrom(
+        ByteBuffer.allocate(TOKEN_SIZE).putLong(token.high()).putLong(token.low()).array());
+  }
+
+  private static AwardCredential credential(Award award) throws MalformedException {
+    require(award.getToken().size() == TOKEN_SIZE, "a token has 16 bytes");
+    ByteBuffer token = award.getToken().asReadOnlyByteBuffer();
+    return new AwardCredential(
+        WireFields.peerId(award.getAwardedBy()),
+        new AwardToken(token.getLong(), token.getLong()),
+        WireFields.between(award.getTakeOver(), 0, Integer.MAX_VALUE, "take-over"));
   }
 
   private static ByteString optional(@Nullable Bytes bytes) {

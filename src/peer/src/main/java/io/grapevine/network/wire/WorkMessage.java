@@ -1,6 +1,7 @@
 package io.grapevine.network.wire;
 
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.AwardCredential;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
 import io.grapevine.job.TraceParent;
@@ -24,6 +25,7 @@ public sealed interface WorkMessage {
   record Award(
       AttemptId attempt,
       ReservationId reservation,
+      AwardCredential credential,
       WorkType type,
       long payloadSize,
       Digest payloadDigest,

@@ -55,6 +55,11 @@ final class FinishedJobs {
     bytes -= removed == null ? 0 : removed.size();
   }
 
+  synchronized void clear() {
+    jobs.clear();
+    bytes = 0;
+  }
+
   synchronized Optional<Finished> find(JobId id) {
     return Optional.ofNullable(jobs.get(id));
   }

@@ -1,6 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.grapevine.limits.Comparables.min;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.Caller;
@@ -8,7 +8,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQuery.Scope;
 import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.ScheduledJobs.Reason;
+import io.grapevine.coordination.StoredQueue.Reason;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Client;
 import io.grapevine.job.Concurrency;
@@ -22,12 +22,13 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
-import io.grapevine.job.data.WellFormedText;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.LargeContents;
-import io.grapevine.storage.sql.StoreException;
+import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.WhereClause;
 import io.grapevine.storage.sql.WriteBatch;
 import java.io.UncheckedIOException;
@@ -37,127 +38,160 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
- * The SQL for the job tables. Writes are meant to be idempotent, because the writer may repeat
- * them.
+ * Reads and writes the rows of jobs. The statements of the queue are in {@code jobs.sql}. Writes
+ * are meant to be idempotent, because the writer may repeat them.
  */
 final class JobTables {
-  static final int PAYLOAD = 0;
-  static final int RESULT = 1;
+  /** The tables with further rows of a job, which a plain job does not have. */
+  private static final List<String> DETAILS =
+      List.of("job_labels", "job_readers", "job_predecessors", "job_cancellations", "callbacks");
 
-  /** The owner of scheduled jobs. */
-  static final String NO_OWNER = "";
+  private static final String HISTORY =
+      "SELECT id, status, finished_at, version, history FROM jobs WHERE id ";
 
-  private static final List<String> DELETES =
-      List.of(
-          "DELETE FROM jobs WHERE id = ?",
-          "DELETE FROM job_labels WHERE job = ?",
-          "DELETE FROM job_readers WHERE job = ?",
-          "DELETE FROM job_events WHERE job = ?",
-          "DELETE FROM job_contents WHERE job = ?",
-          "DELETE FROM job_keys WHERE job = ?",
-          "DELETE FROM job_predecessors WHERE job = ?",
-          "DELETE FROM job_cancellations WHERE job = ?",
-          "DELETE FROM callbacks WHERE job = ?");
+  /** Longer timeouts are cut, so that a deadline fits into its column. */
+  private static final Duration TIMEOUT_MAX = Duration.ofDays(36_500);
 
   private final PeerId self;
   private final InstantSource clock;
   private final JdbcClient reads;
+  private final Dialect dialect;
+  private final Statements sql;
   private final LargeContents contents;
 
   JobTables(PeerId self, Database database, InstantSource clock) {
     this.clock = clock;
     this.self = self;
     this.reads = database.reads();
+    this.dialect = database.dialect();
+    this.sql = new Statements(JobTables.class, "jobs.sql", dialect);
     this.contents = database.contents();
   }
 
-  /**
-   * Adds a new job with everything that its client sent.
-   *
-   * @param payload the payload as returned by {@link LargeContents#write}
-   */
-  void insert(
-      WriteBatch batch,
-      JobEvent.Submitted event,
-      Content payload,
-      String encoded,
-      JobJournal.@Nullable Key key)
-      throws SQLException {
-    byte[] id = Columns.id(event.job());
-    if (key != null) {
-      batch.addRequired(
-          "INSERT INTO job_keys (name, fingerprint, job) VALUES (?, ?, ?) ON CONFLICT (name)"
-              + " DO UPDATE SET job = excluded.job WHERE job_keys.job = excluded.job",
-          KeyTakenException::new,
-          key.value(),
-          key.fingerprint().toBytes(),
-          id);
-    }
+  /** The text of a statement in {@code jobs.sql}. */
+  String sql(String name) {
+    return sql.get(name);
+  }
 
-    insertRow(batch, event, payload.size());
-    insertLinks(batch, event.spec());
-    String submitter = event.spec().client();
-    for (Client client : Caller.clientsOf(event.spec())) {
-      if (!client.toString().equals(submitter)) {
+  /**
+   * A job that is about to be stored.
+   *
+   * @param job its state, with the payload as {@link LargeContents#write} has returned it
+   * @param isClaimed whether this requester keeps it, or leaves it in the store
+   * @param hasSecrets whether its payload may have secrets, which are erased when it is over
+   */
+  record NewJob(
+      Job job,
+      String history,
+      Content payload,
+      JobJournal.@Nullable Key key,
+      boolean isClaimed,
+      boolean hasSecrets) {}
+
+  /** Adds a new job with everything that its client sent. */
+  void insert(WriteBatch batch, NewJob row) throws SQLException {
+    JobSpec job = row.job().spec();
+    byte[] id = Columns.id(job.id());
+    if (row.key() != null) {
+      batch.addRequired(
+          sql("insert_key"),
+          KeyTakenException::new,
+          row.key().value(),
+          row.key().fingerprint().toBytes(),
+          id,
+          job.client(),
+          Columns.nanos(row.job().submittedAt()));
+    }
+    insertRow(batch, row);
+    insertLinks(batch, job);
+    for (Client client : Caller.clientsOf(job)) {
+      if (!client.toString().equals(job.client())) {
         batch.add(
             "INSERT INTO job_readers (job, client) VALUES (?, ?) ON CONFLICT DO NOTHING",
             id,
             client.toString());
       }
     }
-    for (Map.Entry<String, String> label : event.spec().options().labels().entrySet()) {
+    for (Map.Entry<String, String> label : job.options().labels().entrySet()) {
       batch.add(
           "INSERT INTO job_labels (name, value, job) VALUES (?, ?, ?) ON CONFLICT DO NOTHING",
           label.getKey(),
           label.getValue(),
           id);
     }
-    insertEvent(batch, event.job(), 0, encoded);
-    insertContent(batch, event.job(), PAYLOAD, payload);
   }
 
-  private void insertRow(WriteBatch batch, JobEvent.Submitted event, long size)
-      throws SQLException {
-    JobSpec job = event.spec();
+  private void insertRow(WriteBatch batch, NewJob row) throws SQLException {
+    JobSpec job = row.job().spec();
     JobOptions options = job.options();
-    boolean isScheduled = options.isScheduled();
-    Reason reason = options.after() == null ? Reason.TIME : Reason.PREDECESSOR;
     Concurrency key = options.concurrency();
-    batch.addRequired(
-        """
-        INSERT INTO jobs (id, owner, type, status, submitted_at, content_size, batch, client,
-          waits_for, due_at, lane, concurrency_key, concurrency_limit, awaited)
-        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
-        ON CONFLICT (id) DO UPDATE SET owner = excluded.owner
-        WHERE jobs.owner = excluded.owner AND jobs.submitted_at = excluded.submitted_at
-        """,
-        () -> new IllegalStateException("job " + job.id() + " is in the journal already"),
+    long dueAt = Columns.nanos(requireNonNullElse(options.runAt(), clock.instant()));
+    long timeout = min(job.timeout(), TIMEOUT_MAX).toNanos();
+    List<@Nullable Object> values = new ArrayList<>();
+    Collections.addAll(
+        values,
         Columns.id(job.id()),
-        isScheduled ? NO_OWNER : self.toString(),
-        job.type().name(),
-        Job.submitted(event).status().name(),
-        Columns.nanos(event.at()),
-        size,
-        job.batch() == null ? null : Columns.id(job.batch()),
+        row.isClaimed() ? self.toString() : null,
         job.client(),
-        isScheduled ? reason.name() : null,
-        isScheduled ? Columns.nanos(requireNonNullElse(options.runAt(), clock.instant())) : null,
-        isScheduled || options.backoff() != null ? QueueRoom.laneOf(job) : null,
-        key == null ? null : "%d %s %s".formatted(job.client().length(), job.client(), key.key()),
+        job.type().name(),
+        row.job().status().name(),
+        Objects.toString(row.job().worker(), null),
+        job.batch() == null ? null : Columns.id(job.batch()),
+        Columns.nanos(row.job().submittedAt()),
+        row.payload().size(),
+        row.hasSecrets() ? "STORED" : null,
+        row.isClaimed() ? null : firstReason(options).name(),
+        Lanes.of(job),
+        dueAt,
+        timeout,
+        options.isScheduled() ? null : dueAt + timeout,
+        options.isScheduled() ? dueAt : dueAt + timeout,
+        key == null ? null : job.client().length() + " " + job.client() + " " + key.key(),
         key == null ? null : key.limit(),
-        key == null ? null : 1);
+        key == null ? null : 1,
+        EventCodec.VERSION,
+        row.history());
+    values.addAll(attach(batch, job.id(), row.payload()));
+    batch.addRequired(
+        sql("insert_job"),
+        () -> new IllegalStateException("job " + job.id() + " is in the journal already"),
+        values.toArray());
+  }
+
+  private static Reason firstReason(JobOptions options) {
+    if (options.after() != null) {
+      return Reason.PREDECESSOR;
+    }
+    return options.isScheduled() ? Reason.TIME : Reason.WORKER;
+  }
+
+  /** The values of the four columns of a payload or result. */
+  private List<@Nullable Object> attach(WriteBatch batch, JobId job, @Nullable Content content)
+      throws SQLException {
+    if (content == null) {
+      return Arrays.asList(null, null, null, null);
+    }
+    List<@Nullable Object> values = contents.attach(batch, content);
+    if (values.getLast() != null) {
+      batch.add(
+          "INSERT INTO content_users VALUES (?, ?) ON CONFLICT DO NOTHING",
+          values.getLast(),
+          Columns.id(job));
+    }
+    return values;
   }
 
   /** Links a new job to its predecessors, and to the job that it retries. */
@@ -179,228 +213,177 @@ final class JobTables {
     }
   }
 
-  /** Adds an entry to a history. The write fails if a different entry has this sequence number. */
-  static void insertEvent(WriteBatch batch, JobId job, int seq, String encoded)
-      throws SQLException {
-    batch.addRequired(
-        "INSERT INTO job_events (job, seq, version, checksum, event) VALUES (?, ?, ?, ?, ?)"
-            + " ON CONFLICT (job, seq) DO UPDATE SET event = excluded.event"
-            + " WHERE job_events.event = excluded.event",
-        () -> new JournalException("another entry has the place " + seq + " in the history"),
-        Columns.id(job),
-        seq,
-        EventCodec.VERSION,
-        checksum(WellFormedText.of(encoded)),
-        encoded);
-  }
-
-  private static long checksum(String event) {
-    return Columns.checksum(event.getBytes(UTF_8));
-  }
-
-  void insertContent(WriteBatch batch, JobId job, int kind, Content content) throws SQLException {
-    List<@Nullable Object> row = new ArrayList<>(contents.attach(batch, content));
-    Collections.addAll(row, Columns.id(job), kind);
-    batch.add(
-        "INSERT INTO job_contents (media_type, digest, content, large, job, kind)"
-            + " VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
-        row.toArray());
-  }
-
   /** Replaces the payload of a finished job, unless the job was deleted meanwhile. */
   void replacePayload(WriteBatch batch, JobId job, Content content) throws SQLException {
-    List<@Nullable Object> row = new ArrayList<>(contents.attach(batch, content));
-    Collections.addAll(row, Columns.id(job), PAYLOAD);
+    List<@Nullable Object> row = new ArrayList<>(attach(batch, job, content));
+    row.add(Columns.id(job));
     batch.add(
-        "UPDATE job_contents SET media_type = ?, digest = ?, content = ?, large = ?"
-            + " WHERE job = ? AND kind = ?",
+        "UPDATE jobs SET payload_type = ?, payload_digest = ?, payload = ?, payload_large = ? WHERE"
+            + " id = ?",
         row.toArray());
   }
 
-  /** Updates the columns that queries use, if an event changed them. */
-  void update(WriteBatch batch, UnfinishedJob.Entry entry, long contentSize) throws SQLException {
-    Job before = entry.before();
-    Job after = entry.after();
-    PeerId worker = after.worker();
-    if (after.status().isFinal()) {
-      batch.addRequired(
-          "UPDATE jobs SET status = ?, outcome = ?, finished_at = ?, content_size = ?"
-              + " WHERE id = ? AND owner = ?",
-          () -> takenOver(after.id()),
-          after.status().name(),
-          after.status().name(),
-          Columns.nanos(after.finishedAt() == null ? after.submittedAt() : after.finishedAt()),
-          contentSize,
-          Columns.id(after.id()),
-          self.toString());
-    } else if (after.spec().options().backoff() != null) {
-      updateWithBackoff(batch, entry);
-    } else if (after.status() != before.status() || !Objects.equals(worker, before.worker())) {
-      batch.addRequired(
-          "UPDATE jobs SET status = ?, worker = ? WHERE id = ? AND owner = ?",
-          () -> takenOver(after.id()),
-          after.status().name(),
-          worker == null ? null : worker.toString(),
-          Columns.id(after.id()),
-          self.toString());
+  /** Writes the history of a claimed job, and with it the outcome or the return to the store. */
+  void update(WriteBatch batch, UnfinishedJob.Change change) throws SQLException {
+    Job job = change.job();
+    Duration pause = change.pause();
+    List<@Nullable Object> values = new ArrayList<>();
+    String statement = "record_history";
+    if (job.finishedAt() != null) {
+      statement = "finish_job";
+      long size =
+          job.spec().payload().size() + (change.result() == null ? 0 : change.result().size());
+      Collections.addAll(values, job.status().name(), Columns.nanos(job.finishedAt()), size);
+      values.addAll(attach(batch, job.id(), change.result()));
+    } else if (pause != null) {
+      statement = "give_back";
+      // The pause is rebased on the store's clock, since that of the scheduler stops while the
+      // machine sleeps.
+      boolean waits = pause.isPositive() || job.status() == JobStatus.SCHEDULED;
+      values.add((waits ? Reason.TIME : Reason.WORKER).name());
+      values.add(waits ? Columns.nanos(clock.instant().plus(pause)) : null);
     }
-  }
-
-  /**
-   * Updates a job that has a backoff policy. Deferring such a job clears its owner, after which an
-   * earlier update would no longer match. All its non-final updates therefore use this one
-   * statement, because a group preserves the order of rows only within a statement.
-   */
-  private void updateWithBackoff(WriteBatch batch, UnfinishedJob.Entry entry) throws SQLException {
-    Job job = entry.after();
-    // Rebase the delay on the wall clock, because the scheduler's clock stops while the machine
-    // sleeps.
-    Instant dueAt =
-        entry.event() instanceof JobEvent.Deferred(var _, Instant at, Instant until)
-            ? clock.instant().plus(Duration.between(at, until))
-            : null;
-    batch.addRequired(
-        "UPDATE jobs SET status = ?, worker = ?, owner = ?, waits_for = ?, due_at = ?"
-            + " WHERE id = ? AND owner = ?",
-        () -> takenOver(job.id()),
+    Collections.addAll(
+        values,
         job.status().name(),
         Objects.toString(job.worker(), null),
-        dueAt == null ? self.toString() : NO_OWNER,
-        dueAt == null ? null : Reason.TIME.name(),
-        dueAt == null ? null : Columns.nanos(dueAt),
+        EventCodec.VERSION,
+        change.history(),
         Columns.id(job.id()),
         self.toString());
+    batch.addRequired(sql(statement), () -> takenOver(job.id()), values.toArray());
   }
 
   /** Ends a job of this requester whose history is damaged, and leaves that history as it is. */
   void markDamaged(WriteBatch batch, JobId job, Instant at) throws SQLException {
     batch.addRequired(
-        "UPDATE jobs SET status = 'DAMAGED', outcome = 'FAILED', finished_at = ?"
-            + " WHERE id = ? AND owner = ? AND (outcome IS NULL OR finished_at = ?)",
+        sql("mark_damaged"),
         () -> takenOver(job),
         Columns.nanos(at),
         Columns.id(job),
-        self.toString(),
-        Columns.nanos(at));
+        self.toString());
   }
 
   private static JournalException takenOver(JobId job) {
     return new JournalException("job " + job + " was taken over by another requester");
   }
 
-  static void delete(WriteBatch batch, JobId job) throws SQLException {
-    for (String sql : DELETES) {
-      batch.add(sql, (Object) Columns.id(job));
+  /** Deletes finished jobs, except those whose successors have yet to hear of their end. */
+  void delete(WriteBatch batch, List<JobId> jobs) throws SQLException {
+    batch.execute(sql("keep_keys"), dialect.anyOf(jobs));
+    String deleted =
+        dialect.anyOf(batch.query(sql("delete_jobs"), JobTables::id, dialect.anyOf(jobs)));
+    for (String table : DETAILS) {
+      batch.execute("DELETE FROM " + table + " WHERE job " + sql("anyOf"), deleted);
     }
+  }
+
+  /** Reads a job's id from the first column. */
+  static JobId id(ResultSet row, int number) throws SQLException {
+    return Columns.job(row.getBytes(1));
   }
 
   /** Signals that the idempotency key is already in use. */
   static final class KeyTakenException extends RuntimeException {}
 
-  /** A key and the job for which it was used. */
-  record KeyUse(JobJournal.Key key, JobId job) {}
+  /**
+   * A key and the job for which it was used.
+   *
+   * @param outcome absent until that job is deleted
+   */
+  record KeyUse(
+      Digest fingerprint,
+      JobId job,
+      Instant submittedAt,
+      @Nullable JobStatus outcome,
+      Instant finishedAt) {}
 
   Optional<KeyUse> keyUse(String name) {
     return reads
-        .sql("SELECT fingerprint, job FROM job_keys WHERE name = ?")
+        .sql(
+            "SELECT fingerprint, job, submitted_at, outcome, finished_at FROM job_keys WHERE name ="
+                + " ?")
         .param(name)
         .query(
-            (row, number) ->
+            (row, _) ->
                 new KeyUse(
-                    new JobJournal.Key(name, Digest.ofDigest(row.getBytes(1))),
-                    Columns.job(row.getBytes(2))))
+                    Digest.ofDigest(row.getBytes(1)),
+                    Columns.job(row.getBytes(2)),
+                    Instant.EPOCH.plusNanos(row.getLong(3)),
+                    row.getString(4) == null ? null : JobStatus.valueOf(row.getString(4)),
+                    Instant.EPOCH.plusNanos(row.getLong(5))))
         .optional();
   }
 
-  /** The history without the bytes of the payload; empty if there is no such job. */
-  List<JobEvent> history(JobId id) {
-    try {
-      return reads
-          .sql("SELECT seq, version, checksum, event FROM job_events WHERE job = ? ORDER BY seq")
-          .param(Columns.id(id))
-          .query(
-              (row, number) -> {
-                if (row.getInt("seq") != number) {
-                  throw new DamagedJobException("The history of a job has a gap");
-                }
-                return decode(row);
-              })
-          .list();
-    } catch (DamagedJobException damaged) {
-      return ofDamaged(id).orElseThrow(() -> damaged);
-    }
+  /** A job as its row has it, without the bytes of the payload. */
+  record Stored(Job job, List<JobEvent> history) {}
+
+  /**
+   * Reads a job; empty if there is none.
+   *
+   * @throws DamagedJobException if its history is damaged
+   */
+  Optional<Stored> find(JobId id) {
+    return reads
+        .sql(HISTORY + "= ?")
+        .param(Columns.id(id))
+        .query((row, _) -> stored(row))
+        .optional();
   }
 
   /**
-   * The history that stands in for that of a job which was {@linkplain #markDamaged marked as
-   * damaged}: its submission and its failure. Empty if it is not marked, or its submission is
-   * damaged.
+   * For a job that was {@linkplain #markDamaged marked as damaged}, its submission and a failure
+   * stand in for its history.
    */
-  Optional<List<JobEvent>> ofDamaged(JobId id) {
-    String sql =
-        "SELECT version, checksum, event, finished_at FROM jobs JOIN job_events ON job = id WHERE"
-            + " id = ? AND seq = 0 AND status = 'DAMAGED'";
-    try {
-      return reads
-          .sql(sql)
-          .param(Columns.id(id))
-          .query(
-              (row, _) -> {
-                JobEvent first = decode(row);
-                Outcome failure = Outcome.faulted(UnfinishedJob.fold(List.of(first)), true);
-                return List.of(
-                    first,
-                    new JobEvent.Concluded(id, Instant.EPOCH.plusNanos(row.getLong(4)), failure));
-              })
-          .optional();
-    } catch (DamagedJobException _) {
-      return Optional.empty();
+  private static Stored stored(ResultSet row) throws SQLException {
+    String status = row.getString("status");
+    boolean isDamaged = status.equals("DAMAGED");
+    List<JobEvent> history =
+        HistoryText.read(
+            row.getInt("version"), row.getString("history"), isDamaged ? 1 : Integer.MAX_VALUE);
+    Job job = UnfinishedJob.fold(history);
+    if (isDamaged) {
+      history.add(
+          new JobEvent.Concluded(
+              job.id(),
+              Instant.EPOCH.plusNanos(row.getLong("finished_at")),
+              Outcome.faulted(job, true)));
+      job = job.apply(history.getLast());
     }
-  }
-
-  private static JobEvent decode(ResultSet row) throws SQLException {
-    String stored = row.getString("event");
-    if (checksum(stored) != row.getLong("checksum")) {
-      throw new DamagedJobException("The store holds an event that does not match its checksum");
-    }
-    return decode(row.getInt("version"), stored);
+    return new Stored(status.equals(JobStatus.QUEUED.name()) ? job.due() : job, history);
   }
 
   /**
-   * @throws StoreException if a newer version wrote the event
-   * @throws DamagedJobException if it is damaged
+   * A row with the {@code claimed_columns}. Its history is decoded later, and not by the writer.
    */
-  static JobEvent decode(int version, String stored) {
-    if (version < 1) {
-      throw new DamagedJobException("The store holds an event of version " + version);
-    }
-    if (version > EventCodec.VERSION) {
-      throw new StoreException(
-          ("The store holds events of version %d, and this version of Grapevine reads version %d."
-                  + " Start the version that wrote them, or a newer one.")
-              .formatted(version, EventCodec.VERSION));
-    }
-    try {
-      return EventCodec.decode(stored);
-    } catch (IllegalArgumentException damaged) {
-      throw new DamagedJobException(
-          "The store holds an event that cannot be read: " + damaged.getMessage(), damaged);
-    }
+  record Claimed(
+      JobId id,
+      long dueAt,
+      @Nullable Instant expiresAt,
+      int version,
+      String history,
+      Content payload) {}
+
+  Claimed claimed(ResultSet row, int number) throws SQLException {
+    long expiresAt = row.getLong("expires_at");
+    Instant expiry = row.wasNull() ? null : Instant.EPOCH.plusNanos(expiresAt);
+    return new Claimed(
+        Columns.job(row.getBytes("id")),
+        row.getLong("due_at"),
+        expiry,
+        row.getInt("version"),
+        row.getString("history"),
+        contents.read(row));
   }
 
-  /** The history with the bytes of the payload, which may be damaged. */
-  List<JobEvent> fullHistory(JobId id) {
-    List<JobEvent> history = history(id);
-    if (!history.isEmpty() && history.getFirst() instanceof JobEvent.Submitted first) {
-      Content payload =
-          content(id, PAYLOAD).orElseGet(() -> contents.lost(first.spec().payload().digest()));
-      if (first.spec().batch() != null) {
-        // The scheduler reads the items, and must not wait for the store.
-        payload = onHeap(payload);
-      }
-      return JobEvent.withSpec(history, first.spec().withPayload(payload));
-    }
-    return history;
+  /** Decodes a claimed job, whose payload may be damaged. */
+  static UnfinishedJob load(Claimed row) {
+    List<JobEvent> history = HistoryText.read(row.version(), row.history(), Integer.MAX_VALUE);
+    JobSpec spec = UnfinishedJob.fold(history).spec();
+    // The scheduler reads the items of a batch, and must not wait for the store.
+    Content payload = spec.batch() == null ? row.payload() : onHeap(row.payload());
+    return UnfinishedJob.stored(
+        JobEvent.withSpec(history, spec.withPayload(payload)), row.history());
   }
 
   /**
@@ -418,59 +401,58 @@ final class JobTables {
     }
   }
 
-  /** Histories of several jobs, without those that are gone or damaged. */
-  Map<JobId, List<JobEvent>> histories(List<JobId> ids) {
-    Map<JobId, List<JobEvent>> histories = new LinkedHashMap<>();
-    if (ids.isEmpty()) {
-      return histories;
-    }
-    Set<JobId> damaged = new HashSet<>();
+  /** Several jobs, without those that are gone or damaged. */
+  Map<JobId, Job> findAll(List<JobId> ids) {
+    Map<JobId, Job> jobs = new HashMap<>();
     reads
-        .sql(
-            "SELECT job, version, checksum, event FROM job_events WHERE job IN (?"
-                + ", ?".repeat(ids.size() - 1)
-                + ") ORDER BY job, seq")
-        .params(ids.stream().<Object>map(Columns::id).toList())
+        .sql(HISTORY + sql("anyOf"))
+        .param(dialect.anyOf(ids))
         .query(
             (ResultSet row) -> {
-              JobId job = Columns.job(row.getBytes(1));
               try {
-                JobEvent event = decode(row);
-                histories.computeIfAbsent(job, _ -> new ArrayList<>()).add(event);
-              } catch (DamagedJobException unreadable) {
-                damaged.add(job);
+                jobs.put(id(row, 0), stored(row).job());
+              } catch (DamagedJobException _) {
+                // One damaged job must not hide the others.
               }
             });
-    histories.keySet().removeAll(damaged);
-    damaged.forEach(id -> ofDamaged(id).ifPresent(history -> histories.put(id, history)));
-    return histories;
+    return jobs;
   }
 
-  Optional<Content> content(JobId id, int kind) {
+  Optional<Content> payload(JobId id) {
+    return content(id, "payload");
+  }
+
+  Optional<Content> result(JobId id) {
+    return content(id, "result");
+  }
+
+  private Optional<Content> content(JobId id, String name) {
+    String query =
+        "SELECT #_type, #_digest, #, #_large, (SELECT size FROM large_contents WHERE"
+            + " large_contents.id = #_large) FROM jobs WHERE id = ? AND #_type IS NOT NULL";
     return reads
-        .sql("SELECT " + LargeContents.COLUMNS + " FROM job_contents c WHERE job = ? AND kind = ?")
-        .params(Columns.id(id), kind)
-        .query((row, number) -> contents.read(row))
+        .sql(query.replace("#", name))
+        .param(Columns.id(id))
+        .query((row, _) -> contents.read(row))
         .optional();
   }
 
-  /** Unfinished jobs of this requester, the oldest first. */
-  List<JobId> unfinished() {
-    return ids(unfinishedOfSelf(), "ORDER BY id");
-  }
-
   /**
-   * The 100 oldest unfinished jobs and batches of this requester, without the shares of batches.
+   * Up to 100 unfinished jobs and batches of this requester, without the shares of batches.
    *
-   * @param withScheduled whether to include scheduled jobs, because no other requester would run
-   *     them
+   * @param withWaiting whether to include those that wait in the store, because no other requester
+   *     would run them
    */
-  List<JobId> open(boolean withScheduled) {
-    WhereClause where =
+  List<JobId> open(boolean withWaiting) {
+    WhereClause own =
         new WhereClause()
-            .and("owner IN (?, ?)", self.toString(), withScheduled ? NO_OWNER : self.toString())
-            .and("outcome IS NULL AND coalesce(batch, id) = id");
-    return ids(where, "ORDER BY id LIMIT 100");
+            .and("owner = ? AND outcome IS NULL AND coalesce(batch, id) = id", self.toString());
+    List<JobId> waiting =
+        withWaiting ? ids(new WhereClause().and("waits_for IS NOT NULL"), "LIMIT 100") : List.of();
+    return Stream.concat(ids(own, "ORDER BY id LIMIT 100").stream(), waiting.stream())
+        .sorted()
+        .limit(100)
+        .toList();
   }
 
   Optional<JobId> retriedBy(JobId id) {
@@ -479,15 +461,6 @@ final class JobTables {
         .param(Columns.id(id))
         .query((row, _) -> Columns.job(row.getBytes(1)))
         .optional();
-  }
-
-  /** Whether this is an unfinished job of this requester. */
-  boolean isUnfinished(JobId id) {
-    return !ids(unfinishedOfSelf().and("id = ?", Columns.id(id)), "").isEmpty();
-  }
-
-  private WhereClause unfinishedOfSelf() {
-    return new WhereClause().and("owner = ?", self.toString()).and("outcome IS NULL");
   }
 
   /**
@@ -533,9 +506,11 @@ final class JobTables {
    */
   private static void restrict(WhereClause where, Set<JobStatus> statuses) {
     if (statuses.stream().noneMatch(JobStatus::isFinal)) {
-      // Look only at jobs that have an owner, to avoid scanning up to a million scheduled ones.
+      // Only a claimed job has a worker, so a list of running jobs does not read a million waiting
+      // ones.
+      boolean mayWait = !Set.of(JobStatus.DIALING, JobStatus.RUNNING).containsAll(statuses);
       where.and(
-          statuses.contains(JobStatus.SCHEDULED)
+          mayWait
               ? "outcome IS NULL"
               : "id IN (SELECT id FROM jobs WHERE outcome IS NULL AND owner > '')");
     } else if (statuses.stream().allMatch(JobStatus::isDead)) {

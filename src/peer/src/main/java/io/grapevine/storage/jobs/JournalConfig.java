@@ -5,27 +5,41 @@ import java.time.Duration;
 /**
  * Limits of a journal.
  *
- * @param keptFor how long finished jobs are kept
- * @param keptMax most finished jobs that are kept
- * @param keptBytesMax most bytes of payloads and results of finished jobs
+ * @param keptFor how long jobs that have succeeded are kept
+ * @param deadKeptFor how long the other finished jobs are kept
+ * @param keptMax most jobs that are kept of each of these two groups
+ * @param keptBytesMax most bytes of payloads and results in each group
  * @param lease time after which others take over the unfinished jobs of a silent requester
  * @param mayBeShared whether another requester can open the database while this one runs
  */
 public record JournalConfig(
-    Duration keptFor, long keptMax, long keptBytesMax, Duration lease, boolean mayBeShared) {
-  /** Creates the limits for a database that may be shared. */
+    Duration keptFor,
+    Duration deadKeptFor,
+    long keptMax,
+    long keptBytesMax,
+    Duration lease,
+    boolean mayBeShared) {
+  /**
+   * Creates the limits for a database that may be shared, and that keeps all finished jobs equally
+   * long.
+   */
   public JournalConfig(Duration keptFor, long keptMax, long keptBytesMax, Duration lease) {
-    this(keptFor, keptMax, keptBytesMax, lease, true);
+    this(keptFor, keptFor, keptMax, keptBytesMax, lease, true);
   }
 
   /** Returns a copy for a database that only this requester has open. */
   public JournalConfig unshared() {
-    return new JournalConfig(keptFor, keptMax, keptBytesMax, lease, false);
+    return new JournalConfig(keptFor, deadKeptFor, keptMax, keptBytesMax, lease, false);
   }
 
   /** Returns a copy whose retention limits are capped at these values. */
   public JournalConfig atMost(long jobs, long bytes) {
     return new JournalConfig(
-        keptFor, Math.min(keptMax, jobs), Math.min(keptBytesMax, bytes), lease, mayBeShared);
+        keptFor,
+        deadKeptFor,
+        Math.min(keptMax, jobs),
+        Math.min(keptBytesMax, bytes),
+        lease,
+        mayBeShared);
   }
 }

@@ -72,4 +72,13 @@ public final class JournalFailures {
       throw journalException(failed);
     }
   }
+
+  /** Waits for a write, however long it takes. */
+  static <T> T join(CompletableFuture<T> write) {
+    try {
+      return write.join();
+    } catch (CompletionException failed) {
+      throw journalException(failed);
+    }
+  }
 }

@@ -2,8 +2,6 @@ package io.grapevine.storage.jobs;
 
 import io.grapevine.coordination.JobJournal.Ownership;
 import io.grapevine.coordination.loop.PeriodicTask;
-import io.grapevine.job.JobEvent;
-import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.jobs.Owners.Gone;
 import io.grapevine.storage.sql.Database;
@@ -18,12 +16,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>For example, with a lease of 15 seconds, requester A freezes at second 0. B finds A's lease
  * expired at second 17, and again, unchanged, at second 22. It raises A's epoch and claims A's jobs
- * one by one with {@code SKIP LOCKED}, so that C can claim others at the same time. At second 40 A
+ * in groups with {@code SKIP LOCKED}, so that C can claim others at the same time. At second 40 A
  * wakes up and tries to record an outcome. The check fails, so nothing is written. A suspends its
  * jobs, registers with a new epoch, and continues those that no other requester has claimed.
  *
@@ -67,9 +62,6 @@ final class Lease implements AutoCloseable {
    */
   private static final int TICKS_PER_RENEWAL_ALONE = 12;
 
-  /** The maximum number of jobs that are claimed from one requester between two renewals. */
-  private static final int CLAIMS_PER_TICK = 100;
-
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(60);
 
@@ -77,9 +69,7 @@ final class Lease implements AutoCloseable {
   private final Database database;
   private final GroupWriter writer;
   private final Owners owners;
-  private final JobTables tables;
-  private final Function<JobId, List<JobEvent>> loader;
-  private final Runnable onLoss;
+
   private final Duration tick;
   private final boolean mayBeShared;
   private final AtomicBoolean lost = new AtomicBoolean();
@@ -89,11 +79,7 @@ final class Lease implements AutoCloseable {
    */
   private final Map<Gone, Long> suspects = new HashMap<>();
 
-  /** Jobs whose claim was written, though perhaps not committed, and that are not resumed yet. */
-  private final Set<JobId> candidates = ConcurrentHashMap.newKeySet();
-
   private volatile long epoch;
-  private volatile boolean isClosed;
 
   /** Whether the store is not shared and no other requester has left unfinished jobs in it. */
   private volatile boolean isAlone;
@@ -105,25 +91,12 @@ final class Lease implements AutoCloseable {
 
   private long ticks;
 
-  /**
-   * @param loader loads a job that was taken over into memory; empty if it is damaged
-   * @param onLoss called when the lease is lost, before the owner is notified
-   */
-  Lease(
-      PeerId self,
-      Database database,
-      JournalConfig config,
-      JobTables tables,
-      Function<JobId, List<JobEvent>> loader,
-      Runnable onLoss) {
+  Lease(PeerId self, Database database, JournalConfig config) {
     this.self = self;
     this.database = database;
     this.writer = database.writer();
     this.owners = new Owners(self, database.dialect(), config.lease());
     this.mayBeShared = config.mayBeShared();
-    this.tables = tables;
-    this.loader = loader;
-    this.onLoss = onLoss;
     this.tick = config.lease().dividedBy(TICKS_PER_LEASE);
   }
 
@@ -146,14 +119,14 @@ final class Lease implements AutoCloseable {
   }
 
   /** Renews the lease and notifies its owner of changes, until this is closed. */
-  void keep(Ownership ownership) {
+  void keep(Ownership ownership, Claims claims) {
     PeriodicTask renewals =
         new PeriodicTask(
             "store-lease",
             tick,
             () -> {
               try {
-                return JournalFailures.read(() -> tick(ownership));
+                return JournalFailures.read(() -> tick(ownership, claims));
               } catch (StoreException | CompletionException | Owners.EpochOverException failed) {
                 throw JournalFailures.journalException(failed);
               }
@@ -192,11 +165,16 @@ final class Lease implements AutoCloseable {
     owners.outwait(batch, epoch);
   }
 
+  /** See {@link Owners#isFenced}. */
+  boolean isFenced(WriteBatch batch, String peer) throws SQLException {
+    return owners.isFenced(batch, peer);
+  }
+
   boolean isLost() {
     return lost.get();
   }
 
-  private Duration tick(Ownership ownership) {
+  private Duration tick(Ownership ownership, Claims claims) {
     if (!lost.get()
         && (!isAlone || !writer.health().works() || ++ticks % TICKS_PER_RENEWAL_ALONE == 0)) {
       renew();
@@ -205,7 +183,7 @@ final class Lease implements AutoCloseable {
       LOG.warn(
           "Peer {} did not renew its lease in time. Its jobs stop until it has a new one.",
           self.toShortString());
-      onLoss.run();
+      claims.markAllBroken();
       ownership.lost();
       isLossReported = true;
     }
@@ -214,8 +192,9 @@ final class Lease implements AutoCloseable {
       lost.set(false);
       isLossReported = false;
       ownership.regained();
+      claims.compareSoon();
     }
-    return !lost.get() && !isAlone && ownership.takesOver() && takeOver(ownership)
+    return !lost.get() && !isAlone && ownership.takesOver() && takeOver(claims)
         ? Duration.ZERO
         : tick;
   }
@@ -226,7 +205,7 @@ final class Lease implements AutoCloseable {
       write(
           batch -> {
             owners.renew(batch, current);
-            isAlone = !mayBeShared && candidates.isEmpty() && !owners.hasOthers(batch);
+            isAlone = !mayBeShared && !owners.hasOthers(batch);
           });
     } catch (Owners.EpochOverException over) {
       lost.set(true);
@@ -244,13 +223,11 @@ final class Lease implements AutoCloseable {
   }
 
   /**
-   * Takes over jobs of others, for one tick at most, since this lease must be renewed meanwhile.
+   * Takes over jobs of others, only some at a time, since this lease must be renewed meanwhile.
    *
    * @return whether there may be more
    */
-  private boolean takeOver(Ownership ownership) {
-    resumeClaimed(ownership);
-    long end = System.nanoTime() + tick.toNanos();
+  private boolean takeOver(Claims claims) {
     List<Gone> gone = new ArrayList<>();
     write(
         batch -> {
@@ -270,53 +247,13 @@ final class Lease implements AutoCloseable {
             other.peer());
         write(batch -> owners.fence(batch, other));
       }
-      more |= takeOver(other.peer(), ownership, end);
-    }
-    return more;
-  }
-
-  private boolean takeOver(String peer, Ownership ownership, long end) {
-    int claims = 0;
-    boolean more = true;
-    while (more && claims < CLAIMS_PER_TICK && !isClosed && System.nanoTime() - end < 0) {
-      more = claim(peer, ownership);
-      claims += more ? 1 : 0;
-    }
-    if (claims > 0) {
-      LOG.info("Peer {} took {} jobs over from {}", self.toShortString(), claims, peer);
-    }
-    return more;
-  }
-
-  /**
-   * Takes over one job. The write may run twice if the result of its commit is unknown, so each run
-   * may claim a job and records it as a candidate.
-   */
-  private boolean claim(String peer, Ownership ownership) {
-    write(
-        batch -> {
-          fence(batch);
-          owners.claim(batch, peer).ifPresent(candidates::add);
-        });
-    boolean isAnyClaimed = !candidates.isEmpty();
-    resumeClaimed(ownership);
-    return isAnyClaimed;
-  }
-
-  /** Passes the claimed jobs to the scheduler. If one cannot be read now, the next tick retries. */
-  private void resumeClaimed(Ownership ownership) {
-    for (JobId candidate : List.copyOf(candidates)) {
-      try {
-        List<JobEvent> history =
-            tables.isUnfinished(candidate) ? loader.apply(candidate) : List.of();
-        if (!history.isEmpty()) {
-          ownership.takenOver(history);
-        }
-        candidates.remove(candidate);
-      } catch (RuntimeException failed) {
-        LOG.warn("Job {} is taken over, but cannot be continued yet", candidate, failed);
+      int taken = claims.takeOver(other.peer());
+      if (taken > 0) {
+        LOG.info("Peer {} took {} jobs over from {}", self.toShortString(), taken, other.peer());
+        more = true;
       }
     }
+    return more;
   }
 
   private void write(Write write) {
@@ -330,7 +267,7 @@ final class Lease implements AutoCloseable {
   /** Releases the lease, so that others can take over the unfinished jobs at once. */
   @Override
   public void close() {
-    isClosed = true;
+
     Optional.ofNullable(task).ifPresent(PeriodicTask::close);
     try {
       long current = epoch;

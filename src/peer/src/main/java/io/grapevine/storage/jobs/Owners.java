@@ -1,8 +1,6 @@
 package io.grapevine.storage.jobs;
 
-import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.SQLException;
@@ -10,7 +8,6 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
@@ -148,24 +145,10 @@ final class Owners {
         self.toString());
   }
 
-  /**
-   * Claims one unfinished job of a fenced requester, unless others have claimed or are claiming all
-   * of them.
-   */
-  Optional<JobId> claim(WriteBatch batch, String peer) throws SQLException {
-    if (!batch.exists(
-        "SELECT 1 FROM owners WHERE peer = ? AND fenced = 1" + dialect.rowLock(" FOR SHARE"),
-        peer)) {
-      return Optional.empty();
-    }
-    String sql =
-        "SELECT id FROM jobs WHERE owner = ? AND outcome IS NULL ORDER BY id LIMIT 1"
-            + dialect.rowLock(" FOR UPDATE SKIP LOCKED");
-    List<JobId> oldest = batch.query(sql, (row, _) -> Columns.job(row.getBytes(1)), peer);
-    for (JobId job : oldest) {
-      batch.add("UPDATE jobs SET owner = ? WHERE id = ?", self.toString(), Columns.id(job));
-    }
-    return oldest.stream().findFirst();
+  /** Whether a requester is fenced. If it is, it cannot register before this transaction ends. */
+  boolean isFenced(WriteBatch batch, String peer) throws SQLException {
+    return batch.exists(
+        "SELECT 1 FROM owners WHERE peer = ? AND fenced = 1" + dialect.rowLock(" FOR SHARE"), peer);
   }
 
   /**

@@ -1,12 +1,15 @@
 package io.grapevine.storage.jobs;
 
+import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobStatus;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.Write;
+import java.sql.ResultSet;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -19,11 +22,17 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
  * Deletes finished jobs that are too old or too many, a few in each transaction, so that other
- * writes do not wait long. The shares of a batch count as jobs, but are deleted only with their
- * batch, since its results are read from them. A job stays as long as its callback is pending, and
- * until the jobs that wait for it have been updated. Above a limit, the oldest jobs of the client
- * with the largest usage are deleted first, so that one client cannot push out the results of the
- * others. Requesters that share a database each apply their own limits to all jobs.
+ * writes do not wait long. Requesters that share a database each apply their own limits to all
+ * jobs.
+ *
+ * <p>Successes and dead jobs have separate limits, because people look for the dead ones, and a
+ * stream of successes must not push those out. Above a limit, the oldest jobs of the largest
+ * <em>account</em> go first, which is one client's jobs with one outcome. So one client cannot push
+ * out the results of the others, nor can many cancellations push out a few failures.
+ *
+ * <p>The shares of a batch count as jobs, but are deleted only with their batch, since its results
+ * are read from them. A job stays as long as its callback is pending, and until the jobs that wait
+ * for it have been updated. An idempotency key stays for a day, even if its job does not.
  */
 final class Retention implements AutoCloseable {
 
@@ -40,18 +49,26 @@ final class Retention implements AutoCloseable {
    */
   private static final Duration LARGE_KEPT_MIN = Duration.ofMinutes(10);
 
-  /**
-   * The SQL condition that excludes exempt jobs, which are neither deleted nor counted against the
-   * limits.
-   */
+  /** The SQL condition for jobs that are not exempt. The others are neither deleted nor counted. */
   private static final String NOT_SPARED =
       "(content_size <= "
           + Bytes.ARRAY_MAX
-          + " OR finished_at < ?) AND awaited IS NULL AND coalesce(batch, id) NOT IN "
+          + " OR finished_at < ?) AND coalesce(batch, id) NOT IN "
           + SqlCallbackStore.PENDING_JOBS;
 
+  /** Sums up the accounts from the index alone. A share counts under the outcome of its batch. */
+  private static final String ACCOUNTS =
+      """
+      SELECT client, CASE WHEN batch IS NULL THEN outcome ELSE (SELECT outcome FROM jobs whole WHERE whole.id = jobs.batch) END,
+        sum(CASE WHEN %s THEN 1 ELSE 0 END), sum(CASE WHEN %<s THEN content_size ELSE 0 END), min(finished_at)
+      FROM jobs WHERE outcome IS NOT NULL GROUP BY 1, 2
+      """
+          .formatted(NOT_SPARED);
+
+  private static final Duration KEYS_KEPT_MIN = Duration.ofHours(24);
+
   /** Jobs that are deleted in one transaction. */
-  private static final int JOBS_PER_WRITE = 100;
+  private static final int JOBS_PER_WRITE = 250;
 
   /** The number of free pages that the SQLite file keeps for new jobs instead of shrinking. */
   private static final int FREE_PAGES_KEPT = 2_500;
@@ -59,6 +76,7 @@ final class Retention implements AutoCloseable {
   private static final int PAGES_PER_WRITE = 500;
 
   private final Database database;
+  private final JobTables tables;
   private final JdbcClient reads;
   private final JournalConfig config;
   private final InstantSource clock;
@@ -69,9 +87,14 @@ final class Retention implements AutoCloseable {
    * @param listener called for each deleted job
    */
   Retention(
-      Database database, JournalConfig config, InstantSource clock, Consumer<JobId> listener) {
+      Database database,
+      JobTables tables,
+      JournalConfig config,
+      InstantSource clock,
+      Consumer<JobId> listener) {
     this.database = database;
     this.reads = database.reads();
+    this.tables = tables;
     this.config = config;
     this.clock = clock;
     this.listener = listener;
@@ -88,28 +111,25 @@ final class Retention implements AutoCloseable {
 
   /** Deletes the jobs above the limits now. */
   void apply() {
-    long oldest = Columns.nanos(clock.instant().minus(config.keptFor()));
-    Size deleted;
-    do {
-      deleted = deleteWhole(oldest("finished_at < ?", Long.MAX_VALUE, oldest, JOBS_PER_WRITE));
-    } while (deleted.jobs() > 0 && !task.isClosed());
-    deleteSurplus();
+    List<Account> accounts = accounts();
+    accounts.forEach(this::deleteOld);
+    deleteSurplus(accounts.stream().filter(account -> !account.outcome.isDead()).toList());
+    deleteSurplus(accounts.stream().filter(account -> account.outcome.isDead()).toList());
+    deleteOldKeys();
     database.contents().deleteUnused(() -> !task.isClosed());
     shrinkFile();
   }
 
-  /** The bytes of a client's unfinished jobs, and of the large ones that have just finished. */
-  long bytesHeldBy(String client) {
-    String sum = "(SELECT coalesce(sum(content_size), 0) FROM jobs WHERE client = ? AND ";
+  /** The bytes of a client's large jobs that have just finished, and cannot be deleted yet. */
+  long bytesSparedFor(String client) {
+    String sum =
+        "SELECT coalesce(sum(content_size), 0) FROM jobs WHERE outcome IN ('SUCCEEDED', 'FAILED',"
+            + " 'REFUSED', 'CANCELLED', 'EXPIRED') AND client = ? AND finished_at >= ? AND"
+            + " content_size > ?";
     return reads
-        .sql(
-            "SELECT "
-                + sum
-                + "outcome IS NULL) + "
-                + sum
-                + "outcome IS NOT NULL AND finished_at >= ? AND content_size > ?)")
-        .params(client, client, sparedSince(), Bytes.ARRAY_MAX)
-        .query((row, number) -> row.getLong(1))
+        .sql(sum)
+        .params(client, sparedSince(), Bytes.ARRAY_MAX)
+        .query((row, _) -> row.getLong(1))
         .single();
   }
 
@@ -117,64 +137,100 @@ final class Retention implements AutoCloseable {
     return Columns.nanos(clock.instant().minus(LARGE_KEPT_MIN));
   }
 
-  private void deleteSurplus() {
-    long spared = sparedSince();
-    List<Account> accounts = accounts(spared);
-    Size kept = accounts.stream().map(account -> account.size).reduce(new Size(0, 0), Size::plus);
+  private void deleteOld(Account account) {
+    long before =
+        Columns.nanos(
+            clock
+                .instant()
+                .minus(account.outcome.isDead() ? config.deadKeptFor() : config.keptFor()));
+    boolean mayHaveMore = account.oldest < before;
+    while (mayHaveMore && !task.isClosed()) {
+      mayHaveMore = deleteOldest(account, Long.MAX_VALUE, before, JOBS_PER_WRITE).jobs() > 0;
+    }
+  }
+
+  private void deleteSurplus(List<Account> group) {
+    List<Account> accounts = new ArrayList<>(group);
+    Size kept = accounts.stream().map(account -> account.size).reduce(Size.ZERO, Size::plus);
     while ((kept.jobs() > config.keptMax() || kept.bytes() > config.keptBytesMax())
         && !accounts.isEmpty()
         && !task.isClosed()) {
       ToLongFunction<Size> measure = kept.jobs() > config.keptMax() ? Size::jobs : Size::bytes;
       Account account =
           Collections.max(accounts, Comparator.comparingLong(one -> measure.applyAsLong(one.size)));
-      long most = Math.clamp(kept.jobs() - config.keptMax(), 1, JOBS_PER_WRITE);
-      List<Finished> jobs =
-          oldest("client = ? AND finished_at >= ?", spared, account.client, account.oldest, most);
-      if (jobs.isEmpty()) {
+      Size deleted =
+          deleteOldest(
+              account,
+              sparedSince(),
+              Long.MAX_VALUE,
+              Math.clamp(kept.jobs() - config.keptMax(), 1, JOBS_PER_WRITE));
+      kept = kept.minus(deleted);
+      if (deleted.jobs() == 0) {
         accounts.remove(account);
-      } else {
-        Size deleted = deleteWhole(jobs);
-        account.oldest = jobs.getLast().at();
-        account.size = account.size.minus(deleted);
-        kept = kept.minus(deleted);
       }
     }
   }
 
-  /** The jobs of each client that count towards the limits. */
-  private List<Account> accounts(long spared) {
-    return new ArrayList<>(
-        reads
-            .sql(
-                "SELECT client, count(*), coalesce(sum(content_size), 0) FROM jobs WHERE "
-                    + NOT_SPARED
-                    + " AND outcome IS NOT NULL AND (batch IS NULL OR batch IN"
-                    + " (SELECT id FROM jobs WHERE outcome IS NOT NULL)) GROUP BY client")
-            .param(spared)
-            .query(
-                (row, number) ->
-                    new Account(row.getString(1), new Size(row.getLong(2), row.getLong(3))))
-            .list());
+  private void deleteOldKeys() {
+    long before = Columns.nanos(clock.instant().minus(KEYS_KEPT_MIN));
+    String any = "SELECT 1 FROM job_keys WHERE outcome IS NOT NULL AND submitted_at < ? LIMIT 1";
+    while (!task.isClosed()
+        && !reads.sql(any).param(before).query(Integer.class).list().isEmpty()) {
+      write(batch -> batch.execute(tables.sql("delete_old_keys"), before, 4 * JOBS_PER_WRITE));
+    }
+  }
+
+  private List<Account> accounts() {
+    List<Account> accounts = new ArrayList<>();
+    reads
+        .sql(ACCOUNTS)
+        .params(sparedSince(), sparedSince())
+        .query(
+            (ResultSet row) -> {
+              // The shares of an unfinished batch have no outcome here.
+              if (row.getString(2) != null) {
+                accounts.add(
+                    new Account(
+                        row.getString(1),
+                        JobStatus.valueOf(row.getString(2)),
+                        new Size(row.getLong(3), row.getLong(4)),
+                        row.getLong(5)));
+              }
+            });
+    return accounts;
   }
 
   /**
-   * The jobs and batches that finished first among those that meet a condition.
+   * Deletes the jobs and batches of an account that finished first.
    *
-   * @param values the SQL parameters: the time since which large jobs are exempt, the condition's
-   *     own values, and the row limit
+   * @param sparedSince large jobs that finished later are exempt
+   * @param before only jobs that finished earlier are deleted
    */
-  private List<Finished> oldest(String condition, Object... values) {
-    return finished(
-        NOT_SPARED
-            + " AND "
-            + condition
-            + " AND (batch IS NULL OR batch = id) ORDER BY finished_at LIMIT ?",
-        values);
+  private Size deleteOldest(Account account, long sparedSince, long before, int jobsMax) {
+    List<Finished> jobs =
+        finished(
+            "outcome = ? AND client = ? AND finished_at >= ? AND finished_at < ? AND awaited IS"
+                + " NULL AND coalesce(batch, id) = id AND "
+                + NOT_SPARED
+                + " ORDER BY finished_at LIMIT ?",
+            account.outcome.name(),
+            account.client,
+            account.oldest,
+            before,
+            sparedSince,
+            jobsMax);
+    if (jobs.isEmpty()) {
+      return Size.ZERO;
+    }
+    Size deleted = deleteWhole(jobs);
+    account.oldest = jobs.getLast().at();
+    account.size = account.size.minus(deleted);
+    return deleted;
   }
 
   /** Deletes jobs, and batches with their shares. */
   private Size deleteWhole(List<Finished> oldest) {
-    Size deleted = new Size(0, 0);
+    Size deleted = Size.ZERO;
     for (Finished job : oldest) {
       if (job.isBatch()) {
         // Delete the batch after its shares, so that an interrupted deletion is completed later.
@@ -186,7 +242,7 @@ final class Retention implements AutoCloseable {
 
   private Size deleteShares(JobId batch) {
     byte[] id = Columns.id(batch);
-    Size deleted = new Size(0, 0);
+    Size deleted = Size.ZERO;
     List<Finished> shares;
     do {
       shares = finished("batch = ? AND id <> ? LIMIT ?", id, id, JOBS_PER_WRITE);
@@ -213,12 +269,7 @@ final class Retention implements AutoCloseable {
 
   private Size delete(List<Finished> jobs) {
     if (!jobs.isEmpty()) {
-      write(
-          batch -> {
-            for (Finished job : jobs) {
-              JobTables.delete(batch, job.id());
-            }
-          });
+      write(batch -> tables.delete(batch, jobs.stream().map(Finished::id).toList()));
       jobs.forEach(job -> listener.accept(job.id()));
     }
     return new Size(jobs.size(), jobs.stream().mapToLong(Finished::bytes).sum());
@@ -261,31 +312,20 @@ final class Retention implements AutoCloseable {
    */
   private record Finished(JobId id, long bytes, boolean isBatch, long at) {}
 
-  /** The finished jobs of one client. */
+  /** The finished jobs of one client with one outcome. */
   private static final class Account {
     final String client;
-
+    final JobStatus outcome;
     Size size;
 
-    /**
-     * The finish time up to which this client's jobs are deleted. The next query starts here, so
-     * that it does not rescan other clients' rows.
-     */
-    long oldest = Long.MIN_VALUE;
+    /** No job that can be deleted finished earlier, so the next query need not read those again. */
+    long oldest;
 
-    Account(String client, Size size) {
+    Account(String client, JobStatus outcome, Size size, long oldest) {
       this.client = client;
+      this.outcome = outcome;
       this.size = size;
-    }
-  }
-
-  private record Size(long jobs, long bytes) {
-    Size plus(Size other) {
-      return new Size(jobs + other.jobs, bytes + other.bytes);
-    }
-
-    Size minus(Size other) {
-      return new Size(jobs - other.jobs, bytes - other.bytes);
+      this.oldest = oldest;
     }
   }
 }

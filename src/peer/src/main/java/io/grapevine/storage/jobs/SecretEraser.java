@@ -55,11 +55,9 @@ final class SecretEraser implements AutoCloseable {
     return eraser;
   }
 
-  /** Marks a new job for later erasure if its work type may have secrets. */
-  void submitted(WriteBatch batch, JobSpec job) throws SQLException {
-    if (catalog.hasSecrets(job.type())) {
-      batch.add("UPDATE jobs SET secrets = 'STORED' WHERE id = ?", (Object) Columns.id(job.id()));
-    }
+  /** Whether a new job has to be marked for later erasure. */
+  boolean mayHaveSecrets(JobSpec job) {
+    return catalog.hasSecrets(job.type());
   }
 
   /** Wakes the eraser if the finished job may have secrets. It does not block. */
@@ -107,7 +105,7 @@ final class SecretEraser implements AutoCloseable {
   }
 
   private CompletableFuture<Void> erase(JobId job, WorkType type) {
-    Content payload = tables.content(job, JobTables.PAYLOAD).orElse(null);
+    Content payload = tables.payload(job).orElse(null);
     Content hidden = payload == null ? null : withoutSecrets(type, payload);
     if (payload == null || hidden == null || hidden.digest().equals(payload.digest())) {
       return database.writer().submit(batch -> mark(batch, job, null), 0, GroupWriter.LAZY);

@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -76,7 +75,7 @@ final class SqlCallbackStore implements CallbackStore {
 
   /** Adds the callback of a finished job. Call {@link #added} after the commit. */
   void insert(WriteBatch batch, JobSpec job, CallbackStatus status) throws SQLException {
-    String owner = listener == null ? JobTables.NO_OWNER : self.toString();
+    String owner = listener == null ? "" : self.toString();
     batch.add(
         "INSERT INTO callbacks ("
             + STATUS
@@ -144,21 +143,22 @@ final class SqlCallbackStore implements CallbackStore {
   public List<Entry> claim(List<Entry> attempts) {
     List<Entry> claimed = new ArrayList<>();
     write(
-        batch -> {
-          claimed.clear(); // The writer may run this again after a rollback.
-          for (Entry attempt : attempts) {
-            if (compareAndSet(batch, attempt, attempt.status().attempts() - 1)) {
-              claimed.add(attempt);
-            }
-          }
-        });
+        Write.once(
+            database.clock(),
+            batch -> {
+              claimed.clear(); // The writer may run this again after a rollback.
+              for (Entry attempt : attempts) {
+                if (compareAndSet(batch, attempt, attempt.status().attempts() - 1)) {
+                  claimed.add(attempt);
+                }
+              }
+            }));
     return claimed;
   }
 
   @Override
   public Optional<Job> job(JobId id) {
-    return Optional.ofNullable(JournalFailures.read(() -> tables.histories(List.of(id))).get(id))
-        .flatMap(UnfinishedJob::foldIfSound);
+    return Optional.ofNullable(JournalFailures.read(() -> tables.findAll(List.of(id))).get(id));
   }
 
   @Override
@@ -179,11 +179,7 @@ final class SqlCallbackStore implements CallbackStore {
   }
 
   private void write(Write write) {
-    try {
-      database.writer().submit(write).join();
-    } catch (CompletionException failed) {
-      throw JournalFailures.journalException(failed);
-    }
+    JournalFailures.join(database.writer().submit(write));
   }
 
   /** The values of the {@link #STATUS} columns, followed by others. */

@@ -3,6 +3,7 @@ package io.grapevine.storage.jobs;
 import static io.grapevine.storage.jobs.JournalFailures.cause;
 import static io.grapevine.storage.jobs.JournalFailures.journalException;
 import static io.grapevine.storage.jobs.JournalFailures.read;
+import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.CallbackStore;
 import io.grapevine.coordination.JobJournal;
@@ -10,22 +11,24 @@ import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.ScheduleStore;
-import io.grapevine.coordination.ScheduledJobs;
 import io.grapevine.coordination.SharedStore;
 import io.grapevine.coordination.StoreTrouble;
+import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
-import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.storage.jobs.JobTables.KeyTakenException;
 import io.grapevine.storage.jobs.JobTables.KeyUse;
-import io.grapevine.storage.jobs.UnfinishedJob.Entry;
+import io.grapevine.storage.jobs.JobTables.NewJob;
+import io.grapevine.storage.jobs.UnfinishedJob.Change;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
@@ -37,56 +40,54 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The journal in SQL: an append-only history of events for each job, with a write-through cache.
+ * The journal in SQL: one row for each job, with its payload, its result and its history of events.
  *
- * <p>The events are the truth, and the state of a job is their fold. The table {@code jobs} only
- * repeats the columns by which jobs are searched. The unfinished jobs of this requester and those
- * that finished last are also in memory, so most reads need no query.
+ * <p>The history is the truth, and the state of a job is its fold. The other columns repeat what
+ * jobs are searched by, and say where a job waits. A job that no requester has claimed is in the
+ * store alone. The {@linkplain Claims claimed} jobs of this requester and those that finished last
+ * are also in memory, so most reads need no query.
  *
  * <p>Appending never waits for the disk, so an {@link UnfinishedJob} has two states: the one that
- * is durable, and the one after all queued events. New events are checked against the second, and
+ * is durable, and the one after all pending events. New events are checked against the second, and
  * readers see only the first. For example, the scheduler appends the end of an attempt and the
- * outcome in quick succession. Both go into the {@link GroupWriter}'s queue in that order, and
- * until their commit a client still reads {@code RUNNING}. So a client never sees a state that a
- * crash could take back.
+ * outcome in quick succession, and until their commit a client still reads {@code RUNNING}. So a
+ * client never sees a state that a crash could take back. An event that nothing waits for is
+ * written with the next one, or after {@link #LAZY_DELAY}.
  *
- * <p>A history must not have a gap. If one event cannot be written, the job is marked as
- * <em>broken</em>, and all its later events fail too, including those that are queued already. The
- * scheduler then suspends the job and reads it back through {@link #unfinished}. That first waits
- * until no earlier transaction can still commit, since a write that timed out may succeed after
- * all, and then rebuilds the job from what the database really has.
+ * <p>If a write fails, its job is marked as <em>broken</em>, and all its later events fail too. The
+ * scheduler then suspends the job and reads it back through {@link #unfinished}, since a write that
+ * timed out may have succeeded after all.
  *
- * <p>On PostgreSQL several requesters share these tables. Each write of a job is fenced by the
- * {@link Lease} in the same transaction, so a requester whose jobs were taken over cannot add to
- * them. Safe for use by many threads.
+ * <p>On PostgreSQL several requesters share these tables. Each write of a claimed job is fenced by
+ * the {@link Lease} in the same transaction, so a requester whose jobs were taken over cannot add
+ * to them. Safe for use by many threads.
  */
 public final class SqlJobJournal implements JobJournal {
-  private static final Logger LOG = LoggerFactory.getLogger(SqlJobJournal.class);
 
-  /** How long a reader waits for earlier writes to settle. */
-  private static final Duration SETTLE_LIMIT = Duration.ofSeconds(30);
+  private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
 
-  /**
-   * An estimate of an event's size for the queue, since it is encoded only on the writer's thread.
-   */
-  private static final int ENTRY_BYTES = 512;
+  /** How long an event that nothing waits for may stay unwritten. A short job ends before that. */
+  private static final Duration LAZY_DELAY = Duration.ofMillis(25);
 
   private static final Duration CANCEL_LIMIT = Duration.ofSeconds(8);
 
@@ -95,7 +96,10 @@ public final class SqlJobJournal implements JobJournal {
   private final JobTables tables;
   private final LargeContents contents;
   private final Lease lease;
-  private final Releaser releaser;
+  private final PeerId self;
+  private final Claims claims;
+  private final QueueWatch queue;
+  private final QueueCounts counts;
   private final Retention retention;
   private final boolean isDurable;
   private final SqlCallbackStore callbacks;
@@ -104,10 +108,9 @@ public final class SqlJobJournal implements JobJournal {
   private final InstantSource clock;
 
   /**
-   * The cache of unfinished jobs, including those whose submission is still queued. Admission
-   * control bounds its size.
+   * The jobs with events that wait for {@link #LAZY_DELAY}, the oldest first. Guarded by itself.
    */
-  private final Map<JobId, UnfinishedJob> unfinished = new ConcurrentHashMap<>();
+  private final Queue<Lazy> lazy = new ArrayDeque<>();
 
   private final FinishedJobs finished = new FinishedJobs();
 
@@ -119,20 +122,26 @@ public final class SqlJobJournal implements JobJournal {
 
   private volatile @Nullable SecretEraser eraser;
 
+  /**
+   * @param dueAt by {@link System#nanoTime}
+   */
+  private record Lazy(UnfinishedJob job, long dueAt) {}
+
   private SqlJobJournal(PeerId self, Database database, JournalConfig config, InstantSource clock) {
     this.database = database;
     this.writer = database.writer();
     this.tables = new JobTables(self, database, clock);
     this.contents = database.contents();
-    this.lease = new Lease(self, database, config, tables, this::load, this::markAllBroken);
-    this.releaser = new Releaser(self, database, lease, new ForReleaser(), clock);
-    this.retention = new Retention(database, config, clock, this::forget);
+    this.self = self;
+    this.lease = new Lease(self, database, config);
+    this.claims = new Claims(self, database, tables, lease, clock, this::endDamaged);
+    this.queue = new QueueWatch(database, tables, claims, clock);
+    this.counts = new QueueCounts(tables, database.reads());
+    this.retention = new Retention(database, tables, config, clock, this::forget);
     this.isDurable = database.isDurable();
     this.callbacks = new SqlCallbackStore(self, database, tables);
     this.shared =
-        config.mayBeShared()
-            ? new SqlSharedStore(self, database, unfinished::containsKey)
-            : SharedStore.NONE;
+        config.mayBeShared() ? new SqlSharedStore(self, database, claims::has) : SharedStore.NONE;
 
     this.clock = clock;
   }
@@ -182,15 +191,31 @@ public final class SqlJobJournal implements JobJournal {
   @Override
   public CompletableFuture<Submission> admit(
       JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
+    return unlessRepeated(event, key, () -> insert(event, key, award));
+  }
+
+  @Override
+  public CompletableFuture<Submission> enqueue(JobEvent.Submitted event, @Nullable Key key) {
+    return unlessRepeated(
+        event,
+        key,
+        () ->
+            enqueueIf(event, key, _ -> true)
+                .thenApply(_ -> new Submission.Accepted(Job.submitted(event))));
+  }
+
+  private CompletableFuture<Submission> unlessRepeated(
+      JobEvent.Submitted event, @Nullable Key key, Supplier<CompletableFuture<Submission>> insert) {
     if (key == null) {
-      return insert(event, null, award);
+      return insert.get();
     }
     CompletableFuture<Void> done = new CompletableFuture<>();
     CompletableFuture<Void> earlier = keys.putIfAbsent(key.value(), done);
     CompletableFuture<Submission> admission =
         earlier != null
             ? earlier.thenCompose(_ -> CompletableFuture.failedFuture(new KeyTakenException()))
-            : insert(event, key, award)
+            : insert
+                .get()
                 .whenComplete(
                     (_, _) -> {
                       keys.remove(key.value());
@@ -200,56 +225,50 @@ public final class SqlJobJournal implements JobJournal {
     return admission.exceptionallyComposeAsync(
         failure ->
             cause(failure) instanceof KeyTakenException
-                ? CompletableFuture.completedFuture(earlierAdmission(key))
+                ? CompletableFuture.completedFuture(earlierAdmission(key, event.spec()))
                 : CompletableFuture.failedFuture(failure),
         Thread::startVirtualThread);
   }
 
-  private Submission earlierAdmission(Key key) {
-    return recall(key)
+  private Submission earlierAdmission(Key key, JobSpec job) {
+    return recall(key, job::withId)
         .orElseThrow(
             () -> new JournalException("the job of this idempotency key is being removed"));
   }
 
   private CompletableFuture<Submission> insert(
       JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
-    if (event.spec().options().isScheduled()) {
-      return schedule(event, key, _ -> true)
-          .thenApply(_ -> new Submission.Accepted(Job.submitted(event)));
-    }
-    String encoded = EventCodec.encode(event);
     UnfinishedJob job = UnfinishedJob.submitted(event);
-    Entry awarded = award == null ? null : job.next(award);
-
-    // Entries that are appended from now on are queued behind this write.
-    synchronized (job) {
-      if (unfinished.putIfAbsent(event.job(), job) != null) {
-        return CompletableFuture.failedFuture(
-            new IllegalStateException("job " + event.job() + " is in the journal already"));
-      }
-      return job.inTurn(
-              contents.write(event.spec().payload(), () -> true),
-              payload ->
-                  writer.submitNew(
-                      batch -> {
-                        checkWritable(event.job(), job, batch);
-                        addJob(batch, event, payload, encoded, key);
-                        if (awarded != null) {
-                          addEntry(batch, job, awarded, null);
-                        }
-                      },
-                      encoded.length() + (long) payload.bytes().heapSize()),
-              () -> job.written(event, awarded))
-          .handle(
-              (_, failure) -> {
-                if (failure != null) {
-                  unfinished.remove(event.job(), job);
-                  throw journalException(failure);
-                }
-                announce(event.job());
-                return new Submission.Accepted(Job.submitted(event));
-              });
+    CompletableFuture<Void> submitted = job.add(event, null);
+    if (award != null) {
+      var _ = job.add(award, null);
     }
+    job.beginWrite(true);
+    if (!claims.add(event.job(), job)) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException("job " + event.job() + " is in the journal already"));
+    }
+    // Later events are left to the next write, so that repeating this one changes nothing.
+    Change first = job.change();
+    var _ =
+        insertRow(
+                event.spec(),
+                payload ->
+                    new NewJob(
+                        first.job(), first.history(), payload, key, true, hasSecrets(event.spec())),
+                batch -> checkWritable(job, batch))
+            .whenComplete(
+                (_, failure) -> {
+                  if (failure != null) {
+                    claims.remove(event.job(), job);
+                  }
+                  ended(job, first, failure);
+                });
+    return submitted.thenApply(_ -> new Submission.Accepted(Job.submitted(event)));
+  }
+
+  private boolean hasSecrets(JobSpec job) {
+    return eraser != null && eraser.mayHaveSecrets(job);
   }
 
   /** Decides in the transaction of a job whether that job is stored. */
@@ -259,117 +278,186 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   /**
-   * Stores a scheduled job, which stays out of memory and needs no lease.
+   * Stores a job without claiming it, so it stays out of memory and needs no lease.
    *
    * @return whether the condition held
    */
-  CompletableFuture<Boolean> schedule(
+  CompletableFuture<Boolean> enqueueIf(
       JobEvent.Submitted event, @Nullable Key key, Condition condition) {
-    String encoded = EventCodec.encode(event);
+    JobSpec job = event.spec();
+    String history = HistoryText.line(0, event);
+    return insertRow(
+            job,
+            payload ->
+                new NewJob(Job.submitted(event), history, payload, key, false, hasSecrets(job)),
+            condition)
+        .thenApply(
+            isStored -> {
+              if (isStored) {
+                waits(job.options().isScheduled());
+                announce(job.id());
+              }
+              return isStored;
+            });
+  }
+
+  /** A job has entered the queue. The own scheduler knows of one that only needs a worker. */
+  private void waits(boolean needsPromotion) {
+    if (needsPromotion) {
+      queue.wake();
+    } else {
+      queue.wakeOthers();
+    }
+  }
+
+  /** Stores a large payload, and then the job that names it. */
+  private CompletableFuture<Boolean> insertRow(
+      JobSpec job, Function<Content, NewJob> row, Condition condition) {
     AtomicBoolean isStored = new AtomicBoolean();
     return contents
-        .write(event.spec().payload(), () -> true)
+        .write(job.payload(), () -> true)
         .thenCompose(
             payload ->
                 writer.submitNew(
                     batch -> {
                       isStored.set(condition.holds(batch));
                       if (isStored.get()) {
-                        addJob(batch, event, payload, encoded, key);
+                        tables.insert(batch, row.apply(payload));
                       }
                     },
-                    encoded.length() + (long) payload.bytes().heapSize()))
+                    payload.bytes().heapSize()))
         .handle(
             (_, failure) -> {
               if (failure != null) {
                 throw journalException(failure);
               }
               if (isStored.get()) {
-                releaser.scheduled(event.spec());
-                announce(event.job());
+                counts.changed(job, 1);
               }
               return isStored.get();
             });
   }
 
-  private void addJob(
-      WriteBatch batch,
-      JobEvent.Submitted event,
-      Content payload,
-      String encoded,
-      @Nullable Key key)
-      throws SQLException {
-    tables.insert(batch, event, payload, encoded, key);
-    if (eraser != null) {
-      eraser.submitted(batch, event.spec());
-    }
+  @Override
+  public void requestCancellation(CancelRequested request) {
+    String sql =
+        "INSERT INTO job_cancellations (job, signal, reason) VALUES (?, ?, ?) ON CONFLICT DO"
+            + " NOTHING";
+    String signal = request.signal() == null ? "" : request.signal().name();
+    JournalFailures.await(
+        writer.submit(batch -> batch.add(sql, Columns.id(request.job()), signal, request.reason())),
+        CANCEL_LIMIT);
+    queue.wake();
   }
 
   @Override
-  public void requestCancellation(CancelRequested request) {
-    JournalFailures.await(writer.submit(batch -> Cancellations.add(batch, request)), CANCEL_LIMIT);
-    releaser.wake();
+  public List<CancelRequested> cancellations() {
+    return read(claims::cancellations);
+  }
+
+  @Override
+  public void claim(long lane, int jobs) {
+    claims.claim(lane, jobs);
+  }
+
+  @Override
+  public boolean isClaimed(JobId job) {
+    return claims.has(job);
+  }
+
+  @Override
+  public CompletableFuture<Void> giveBack(JobId id, Duration pause) {
+    return change(id, job -> job.giveBack(pause));
   }
 
   @Override
   public CompletableFuture<Void> append(JobEvent event, @Nullable Content result) {
-    UnfinishedJob job = unfinished.get(event.job());
+    if (result == null) {
+      return change(event.job(), job -> job.add(event, null));
+    }
+    // A result comes with the last event of its job, so no other event can overtake this one.
+    UnfinishedJob claimed = claims.find(event.job()).orElse(null);
+    return contents
+        .write(result, () -> true)
+        .exceptionally(
+            failure -> {
+              Optional.ofNullable(claimed).ifPresent(UnfinishedJob::markBroken);
+              throw journalException(failure);
+            })
+        .thenCompose(stored -> change(event.job(), job -> job.add(event, stored)));
+  }
+
+  private CompletableFuture<Void> change(
+      JobId id, Function<UnfinishedJob, CompletableFuture<Void>> change) {
+    UnfinishedJob job = claims.find(id).orElse(null);
     if (job == null) {
       return CompletableFuture.failedFuture(
-          new JournalException("job " + event.job() + " is not an unfinished job of the journal"));
+          new JournalException("job " + id + " is not an unfinished job of the journal"));
     }
-    // The lock makes entries reach the write queue in the order of the history.
-    synchronized (job) {
-      if (job.isBroken()) {
-        return CompletableFuture.failedFuture(gap(event.job()));
+    CompletableFuture<Void> done = change.apply(job);
+    writeSoon(job);
+    return done;
+  }
+
+  private void writeSoon(UnfinishedJob job) {
+    if (job.beginWrite(true)) {
+      write(job);
+    } else if (job.needsWrite()) {
+      synchronized (lazy) {
+        lazy.add(new Lazy(job, System.nanoTime() + LAZY_DELAY.toNanos()));
+        if (lazy.size() == 1) {
+          writeLazyLater();
+        }
       }
-      Entry entry = job.next(event);
-      if (entry.seq() == Entry.NOT_KEPT) {
-        return CompletableFuture.completedFuture(null);
-      }
-      CompletableFuture<Optional<Content>> parts =
-          result == null
-              ? CompletableFuture.completedFuture(Optional.empty())
-              : contents.write(result, () -> true).thenApply(Optional::of);
-      return job.inTurn(
-              parts,
-              stored -> submit(job, entry, stored.orElse(null)),
-              () -> written(job, entry, parts.join().orElse(null)))
-          .exceptionallyCompose(
-              failure -> CompletableFuture.failedFuture(journalException(failure)));
     }
   }
 
-  private CompletableFuture<Void> submit(UnfinishedJob job, Entry entry, @Nullable Content result) {
-    JobEvent event = entry.event();
+  /**
+   * One timer serves all jobs, since most of them are written for another reason before it ends.
+   */
+  private void writeLazyLater() {
+    CompletableFuture.delayedExecutor(LAZY_DELAY.toNanos(), TimeUnit.NANOSECONDS)
+        .execute(this::writeLazy);
+  }
+
+  private void writeLazy() {
+    List<UnfinishedJob> due = new ArrayList<>();
+    synchronized (lazy) {
+      while (!lazy.isEmpty() && System.nanoTime() - lazy.element().dueAt() >= 0) {
+        due.add(lazy.remove().job());
+      }
+      if (!lazy.isEmpty()) {
+        writeLazyLater();
+      }
+    }
+    due.stream().filter(job -> job.beginWrite(false)).forEach(this::write);
+  }
+
+  private void write(UnfinishedJob job) {
+    AtomicReference<@Nullable Change> written = new AtomicReference<>();
     Write write =
         batch -> {
-          checkWritable(event.job(), job, batch);
-          addEntry(batch, job, entry, result);
+          checkWritable(job, batch);
+          Change change = job.change();
+          tables.update(batch, change);
+          if (change.job().status().isFinal() && change.job().spec().options().callback() != null) {
+            callbacks.insert(batch, change.job().spec(), CallbackStatus.dueAt(clock.instant()));
+          }
+          written.set(change);
         };
-    long bytes = ENTRY_BYTES + (result == null ? 0L : result.bytes().heapSize());
-    return writer.submit(write, bytes, entry.isAwaited() ? Duration.ZERO : GroupWriter.LAZY);
+    var _ =
+        writer
+            .submit(write, job.pendingBytes())
+            .whenComplete((_, failure) -> ended(job, written.get(), failure));
   }
 
-  private void addEntry(WriteBatch batch, UnfinishedJob job, Entry entry, @Nullable Content result)
-      throws SQLException {
-    JobId id = entry.event().job();
-    JobTables.insertEvent(batch, id, entry.seq(), EventCodec.encode(entry.event()));
-    if (result != null) {
-      tables.insertContent(batch, id, JobTables.RESULT, result);
-    }
-    long contentSize = job.payload().size() + (result == null ? 0 : result.size());
-    tables.update(batch, entry, contentSize);
-    if (entry.triggersCallback()) {
-      callbacks.insert(batch, entry.after().spec(), CallbackStatus.dueAt(clock.instant()));
-    }
-  }
-
-  private void checkWritable(JobId id, UnfinishedJob job, WriteBatch batch) throws SQLException {
+  private boolean checkWritable(UnfinishedJob job, WriteBatch batch) throws SQLException {
     if (job.isBroken()) {
-      throw gap(id);
+      throw new JournalException(
+          "an earlier entry of job " + job.job().id() + " could not be stored");
     }
     lease.fence(batch);
+    return true;
   }
 
   /** The callbacks of the jobs that have ended. */
@@ -377,21 +465,26 @@ public final class SqlJobJournal implements JobJournal {
     return callbacks;
   }
 
-  private static JournalException gap(JobId job) {
-    return new JournalException("an earlier entry of job " + job + " could not be stored");
-  }
-
-  private void written(UnfinishedJob job, Entry entry, @Nullable Content result) {
-    job.written(entry);
-    if (entry.after().status().isFinal()) {
-      finished.add(job.withoutPayload(), result, job.history());
-      unfinished.remove(entry.after().id());
-      concluded(entry.after());
-    } else if (entry.event() instanceof JobEvent.Deferred) {
-      unfinished.remove(entry.after().id());
-      releaser.scheduled(entry.after().spec());
+  /** Applies the result of a job's write, and begins its next one. */
+  private void ended(UnfinishedJob job, @Nullable Change change, @Nullable Throwable failure) {
+    if (failure != null) {
+      job.failed().forEach(done -> done.completeExceptionally(journalException(failure)));
+      return;
     }
-    announce(entry.after().id());
+    List<CompletableFuture<Void>> waiting = job.written(requireNonNull(change));
+    JobId id = change.job().id();
+    if (change.job().status().isFinal()) {
+      finished.add(job.withoutPayload(), change.result(), job.history());
+      claims.remove(id, job);
+      concluded(change.job());
+    } else if (change.pause() != null) {
+      claims.remove(id, job);
+      waits(change.pause().isPositive() || change.job().status() == JobStatus.SCHEDULED);
+    }
+    announce(id);
+    waiting.forEach(done -> done.complete(null));
+    job.endWrite();
+    writeSoon(job);
   }
 
   /** Tells the other requesters on this store that the history of a job has grown. */
@@ -399,12 +492,10 @@ public final class SqlJobJournal implements JobJournal {
     database.notifications().publish(job.toString());
   }
 
-  /**
-   * Notifies the releaser, the secret eraser and the sender of callbacks that an outcome is
-   * committed.
-   */
+  /** Notifies those who wait for the end of a job that its outcome is committed. */
   private void concluded(Job job) {
-    releaser.concluded(job.spec());
+    queue.concluded(job.spec());
+    counts.changed(job.spec(), -1);
     Optional.ofNullable(eraser).ifPresent(it -> it.finished(job.spec()));
     if (job.spec().options().callback() != null) {
       callbacks.added();
@@ -412,20 +503,40 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   @Override
-  public Optional<Submission> recall(Key key) {
-    Optional<KeyUse> use = read(() -> tables.keyUse(key.value()));
-    if (use.isEmpty()) {
-      return Optional.empty();
-    }
-    JobId job = use.get().job();
-    return use.get().key().fingerprint().equals(key.fingerprint())
-        ? find(job).map(Submission.Repeated::new)
-        : Optional.of(new Submission.KeyConflict(job));
+  public Optional<Submission> recall(Key key, Function<JobId, JobSpec> request) {
+    return read(() -> tables.keyUse(key.value()))
+        .flatMap(
+            use ->
+                use.fingerprint().equals(key.fingerprint())
+                    ? find(use.job()).or(() -> deleted(key, request)).map(Submission.Repeated::new)
+                    : Optional.of(new Submission.KeyConflict(use.job())));
+  }
+
+  @Override
+  public Optional<JobId> jobOf(Key key) {
+    return read(() -> tables.keyUse(key.value())).map(KeyUse::job);
+  }
+
+  /** Reads the key again, since its job may have been deleted just now. */
+  private Optional<Job> deleted(Key key, Function<JobId, JobSpec> request) {
+    return read(() -> tables.keyUse(key.value()))
+        .filter(use -> use.outcome() != null)
+        .map(
+            use ->
+                new Job(
+                    request.apply(use.job()),
+                    self,
+                    use.submittedAt(),
+                    requireNonNull(use.outcome()),
+                    List.of(),
+                    List.of(),
+                    null,
+                    use.finishedAt()));
   }
 
   /** Returns a cached unfinished job, provided that its submission is durable. */
   private Optional<UnfinishedJob> stored(JobId id) {
-    return Optional.ofNullable(unfinished.get(id)).filter(UnfinishedJob::isStored);
+    return claims.find(id).filter(UnfinishedJob::isStored);
   }
 
   @Override
@@ -433,11 +544,7 @@ public final class SqlJobJournal implements JobJournal {
     return stored(id)
         .map(UnfinishedJob::job)
         .or(() -> finished.find(id).map(FinishedJobs.Finished::job))
-        .or(
-            () ->
-                Optional.of(read(() -> tables.history(id)))
-                    .filter(history -> !history.isEmpty())
-                    .map(UnfinishedJob::fold));
+        .or(() -> read(() -> tables.find(id)).map(JobTables.Stored::job));
   }
 
   @Override
@@ -455,16 +562,18 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   @Override
-  public ScheduledJobs scheduled() {
-    return releaser;
+  public StoredQueue queue() {
+    return counts;
   }
 
   /** For tests of applications: ends every delay and backoff that is in the store now. */
   public void makeScheduledJobsDue() {
     long now = Columns.nanos(clock.instant());
-    String sql = "UPDATE jobs SET due_at = ? WHERE waits_for IS NOT NULL AND due_at > ?";
-    JournalFailures.await(writer.submit(batch -> batch.add(sql, now, now)), SETTLE_LIMIT);
-    releaser.wake();
+    String sql =
+        "UPDATE jobs SET wake_at = ?, due_at = ? WHERE waits_for IN ('PREDECESSOR', 'TIME') AND"
+            + " wake_at > ?";
+    JournalFailures.await(writer.submit(batch -> batch.add(sql, now, now, now)), WRITE_LIMIT);
+    queue.wake();
   }
 
   /** The schedules of this store. */
@@ -479,7 +588,7 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public long bytesHeldBy(String client) {
-    return read(() -> retention.bytesHeldBy(client));
+    return counts.size(client).bytes() + read(() -> retention.bytesSparedFor(client));
   }
 
   @Override
@@ -487,14 +596,13 @@ public final class SqlJobJournal implements JobJournal {
     return stored(id)
         .map(UnfinishedJob::history)
         .or(() -> finished.find(id).map(FinishedJobs.Finished::history))
-        .orElseGet(() -> read(() -> tables.history(id)));
+        .orElseGet(
+            () -> read(() -> tables.find(id)).map(JobTables.Stored::history).orElse(List.of()));
   }
 
   @Override
   public Optional<Content> payload(JobId id) {
-    return stored(id)
-        .map(UnfinishedJob::payload)
-        .or(() -> read(() -> tables.content(id, JobTables.PAYLOAD)));
+    return stored(id).map(UnfinishedJob::payload).or(() -> read(() -> tables.payload(id)));
   }
 
   @Override
@@ -507,7 +615,7 @@ public final class SqlJobJournal implements JobJournal {
     return finished
         .find(id)
         .map(FinishedJobs.Finished::result)
-        .or(() -> read(() -> tables.content(id, JobTables.RESULT)));
+        .or(() -> read(() -> tables.result(id)));
   }
 
   @Override
@@ -528,87 +636,30 @@ public final class SqlJobJournal implements JobJournal {
           boolean isLast = ids.size() <= query.limit();
           List<JobId> shown = isLast ? ids : ids.subList(0, query.limit());
           // Read once, since a job may finish meanwhile and would be in neither map.
-          Map<JobId, Job> active = new HashMap<>();
-          shown.forEach(id -> stored(id).ifPresent(job -> active.put(id, job.job())));
-          Map<JobId, List<JobEvent>> histories =
-              tables.histories(shown.stream().filter(id -> !active.containsKey(id)).toList());
-          List<Job> jobs = new ArrayList<>();
-          for (JobId id : shown) {
-            Optional<Job> job =
-                Optional.ofNullable(active.get(id))
-                    .or(
-                        () ->
-                            Optional.ofNullable(histories.get(id))
-                                .flatMap(UnfinishedJob::foldIfSound));
-            // A job that changed since its id was read may not meet the conditions any more.
-            job.filter(query::matches).ifPresent(jobs::add);
-          }
+          Map<JobId, Job> found = new HashMap<>();
+          shown.forEach(id -> stored(id).ifPresent(job -> found.put(id, job.job())));
+          found.putAll(
+              tables.findAll(shown.stream().filter(id -> !found.containsKey(id)).toList()));
+          // A job that changed since its id was read may not meet the conditions any more.
+          List<Job> jobs =
+              shown.stream()
+                  .map(found::get)
+                  .filter(Objects::nonNull)
+                  .filter(query::matches)
+                  .toList();
           return new JobPage(jobs, isLast ? null : shown.getLast());
         });
   }
 
   @Override
   public List<List<JobEvent>> unfinished(Predicate<JobId> wanted) {
-    settle();
-    return read(
-        () -> {
-          List<JobId> ids = tables.unfinished();
-          unloadBroken(new HashSet<>(ids));
-          return ids.stream()
-              .filter(wanted)
-              .map(this::load)
-              .filter(history -> !history.isEmpty())
-              .toList();
-        });
-  }
-
-  /**
-   * Waits until it is certain which writes were committed: a server may commit a transaction after
-   * its connection was closed.
-   *
-   * @throws JournalException if nothing can be written now
-   */
-  private void settle() {
-    JournalFailures.await(writer.submit(lease::outwait), SETTLE_LIMIT);
-  }
-
-  /** Removes the jobs with a failed write that are over or belong to another requester. */
-  private void unloadBroken(Set<JobId> ours) {
-    unfinished.forEach(
-        (id, job) -> {
-          if (job.isBroken() && !ours.contains(id) && unfinished.remove(id, job)) {
-            // Its outcome may have been committed even though the write reported a failure.
-            Optional.ofNullable(tables.histories(List.of(id)).get(id))
-                .flatMap(UnfinishedJob::foldIfSound)
-                .filter(stored -> stored.status().isFinal())
-                .ifPresent(this::concluded);
-          }
-        });
-  }
-
-  /**
-   * Loads an unfinished job into the cache. A cached job is kept unless it is broken, since further
-   * events of it may be queued. A job that is damaged in the database fails here, so its history
-   * ends with an outcome.
-   *
-   * @return the history; empty if the job is too damaged to be given an outcome, or if its
-   *     submission is not written yet
-   */
-  synchronized List<JobEvent> load(JobId id) {
-    UnfinishedJob known = unfinished.get(id);
-    if (known != null && !known.isBroken()) {
-      return known.history();
-    }
-    try {
-      List<JobEvent> history = tables.fullHistory(id);
-      if (!history.isEmpty()) {
-        unfinished.put(id, UnfinishedJob.stored(history));
-      }
-      return history;
-    } catch (DamagedJobException damaged) {
-      LOG.error("Job {} is damaged in the store and cannot continue: {}", id, damaged.getMessage());
-      return endDamaged(id);
-    }
+    // An outcome may have been committed even though its write reported a failure.
+    return claims.reload(
+        wanted,
+        id ->
+            read(() -> tables.findAll(List.of(id))).values().stream()
+                .filter(job -> job.status().isFinal())
+                .forEach(this::concluded));
   }
 
   /**
@@ -622,26 +673,19 @@ public final class SqlJobJournal implements JobJournal {
           lease.fence(batch);
           tables.markDamaged(batch, id, now);
         };
-    JournalFailures.await(writer.submit(end), SETTLE_LIMIT);
-    unfinished.remove(id);
-    Optional<List<JobEvent>> history = tables.ofDamaged(id);
-    history
-        .map(Job::of)
-        .ifPresent(
-            job -> {
-              if (job.spec().options().callback() != null) {
-                JournalFailures.await(
-                    writer.submit(
-                        batch -> callbacks.insert(batch, job.spec(), CallbackStatus.dueAt(now))),
-                    SETTLE_LIMIT);
-              }
-              concluded(job);
-            });
-    return history.orElse(List.of());
-  }
-
-  private void markAllBroken() {
-    unfinished.values().forEach(UnfinishedJob::markBroken);
+    JournalFailures.await(writer.submit(end), WRITE_LIMIT);
+    Optional<Job> failed = Optional.ofNullable(tables.findAll(List.of(id)).get(id));
+    failed.ifPresent(
+        job -> {
+          if (job.spec().options().callback() != null) {
+            JournalFailures.await(
+                writer.submit(
+                    batch -> callbacks.insert(batch, job.spec(), CallbackStatus.dueAt(now))),
+                WRITE_LIMIT);
+          }
+          concluded(job);
+        });
+    return failed.isPresent() ? history(id) : List.of();
   }
 
   /** Evicts a job that was deleted from the database from the cache. */
@@ -651,8 +695,18 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public void own(Ownership ownership) {
-    lease.keep(ownership);
-    releaser.start(ownership);
+    claims.start(ownership);
+    // A fail-over of the database may have taken back outcomes too.
+    writer.onReconnect(
+        () -> {
+          finished.clear();
+          claims.compareSoon();
+        });
+    lease.keep(ownership, claims);
+    queue.start(ownership);
+    if (ownership.takesOver()) {
+      counts.start();
+    }
   }
 
   @Override
@@ -675,23 +729,11 @@ public final class SqlJobJournal implements JobJournal {
   @Override
   public void close() {
     Optional.ofNullable(eraser).ifPresent(SecretEraser::close);
-    releaser.close();
+    queue.close();
+    counts.close();
+    claims.close();
     retention.close();
     lease.close();
-  }
-
-  private final class ForReleaser implements Releaser.Journal {
-    @Override
-    public QueueRoom room() {
-      QueueRoom room = new QueueRoom();
-      unfinished.values().forEach(job -> job.countIn(room));
-      return room;
-    }
-
-    @Override
-    public List<JobEvent> loadIfOwn(JobId job) {
-      return tables.isUnfinished(job) ? load(job) : List.of();
-    }
   }
 
   /** The database of this journal, in which features keep their rows too. */

@@ -127,7 +127,7 @@ final class SqlScheduleStore implements ScheduleStore {
             batch.execute(ADVANCE, Columns.nanos(next), Columns.nanos(now), name, tick) > 0
                 && !schedule.nextRunAt().isAfter(now)
                 && batch.execute(RECORD_JOB, Columns.id(job.job()), name) > 0;
-    return JournalFailures.await(journal.schedule(job, null, isOurTick), WRITE_LIMIT);
+    return JournalFailures.await(journal.enqueueIf(job, null, isOurTick), WRITE_LIMIT);
   }
 
   /**

@@ -51,10 +51,7 @@ final class SqlSharedStore implements SharedStore {
   public Optional<PeerId> requesterOf(JobId job) {
     return runsHere.test(job)
         ? Optional.empty()
-        : ofUnfinished("owner", job)
-            .filter(owner -> !owner.equals(JobTables.NO_OWNER))
-            .map(Columns::peer)
-            .filter(this::isOther);
+        : ofUnfinished("owner", job).map(Columns::peer).filter(this::isOther);
   }
 
   @Override

@@ -7,50 +7,76 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.data.Bytes;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An unfinished job in memory: as it is in the store, and as it will be when all submitted entries
- * are written.
+ * A job that this requester has claimed: as it is in the store, and the entries that are not
+ * written yet. Safe for use by many threads.
+ *
+ * <p>A job has one write at a time, which takes along all entries that are pending when the writer
+ * gets to it. For example, the start of a short job's attempt, its end and the outcome usually cost
+ * one update of its row together.
  */
 final class UnfinishedJob {
+
   private final List<JobEvent> history;
+  private final List<Pending> pending = new ArrayList<>();
+
+  /** The stored form of {@link #history}. */
+  private String text;
+
   private Job durable;
   private Job ahead;
   private int entries;
-  private boolean broken;
+  private boolean isWriting;
+  private boolean isBroken;
 
-  /** The {@linkplain QueueRoom lane} of a job that came out of the store; absent for others. */
-  private @Nullable String lane;
+  /**
+   * Something that waits for a write.
+   *
+   * @param event absent if the history gets no entry
+   * @param after the job with this and all earlier entries
+   * @param pause present if the job returns to the store, for this time at least
+   * @param isUrgent whether a worker or a client waits for it
+   */
+  private record Pending(
+      @Nullable JobEvent event,
+      Job after,
+      @Nullable Content result,
+      @Nullable Duration pause,
+      boolean isUrgent,
+      CompletableFuture<Void> done) {}
 
-  /** Completes when this job's latest write has entered the writer's queue. */
-  private CompletableFuture<?> queued = CompletableFuture.completedFuture(null);
+  /**
+   * What one write makes of the job's row.
+   *
+   * @param parts how many of the pending entries it covers
+   * @param pause present if the job returns to the store, for this time at least
+   */
+  record Change(
+      int parts, Job job, String history, @Nullable Content result, @Nullable Duration pause) {}
 
-  private UnfinishedJob(List<JobEvent> history, Job job, int entries) {
+  private UnfinishedJob(List<JobEvent> history, String text, Job job) {
     this.history = new ArrayList<>(history);
+    this.text = text;
     this.durable = job;
     this.ahead = job;
-    this.entries = entries;
+    this.entries = history.size();
   }
 
   /** A job that is in the store. */
-  static UnfinishedJob stored(List<JobEvent> history) {
-    UnfinishedJob job = new UnfinishedJob(history, fold(history), history.size());
-    JobSpec spec = job.durable.spec();
-    if (spec.options().isScheduled() || spec.options().backoff() != null) {
-      job.lane = QueueRoom.laneOf(spec);
-    }
-    return job;
+  static UnfinishedJob stored(List<JobEvent> history, String text) {
+    return new UnfinishedJob(history, text, fold(history));
   }
 
-  /** A job whose submission is not written yet. */
+  /** A job whose first write has yet to insert it. */
   static UnfinishedJob submitted(JobEvent.Submitted event) {
-    return new UnfinishedJob(List.of(), Job.submitted(event), 1);
+    return new UnfinishedJob(List.of(), "", Job.submitted(event));
   }
 
   /**
@@ -72,76 +98,117 @@ final class UnfinishedJob {
     }
   }
 
-  /** Rebuilds a job from its history, or returns empty if that is damaged. */
-  static Optional<Job> foldIfSound(List<JobEvent> history) {
-    try {
-      return Optional.of(fold(history));
-    } catch (DamagedJobException damaged) {
-      return Optional.empty();
-    }
-  }
-
   /**
-   * Applies an event to the pending state, and returns the entry for the caller to write. An entry
-   * that the history does not keep changes the job only in memory.
+   * Adds an entry. One that the history does not keep changes the job in memory only.
    *
+   * @return completed when it is durable, together with all earlier ones
    * @throws IllegalStateException if the job does not accept it now
    */
-  synchronized Entry next(JobEvent event) {
-    Job before = ahead;
-    ahead = before.apply(event);
-    boolean isKept = JobJournal.isKept(event, entries);
-    if (!isKept) {
+  synchronized CompletableFuture<Void> add(JobEvent event, @Nullable Content result) {
+    ahead = ahead.apply(event);
+    if (!JobJournal.isKept(event, entries)) {
       durable = durable.apply(event);
+      return pending.isEmpty()
+          ? CompletableFuture.completedFuture(null)
+          : add(null, null, null, false);
     }
-    return new Entry(event, before, ahead, isKept ? entries++ : Entry.NOT_KEPT);
+    entries++;
+    Duration backoff =
+        event instanceof JobEvent.Deferred it ? Duration.between(it.at(), it.until()) : null;
+    return add(event, result, backoff, isUrgent(event));
   }
 
-  /**
-   * Submits a write once its large content is stored and the job's earlier writes are queued.
-   * Without large contents, this happens at once.
-   *
-   * @param written runs when the write is durable, before the callback of any later write
-   * @return a future that completes after {@code written}. It fails if this write or an earlier one
-   *     has failed, which marks the job as broken
-   */
-  @SuppressWarnings("FutureReturnValueIgnored") // the next write waits for the outer future only
-  synchronized <C> CompletableFuture<Void> inTurn(
-      CompletableFuture<C> content, Function<C, CompletableFuture<Void>> submit, Runnable written) {
-    // The callbacks are attached before the next write is submitted, so they run in order.
-    CompletableFuture<CompletableFuture<Void>> submitted =
-        queued.thenCombine(
-            content,
-            (_, stored) -> submit.apply(stored).thenRun(written).whenComplete(this::breakIfFailed));
-    queued = submitted;
-    return submitted.whenComplete(this::breakIfFailed).thenCompose(Function.identity());
+  /** Lets the job return to the store with its next write. */
+  synchronized CompletableFuture<Void> giveBack(Duration pause) {
+    return add(null, null, pause, true);
   }
 
-  private void breakIfFailed(@Nullable Object ignored, @Nullable Throwable failure) {
-    if (failure != null) {
-      markBroken();
+  private CompletableFuture<Void> add(
+      @Nullable JobEvent event,
+      @Nullable Content result,
+      @Nullable Duration pause,
+      boolean isUrgent) {
+    pending.add(new Pending(event, ahead, result, pause, isUrgent, new CompletableFuture<>()));
+    return pending.getLast().done();
+  }
+
+  /** Whether the scheduler holds a message back until this entry is durable. */
+  private boolean isUrgent(JobEvent event) {
+    return switch (event) {
+      case JobEvent.Released _,
+          JobEvent.OfferAnnounced _,
+          JobEvent.BidRefused _,
+          JobEvent.ProgressReported _ ->
+          false;
+      case JobEvent.AttemptStarted _ -> ahead.spec().options().delivery() == Delivery.AT_MOST_ONCE;
+      case JobEvent.AttemptEnded ended -> !ended.end().hasResult();
+      default -> true;
+    };
+  }
+
+  /** Whether entries are pending that no write will take along. */
+  synchronized boolean needsWrite() {
+    return !isWriting && !pending.isEmpty();
+  }
+
+  /** Begins a write, unless one is under way or there is no reason for one. */
+  synchronized boolean beginWrite(boolean onlyIfUrgent) {
+    boolean begins =
+        needsWrite() && (!onlyIfUrgent || pending.stream().anyMatch(Pending::isUrgent));
+    isWriting |= begins;
+    return begins;
+  }
+
+  /** The heap that the pending entries use, approximately. */
+  synchronized long pendingBytes() {
+    Content result = pending.isEmpty() ? null : pending.getLast().result();
+    return text.length() + (result == null ? 0L : result.bytes().heapSize());
+  }
+
+  /** Encodes the pending entries, without holding up the thread that adds more. */
+  Change change() {
+    List<Pending> parts;
+    StringBuilder next;
+    int number;
+    synchronized (this) {
+      parts = List.copyOf(pending);
+      next = new StringBuilder(text);
+      number = history.size();
     }
-  }
-
-  /** The submission is durable, and so is the award that was written with it, if there was one. */
-  synchronized void written(JobEvent.Submitted event, @Nullable Entry award) {
-    history.add(event);
-    if (award != null) {
-      written(award);
+    for (Pending part : parts) {
+      if (part.event() != null) {
+        next.append(HistoryText.line(number++, part.event()));
+      }
     }
+    Pending last = parts.getLast();
+    return new Change(parts.size(), last.after(), next.toString(), last.result(), last.pause());
   }
 
-  /** An entry is durable. */
-  synchronized void written(Entry entry) {
-    history.add(entry.event());
-    durable = entry.after();
+  /** Applies a change that is durable, and returns the futures that waited for it, in order. */
+  synchronized List<CompletableFuture<Void>> written(Change change) {
+    List<Pending> parts = pending.subList(0, change.parts());
+    parts.stream().map(Pending::event).filter(Objects::nonNull).forEach(history::add);
+    text = change.history();
+    durable = change.job();
+    return remove(parts);
   }
 
-  /** Counts this job against its lane's limit, if it has a lane. */
-  synchronized void countIn(QueueRoom room) {
-    if (lane != null && !broken) {
-      room.add(lane, payload().size(), durable.spec().isBatch());
-    }
+  /** Ends the write, after its futures were completed. */
+  synchronized void endWrite() {
+    isWriting = false;
+  }
+
+  /** Notes that a write has failed, and returns the futures of all pending entries. */
+  synchronized List<CompletableFuture<Void>> failed() {
+    isBroken = true;
+    isWriting = false;
+    return remove(pending);
+  }
+
+  private static List<CompletableFuture<Void>> remove(List<Pending> parts) {
+    List<CompletableFuture<Void>> futures = parts.stream().map(Pending::done).toList();
+    parts.clear();
+    return futures;
   }
 
   /** Whether the store has this job. */
@@ -149,17 +216,18 @@ final class UnfinishedJob {
     return !history.isEmpty();
   }
 
-  /** An entry could not be written. Later ones must fail, or the history would have a gap. */
+  /** The row may differ from this memory, so all further writes must fail. */
   synchronized void markBroken() {
-    broken = true;
+    isBroken = true;
   }
 
   synchronized boolean isBroken() {
-    return broken;
+    return isBroken;
   }
 
+  /** A claimed job is due, even before its history says so. */
   synchronized Job job() {
-    return durable;
+    return durable.due();
   }
 
   synchronized List<JobEvent> history() {
@@ -172,37 +240,15 @@ final class UnfinishedJob {
 
   /** The job without the bytes of its payload, as queries read it from the store. */
   synchronized Job withoutPayload() {
-    JobSpec spec = JobEvent.submission(history).spec();
-    Content payload = spec.payload();
-    Content described = new Content(payload.mediaType(), Bytes.wrap(new byte[0]), payload.digest());
-    return fold(JobEvent.withSpec(history, spec.withPayload(described)));
-  }
-
-  /**
-   * An entry of the history.
-   *
-   * @param seq its place in the history, or {@link #NOT_KEPT}
-   */
-  record Entry(JobEvent event, Job before, Job after, int seq) {
-    static final int NOT_KEPT = -1;
-
-    /** Whether a worker or a client waits until this entry is durable. */
-    boolean isAwaited() {
-      return switch (event) {
-        case JobEvent.Awarded _,
-            JobEvent.StopRequested _,
-            JobEvent.Deferred _,
-            JobEvent.Concluded _ ->
-            true;
-        case JobEvent.AttemptStarted _ ->
-            after.spec().options().delivery() == Delivery.AT_MOST_ONCE;
-        default -> false;
-      };
-    }
-
-    /** Whether this entry ends a job that has a callback. */
-    boolean triggersCallback() {
-      return event instanceof JobEvent.Concluded && after.spec().options().callback() != null;
-    }
+    JobSpec spec = durable.spec().withPayload(payload().from(Bytes.wrap(new byte[0])));
+    return new Job(
+        spec,
+        durable.requester(),
+        durable.submittedAt(),
+        durable.status(),
+        durable.refusals(),
+        durable.attempts(),
+        durable.outcome(),
+        durable.finishedAt());
   }
 }

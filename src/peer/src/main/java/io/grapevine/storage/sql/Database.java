@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -26,7 +27,7 @@ public final class Database implements AutoCloseable {
   /** The URL of a new database in memory, which is lost when it is closed. */
   public static final String MEMORY = "memory";
 
-  /** The schema that has the tables on PostgreSQL, unless the URL names a {@code currentSchema}. */
+  /** The schema that has the tables on PostgreSQL, unless another one is set. */
   public static final String SCHEMA = "grapevine";
 
   /**
@@ -47,6 +48,7 @@ public final class Database implements AutoCloseable {
   private final HikariDataSource pool;
   private final JdbcClient reads;
   private final Notifications notifications;
+  private final InstantSource clock;
   private final LargeContents contents = new LargeContents(this);
 
   /** The lock on the SQLite file, or the connection that keeps an in-memory database alive. */
@@ -73,6 +75,7 @@ public final class Database implements AutoCloseable {
     this.pool = readers(config, reading, dialect);
     this.reads = JdbcClient.create(pool);
     this.notifications = new Notifications(dialect == Dialect.POSTGRESQL ? reading : null, writer);
+    this.clock = dialect == Dialect.POSTGRESQL ? new ServerClock(pool) : InstantSource.system();
     this.held = held;
   }
 
@@ -100,11 +103,13 @@ public final class Database implements AutoCloseable {
     if (config.url().startsWith(Postgres.URL)) {
       PGSimpleDataSource source = Postgres.source(config);
       String name = Postgres.name(source);
-      List<String> schemas = List.of(source.getCurrentSchema());
-      Migrations migrations = flyway(Postgres.migrating(config), Dialect.POSTGRESQL, name, schemas);
+      String schema = Postgres.schema(config);
+      Migrations migrations =
+          flyway(Postgres.migrating(config), Dialect.POSTGRESQL, name, List.of(schema));
       migrations.apply(CORE, CORE_HISTORY);
-      ConnectionFactory writing = wrapper.apply(source::getConnection);
-      return new Database(Dialect.POSTGRESQL, name, writing, source, migrations, config, () -> {});
+      DataSource tables = new SchemaDataSource(source, schema);
+      ConnectionFactory writing = wrapper.apply(tables::getConnection);
+      return new Database(Dialect.POSTGRESQL, name, writing, tables, migrations, config, () -> {});
     }
     throw new StoreException(
         "grapevine.storage.url begins with jdbc:sqlite: or jdbc:postgresql:, or is 'memory'");
@@ -260,6 +265,11 @@ public final class Database implements AutoCloseable {
     return !(held instanceof Connection);
   }
 
+  /** The one clock of all peers on this database, which is that of its server if it has one. */
+  public InstantSource clock() {
+    return clock;
+  }
+
   /** All changes go through the writer. */
   public GroupWriter writer() {
     return writer;
@@ -286,6 +296,9 @@ public final class Database implements AutoCloseable {
   /** Completes the writes that wait, up to a time limit, and closes the connections. */
   @Override
   public void close() {
+    if (clock instanceof ServerClock server) {
+      server.close();
+    }
     notifications.close();
     writer.close();
     pool.close();

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
  * @param url {@code jdbc:sqlite:} and the path of a file, or {@code jdbc:postgresql://host/name}
  * @param user absent for a file, and where the server asks for none
  * @param password absent in the same cases as the user
+ * @param schema that has the tables on PostgreSQL; absent for the URL's {@code currentSchema}, or
+ *     else {@value Database#SCHEMA}
  * @param readers connections for reading, at least 1
  * @param patience how long a group of writes is retried when the connection breaks
  * @param queueMax most writes that wait
@@ -18,6 +20,7 @@ public record DatabaseConfig(
     String url,
     @Nullable String user,
     @Nullable String password,
+    @Nullable String schema,
     int readers,
     Duration patience,
     int queueMax,
@@ -32,7 +35,14 @@ public record DatabaseConfig(
 
   /** Returns the defaults with a user and a password. */
   public static DatabaseConfig of(String url, @Nullable String user, @Nullable String password) {
-    return new DatabaseConfig(url, user, password, 4, Duration.ofSeconds(3), 32_768, 128L << 20);
+    return new DatabaseConfig(
+        url, user, password, null, 4, Duration.ofSeconds(3), 32_768, 128L << 20);
+  }
+
+  /** Returns a copy with another schema. */
+  public DatabaseConfig inSchema(@Nullable String name) {
+    return new DatabaseConfig(
+        url, user, password, name, readers, patience, queueMax, queueBytesMax);
   }
 
   /** Leaves out the password field, so that it does not reach a log. */

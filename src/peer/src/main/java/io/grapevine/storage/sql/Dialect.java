@@ -1,8 +1,12 @@
 package io.grapevine.storage.sql;
 
 import io.grapevine.coordination.StoreTrouble;
+import io.grapevine.job.JobId;
 import java.sql.SQLException;
+import java.util.Collection;
+import java.util.HexFormat;
 import java.util.Map;
+import java.util.StringJoiner;
 import org.sqlite.SQLiteErrorCode;
 
 /** The differences between the two databases. */
@@ -90,13 +94,50 @@ public enum Dialect {
     };
   }
 
-  /**
-   * The values of the placeholders for those parts of the migrations that depend on the database.
-   */
+  /** The values of the placeholders in migrations and statements. */
   public Map<String, String> placeholders() {
     return this == SQLITE
-        ? Map.of("bytes", "BLOB", "clustered", "WITHOUT ROWID")
-        : Map.of("bytes", "BYTEA", "clustered", "");
+        ? Map.of(
+            "bytes",
+            "BLOB",
+            "clustered",
+            "WITHOUT ROWID",
+            "wideRows",
+            "",
+            // One process writes the file, and its ids are in order already.
+            "sequence",
+            "INTEGER NOT NULL DEFAULT 0",
+            "anyOf",
+            "IN (SELECT unhex(value) FROM json_each(?))",
+            "skipLocked",
+            "",
+            "greatest",
+            "max")
+        : Map.of(
+            "bytes",
+            "BYTEA",
+            "clustered",
+            "",
+            // A row of a few kilobytes stays in one piece, and is not compressed at each write.
+            "wideRows",
+            "WITH (toast_tuple_target = 8160)",
+            "sequence",
+            "BIGINT GENERATED ALWAYS AS IDENTITY",
+            "anyOf",
+            "= ANY (CAST(? AS BYTEA[]))",
+            "skipLocked",
+            "FOR UPDATE SKIP LOCKED",
+            "greatest",
+            "greatest");
+  }
+
+  /** The parameter of the placeholder {@code anyOf}. */
+  public String anyOf(Collection<JobId> ids) {
+    StringJoiner list =
+        this == SQLITE ? new StringJoiner(",", "[", "]") : new StringJoiner(",", "{", "}");
+    String prefix = this == SQLITE ? "\"" : "\"\\\\x";
+    ids.forEach(id -> list.add(prefix + HexFormat.of().formatHex(Columns.id(id)) + "\""));
+    return list.toString();
   }
 
   /** The database's clock in milliseconds since 1970, as an expression. */

@@ -1,5 +1,7 @@
 package io.grapevine.storage.sql;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grapevine.coordination.JobJournal.Health;
 import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.storage.sql.Dialect.Trouble;
@@ -10,6 +12,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -41,7 +44,8 @@ import org.slf4j.LoggerFactory;
  *       succeeds, so callers learn of an outage at once.
  * </ul>
  *
- * <p>In both cases a {@link Write} runs more than once, so it must be idempotent.
+ * <p>In both cases a {@link Write} runs more than once, so it must be idempotent, or be guarded by
+ * {@link Write#once}.
  *
  * <p>The queue is bounded, and a write that does not fit fails at once. {@linkplain #submitNew New
  * jobs} may fill only half of it, so an overloaded store refuses submissions while it can still
@@ -75,6 +79,7 @@ public final class GroupWriter implements AutoCloseable {
   private final Duration patience;
   private final WriteQueue queue;
   private final Thread thread;
+  private final List<Runnable> reconnectListeners = new CopyOnWriteArrayList<>();
   private final AtomicBoolean isErasing = new AtomicBoolean();
   private final LongAdder groups = new LongAdder();
   private final LongAdder writes = new LongAdder();
@@ -90,6 +95,15 @@ public final class GroupWriter implements AutoCloseable {
 
   /** Absent while there is no connection. */
   private @Nullable WriteBatch batch;
+
+  private boolean mustEmptyLog;
+  private boolean wasDisconnected;
+
+  /** A write with a result. */
+  @FunctionalInterface
+  public interface Call<T> {
+    T runIn(WriteBatch batch) throws SQLException;
+  }
 
   /** Makes connections for writing. */
   @FunctionalInterface
@@ -139,6 +153,18 @@ public final class GroupWriter implements AutoCloseable {
     return submit(write, bytes, 1, delay);
   }
 
+  /**
+   * Runs statements that return something in the writer's transaction, in order with the other
+   * writes.
+   *
+   * @return the value of the run that was committed
+   */
+  public <T> CompletableFuture<T> call(Call<T> call) {
+    AtomicReference<T> value = new AtomicReference<>();
+    return submit(batch -> value.set(call.runIn(batch)))
+        .thenApply(_ -> requireNonNull(value.get()));
+  }
+
   /** Submits a write that starts new work. It may fill only part of the queue. */
   public CompletableFuture<Void> submitNew(Write write, long bytes) {
     return submit(write, bytes, SHARE_OF_NEW_WORK, Duration.ZERO);
@@ -172,24 +198,32 @@ public final class GroupWriter implements AutoCloseable {
                     .execute(
                         () -> {
                           isErasing.set(false);
-                          var _ = submit(GroupWriter::emptyLog);
+                          var _ = submit(_ -> mustEmptyLog = true);
                         });
               }
             });
   }
 
-  /**
-   * Truncates SQLite's write-ahead log. A checkpoint cannot run inside a transaction, so this
-   * commits the group early, which is safe because writes are idempotent.
-   */
-  private static void emptyLog(WriteBatch batch) throws SQLException {
-    batch.send();
-    batch.connection().setAutoCommit(true);
-    try (Statement statement = batch.connection().createStatement()) {
+  /** Truncates SQLite's write-ahead log. A checkpoint cannot run inside a transaction. */
+  private void emptyLog() {
+    mustEmptyLog = false;
+    Connection connection = requireNonNull(batch).connection();
+    try (Statement statement = connection.createStatement()) {
+      connection.setAutoCommit(true);
       statement.execute("PRAGMA wal_checkpoint(TRUNCATE)");
-    } finally {
-      batch.connection().setAutoCommit(false);
+      connection.setAutoCommit(false);
+    } catch (SQLException failed) {
+      LOG.debug("The write-ahead log could not be truncated", failed);
+      disconnect();
     }
+  }
+
+  /**
+   * Calls a listener on the writer's thread at the first commit after a connection was lost.
+   * Commits may have been repeated meanwhile, or been lost in a fail-over of the server.
+   */
+  public void onReconnect(Runnable listener) {
+    reconnectListeners.add(listener);
   }
 
   /** Statistics since the start. */
@@ -258,6 +292,13 @@ public final class GroupWriter implements AutoCloseable {
     for (Waiting waiting : group) {
       waiting.done().complete(null);
     }
+    if (wasDisconnected) {
+      wasDisconnected = false;
+      reconnectListeners.forEach(Runnable::run);
+    }
+    if (mustEmptyLog) {
+      emptyLog();
+    }
   }
 
   /** Commits a group, and retries after transient failures until the patience runs out. */
@@ -298,6 +339,9 @@ public final class GroupWriter implements AutoCloseable {
       batch = target;
       target.connection().setAutoCommit(false);
     }
+    if (dialect == Dialect.POSTGRESQL) {
+      target.query(Postgres.BEGIN, (_, _) -> true);
+    }
     for (Waiting waiting : group) {
       waiting.write().addTo(target);
     }
@@ -319,6 +363,7 @@ public final class GroupWriter implements AutoCloseable {
   }
 
   private void disconnect() {
+    wasDisconnected = true;
     WriteBatch old = batch;
     batch = null;
     if (old != null) {

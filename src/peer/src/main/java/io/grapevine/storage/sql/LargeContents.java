@@ -78,8 +78,9 @@ public final class LargeContents {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private static final String UNUSED =
-      " AND NOT EXISTS (SELECT 1 FROM job_contents WHERE large = large_contents.id)"
-          + " AND NOT EXISTS (SELECT 1 FROM worker_results WHERE large = large_contents.id)";
+      " AND NOT EXISTS (SELECT 1 FROM content_users JOIN jobs ON jobs.id = job WHERE content ="
+          + " large_contents.id AND content IN (payload_large, result_large)) AND NOT EXISTS"
+          + " (SELECT 1 FROM worker_results WHERE large = large_contents.id)";
 
   private final Database database;
   private final Semaphore writes = new Semaphore(WRITES_AT_ONCE, true);
@@ -203,7 +204,8 @@ public final class LargeContents {
   }
 
   /**
-   * The content of a row that begins with {@link #COLUMNS}. Parts are read when they are needed.
+   * The content of a row that begins with columns like {@link #COLUMNS}. Parts are read when they
+   * are needed.
    */
   public Content read(ResultSet row) throws SQLException {
     String mediaType = row.getString(1);
@@ -280,7 +282,12 @@ public final class LargeContents {
             },
             0);
       }
-      await(batch -> batch.add("DELETE FROM large_contents WHERE id = " + marked, (Object) id), 0);
+      await(
+          batch -> {
+            batch.execute("DELETE FROM content_users WHERE content = " + marked, (Object) id);
+            batch.add("DELETE FROM large_contents WHERE id = " + marked, (Object) id);
+          },
+          0);
       if (files.containsKey(content.id()) && !exists(id, "size > 0")) {
         Optional.ofNullable(files.remove(content.id())).ifPresent(file -> file.scope().close());
       }

@@ -1,7 +1,10 @@
 package io.grapevine.storage.sql;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.util.Arrays;
 import java.util.StringJoiner;
+import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.postgresql.PGProperty;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -17,15 +20,24 @@ final class Postgres {
   /** Longest answer to a statement of a migration, which may change every row of a large store. */
   private static final int MIGRATION_SECONDS = 3_600;
 
-  private static final String LOCK_LIMIT = "-c lock_timeout=5s";
+  /**
+   * The first statement of each transaction of the writer. Its settings end with the transaction,
+   * because a pooler keeps no state of a session.
+   *
+   * <p>The timeouts end the transaction of a frozen peer, so that others can take over its jobs. A
+   * queue's tables go from empty to large within seconds, so a plan that scans a table because it
+   * was empty must never be made.
+   */
+  static final String BEGIN =
+      "SELECT set_config('lock_timeout', '5s', true), set_config('statement_timeout', '14s', true),"
+          + " set_config('idle_in_transaction_session_timeout', '5s', true),"
+          + " set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)";
 
-  /** Ends the transaction of a frozen peer, so that others can take over its jobs. */
-  private static final String OPTIONS =
-      LOCK_LIMIT + " -c statement_timeout=14s -c idle_in_transaction_session_timeout=5s";
+  private static final Pattern SCHEMA_NAME = Pattern.compile("[a-z_][a-z0-9_]{0,62}");
 
   private Postgres() {}
 
-  static PGSimpleDataSource source(DatabaseConfig config) {
+  private static PGSimpleDataSource parse(DatabaseConfig config) {
     PGSimpleDataSource source = new PGSimpleDataSource();
     try {
       source.setURL(config.url());
@@ -35,32 +47,48 @@ final class Postgres {
               + " jdbc:postgresql://host:5432/grapevine",
           wrong);
     }
+    return source;
+  }
+
+  /** The name of the schema that has the tables. */
+  static String schema(DatabaseConfig config) {
+    String name =
+        config.schema() != null
+            ? config.schema()
+            : requireNonNullElse(parse(config).getCurrentSchema(), Database.SCHEMA);
+    if (!SCHEMA_NAME.matcher(name).matches()) {
+      throw new StoreException(
+          "'%s' cannot be the name of the store's schema. Set grapevine.storage.schema to a name of lower-case letters, digits and underscores."
+              .formatted(name));
+    }
+    return name;
+  }
+
+  static PGSimpleDataSource source(DatabaseConfig config) {
+    PGSimpleDataSource source = parse(config);
     if (config.user() != null) {
       source.setUser(config.user());
     }
     if (config.password() != null) {
       source.setPassword(config.password());
     }
-    if (source.getCurrentSchema() == null) {
-      source.setCurrentSchema(Database.SCHEMA);
-    }
+    source.setCurrentSchema(null);
     source.setApplicationName("grapevine");
     source.setConnectTimeout(CONNECT_SECONDS);
     source.setLoginTimeout(CONNECT_SECONDS);
     source.setSocketTimeout(ANSWER_SECONDS);
     source.setTcpKeepAlive(true);
-    source.setOptions(OPTIONS);
+
     return source;
   }
 
   /**
-   * Returns a data source for migrations. It has no timeouts for statements or idle transactions,
-   * because migrations are slow and Flyway keeps a second connection waiting in a transaction.
+   * Returns a data source for migrations. It waits long for an answer, because migrations are slow.
    */
   static DataSource migrating(DatabaseConfig config) {
     PGSimpleDataSource source = source(config);
     source.setSocketTimeout(MIGRATION_SECONDS);
-    source.setOptions(LOCK_LIMIT);
+
     // Strip the default properties from the URL. Flyway would take half a second to scan them all
     // for a password.
     String url = source.getUrl();

@@ -1,7 +1,10 @@
 package io.grapevine.storage.sql;
 
 import java.sql.SQLException;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 
 /** One atomic change. It may be carried out more than once; see the description of the package. */
 @FunctionalInterface
@@ -12,6 +15,22 @@ public interface Write {
    * @throws SQLException if the database does not accept them
    */
   void addTo(WriteBatch batch) throws SQLException;
+
+  /**
+   * Guards a change that is not idempotent, such as adding to a sum. It leaves a mark in its
+   * transaction, and does nothing if a commit whose result was unknown has left that mark already.
+   */
+  static Write once(InstantSource clock, Write write) {
+    long at = clock.millis();
+    long id = ThreadLocalRandom.current().nextLong();
+    return batch -> {
+      if (batch.execute("INSERT INTO applied_writes VALUES (?, ?) ON CONFLICT DO NOTHING", at, id)
+          > 0) {
+        write.addTo(batch);
+        batch.add("DELETE FROM applied_writes WHERE at < ?", at - Duration.ofHours(1).toMillis());
+      }
+    };
+  }
 
   /** Several changes as one. */
   static Write all(List<Write> writes) {

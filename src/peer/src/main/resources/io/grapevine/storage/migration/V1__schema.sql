@@ -1,5 +1,12 @@
 -- All tables, for SQLite and PostgreSQL; Dialect fills in the placeholders.
--- Job ids are the 16 bytes of the UUID. Times are nanoseconds since 1970, unless a comment says otherwise.
+-- Job ids are the 16 bytes of the UUID. Times are nanoseconds since 1970 by the database's clock, unless a comment says otherwise.
+
+-- The writes of the last hour that must not be applied twice: see Write.once.
+CREATE TABLE applied_writes (
+  at BIGINT NOT NULL, -- milliseconds since 1970
+  id BIGINT NOT NULL,
+  PRIMARY KEY (at, id)
+) ${clustered};
 
 -- Jobs ---------------------------------------------------------------------------------------------------------------
 
@@ -20,10 +27,10 @@ CREATE TABLE store_facts (
   value TEXT NOT NULL
 );
 
--- The columns by which jobs are searched. Everything else is in their events.
+-- One row for each job. The statements that move a job through its states are in storage/jobs/jobs.sql.
 CREATE TABLE jobs (
   id           ${bytes} NOT NULL PRIMARY KEY,
-  owner        TEXT     NOT NULL, -- the requester that runs it now; empty while it is scheduled
+  owner        TEXT,              -- the requester that has claimed it; null while it waits in the store
   client       TEXT     NOT NULL, -- the submitter
   type         TEXT     NOT NULL,
   status       TEXT     NOT NULL,
@@ -36,29 +43,46 @@ CREATE TABLE jobs (
   secrets      TEXT,              -- STORED while the payload may have secrets, ERASED if it had some
   progress     TEXT,              -- of an unfinished batch, as JSON, for the other requesters
   retried_by   ${bytes},          -- the job that repeats this one
-  -- The columns of scheduling, which ReleasePass explains.
-  waits_for         TEXT,         -- PREDECESSOR, TIME, KEY or ROOM while the job is scheduled
-  due_at            BIGINT,
-  lane              TEXT,         -- the same for jobs that would wait behind each other in the queue
-  concurrency_key   TEXT,         -- together with the client
-  concurrency_limit INTEGER,
-  holds_key         INTEGER  NOT NULL DEFAULT 0,
-  awaited           INTEGER       -- 1 until the jobs that wait for its end have heard of it
-) ${clustered};
--- Each index costs every job in it a page write. A list reads the short rows from the newest on, so of all filters
--- only failures get an index: they are rare, and often asked for.
-CREATE INDEX jobs_unfinished ON jobs (owner, id) WHERE outcome IS NULL;
-CREATE INDEX jobs_finished ON jobs (finished_at, content_size) WHERE outcome IS NOT NULL;
-CREATE INDEX jobs_by_batch ON jobs (batch, id) WHERE batch IS NOT NULL;
-CREATE INDEX jobs_without_success ON jobs (outcome, id) WHERE outcome <> 'SUCCEEDED';
-CREATE INDEX jobs_to_erase ON jobs (type) WHERE secrets = 'STORED' AND outcome IS NOT NULL;
 
--- A job that starts at once is in none of these.
-CREATE INDEX jobs_by_time ON jobs (due_at) WHERE waits_for = 'TIME';
-CREATE INDEX jobs_by_lane ON jobs (lane, due_at, id) WHERE waits_for = 'ROOM';
-CREATE INDEX jobs_by_key ON jobs (concurrency_key, holds_key, id) WHERE concurrency_key IS NOT NULL AND outcome IS NULL;
+  -- Its place in the queue, which the class Promotion explains.
+  waits_for         TEXT,            -- PREDECESSOR, TIME, KEY or WORKER while it has no owner
+  lane              BIGINT NOT NULL, -- the same for jobs that wait behind each other
+  due_at            BIGINT NOT NULL, -- orders its lane
+  timeout           BIGINT NOT NULL, -- nanoseconds
+  expires_at        BIGINT,          -- null until it is due for the first time
+  wake_at           BIGINT NOT NULL, -- when the wait ends by itself: for TIME it is due then, and for WORKER it expires
+  position          ${sequence},     -- orders its concurrency key, together with the id
+  concurrency_key   TEXT,            -- together with the client
+  concurrency_limit INTEGER,
+  holds_key         INTEGER NOT NULL DEFAULT 0,
+  awaited           INTEGER,         -- 1 until the jobs that wait for its end have heard of it
+
+  -- The long columns come last, so that SQLite reads the others without them.
+  version        INTEGER  NOT NULL, -- of the form of the history
+  history        TEXT     NOT NULL, -- a line for each event: a checksum and JSON
+  payload_type   TEXT     NOT NULL,
+  payload_digest ${bytes} NOT NULL,
+  payload_large  ${bytes},          -- its id in large_contents
+  result_type    TEXT,
+  result_digest  ${bytes},
+  result_large   ${bytes},
+  payload        ${bytes} NOT NULL, -- empty if it is large
+  result         ${bytes}
+) ${wideRows};
+
+-- Each index holds the jobs of one state only. A plain job is in the first two while it waits, in the third while it
+-- is claimed, and in the fourth when it is over.
+CREATE INDEX jobs_waiting ON jobs (waits_for, lane, due_at, id, content_size) WHERE waits_for IS NOT NULL;
+CREATE INDEX jobs_by_time ON jobs (waits_for, wake_at) WHERE waits_for = 'TIME' OR waits_for = 'WORKER';
+CREATE INDEX jobs_claimed ON jobs (owner, id) WHERE outcome IS NULL AND owner IS NOT NULL;
+CREATE INDEX jobs_finished ON jobs (outcome, client, finished_at, content_size, batch, id) WHERE outcome IS NOT NULL;
+
+-- A plain job that succeeds is in none of these.
+CREATE INDEX jobs_dead ON jobs (outcome, id) WHERE outcome <> 'SUCCEEDED';
+CREATE INDEX jobs_by_batch ON jobs (batch, id) WHERE batch IS NOT NULL;
+CREATE INDEX jobs_by_key ON jobs (concurrency_key, holds_key, position, id) WHERE concurrency_key IS NOT NULL AND outcome IS NULL;
 CREATE INDEX jobs_awaited ON jobs (awaited) WHERE awaited = 1 AND outcome IS NOT NULL;
-CREATE INDEX jobs_scheduled ON jobs (client, type, waits_for) WHERE waits_for IS NOT NULL;
+CREATE INDEX jobs_to_erase ON jobs (type) WHERE secrets = 'STORED' AND outcome IS NOT NULL;
 
 -- The jobs and batches that a scheduled job still waits for.
 CREATE TABLE job_predecessors (
@@ -74,7 +98,7 @@ CREATE TABLE schedules (
   client      TEXT     NOT NULL,
   cron        TEXT     NOT NULL,
   zone        TEXT     NOT NULL,
-  template    TEXT     NOT NULL, -- the submission that each tick repeats, as in job_events
+  template    TEXT     NOT NULL, -- the submission that each tick repeats, as in a history
   payload     ${bytes} NOT NULL,
   next_run_at BIGINT   NOT NULL,
   planned_at  BIGINT   NOT NULL, -- when next_run_at was computed
@@ -97,38 +121,27 @@ CREATE TABLE job_readers (
   PRIMARY KEY (job, client)
 ) ${clustered};
 
--- The history of a job, each event as JSON. Not clustered, or SQLite would give each row of more than 1 000 bytes a
--- page of its own.
-CREATE TABLE job_events (
-  job      ${bytes} NOT NULL,
-  seq      INTEGER  NOT NULL, -- counts from 0
-  version  INTEGER  NOT NULL, -- of the form of the JSON
-  checksum BIGINT   NOT NULL, -- CRC-32C of the JSON in UTF-8
-  event    TEXT     NOT NULL,
-  PRIMARY KEY (job, seq)
-);
+-- The jobs that have named a large content. A row counts only while its job still does.
+CREATE TABLE content_users (
+  content ${bytes} NOT NULL,
+  job     ${bytes} NOT NULL,
+  PRIMARY KEY (content, job)
+) ${clustered};
 
--- Payloads and results.
-CREATE TABLE job_contents (
-  job        ${bytes} NOT NULL,
-  kind       INTEGER  NOT NULL, -- 0 payload, 1 result
-  media_type TEXT     NOT NULL,
-  digest     ${bytes} NOT NULL,
-  content    ${bytes} NOT NULL, -- empty if it is large
-  large      ${bytes},          -- its id in large_contents
-  PRIMARY KEY (job, kind)
-);
-CREATE INDEX job_contents_by_large ON job_contents (large) WHERE large IS NOT NULL;
-
--- Idempotency keys.
+-- Idempotency keys. A key outlives its job until it is a day old, and then remembers how the job ended.
 CREATE TABLE job_keys (
-  name        TEXT     NOT NULL PRIMARY KEY,
-  fingerprint ${bytes} NOT NULL,
-  job         ${bytes} NOT NULL
+  name         TEXT     NOT NULL PRIMARY KEY,
+  fingerprint  ${bytes} NOT NULL,
+  job          ${bytes} NOT NULL,
+  client       TEXT     NOT NULL,
+  submitted_at BIGINT   NOT NULL,
+  outcome      TEXT,              -- null until the job is deleted
+  finished_at  BIGINT
 ) ${clustered};
 CREATE INDEX job_keys_by_job ON job_keys (job);
+CREATE INDEX job_keys_kept ON job_keys (client, submitted_at) WHERE outcome IS NOT NULL;
 
--- Cancellations of jobs that are scheduled, or that another requester runs.
+-- Cancellations of jobs that wait in the store, or that another requester runs.
 CREATE TABLE job_cancellations (
   job    ${bytes} NOT NULL,
   signal TEXT     NOT NULL, -- empty to end the job at once

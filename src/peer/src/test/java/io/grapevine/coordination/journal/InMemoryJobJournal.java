@@ -1,5 +1,7 @@
 package io.grapevine.coordination.journal;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
@@ -9,32 +11,48 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
+import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.queue.Lanes;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A journal for simulations and unit tests: it needs no thread, and keeps every job. */
+/**
+ * A journal for unit tests: it needs no thread, and keeps every job. A job that is scheduled stays
+ * so, and one that is given back returns to its lane without a pause.
+ */
 public final class InMemoryJobJournal implements JobJournal {
 
   private final ReentrantLock lock = new ReentrantLock();
   private final NavigableMap<JobId, JobInMemory> files = new TreeMap<>();
   private final Map<String, KeyUse> keys = new HashMap<>();
 
+  /** The jobs that no requester has claimed. */
+  private final NavigableSet<JobId> waiting = new ConcurrentSkipListSet<>();
+
+  private volatile @Nullable Ownership ownership;
+
   @Override
   public CompletableFuture<Submission> admit(
       JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
     lock.lock();
     try {
-      Optional<Submission> earlier = key == null ? Optional.empty() : recall(key);
+      Optional<Submission> earlier =
+          key == null ? Optional.empty() : recall(key, event.spec()::withId);
       if (earlier.isPresent()) {
         return CompletableFuture.completedFuture(earlier.get());
       }
@@ -57,7 +75,59 @@ public final class InMemoryJobJournal implements JobJournal {
   }
 
   @Override
-  public Optional<Submission> recall(Key key) {
+  public CompletableFuture<Submission> enqueue(JobEvent.Submitted event, @Nullable Key key) {
+    waiting.add(event.job());
+    return admit(event, key, null);
+  }
+
+  @Override
+  public void claim(long lane, int count) {
+    List<Job> due =
+        waiting.stream()
+            .flatMap(id -> find(id).stream())
+            .filter(job -> job.status() != JobStatus.SCHEDULED && Lanes.of(job.spec()) == lane)
+            .toList();
+    List<SchedulerEvent.Recovered> claimed =
+        due.stream().limit(count).map(job -> claim(job, null)).toList();
+    var rest =
+        due.size() > count ? SchedulerEvent.Claimed.Rest.MORE : SchedulerEvent.Claimed.Rest.NONE;
+    requireNonNull(ownership).report(new SchedulerEvent.Claimed(lane, claimed, rest));
+  }
+
+  private SchedulerEvent.Recovered claim(
+      Job job, SchedulerEvent.@Nullable CancelRequested cancellation) {
+    waiting.remove(job.id());
+    return new SchedulerEvent.Recovered(history(job.id()), cancellation, job.spec().timeout());
+  }
+
+  @Override
+  public CompletableFuture<Void> giveBack(JobId job, Duration pause) {
+    waiting.add(job);
+    return CompletableFuture.completedFuture(null);
+  }
+
+  @Override
+  public boolean isClaimed(JobId id) {
+    return !waiting.contains(id) && find(id).filter(job -> !job.status().isFinal()).isPresent();
+  }
+
+  @Override
+  public void requestCancellation(SchedulerEvent.CancelRequested request) {
+    find(request.job()).ifPresent(job -> requireNonNull(ownership).report(claim(job, request)));
+  }
+
+  @Override
+  public Optional<JobId> jobOf(Key key) {
+    lock.lock();
+    try {
+      return Optional.ofNullable(keys.get(key.value())).map(KeyUse::job);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @Override
+  public Optional<Submission> recall(Key key, Function<JobId, JobSpec> request) {
     lock.lock();
     try {
       KeyUse use = keys.get(key.value());
@@ -140,7 +210,7 @@ public final class InMemoryJobJournal implements JobJournal {
     lock.lock();
     try {
       return files.values().stream()
-          .filter(file -> !file.job().status().isFinal())
+          .filter(file -> isClaimed(file.job().id()))
           .filter(file -> wanted.test(file.job().id()))
           .map(JobInMemory::history)
           .toList();
@@ -149,9 +219,10 @@ public final class InMemoryJobJournal implements JobJournal {
     }
   }
 
-  /** Does nothing, because no other requester uses this journal. */
   @Override
-  public void own(Ownership ownership) {}
+  public void own(Ownership owner) {
+    ownership = owner;
+  }
 
   @Override
   public Health health() {

@@ -240,6 +240,7 @@ public abstract class JobJournalContract {
             attempt,
             peer(1),
             reservation(1),
+            JobSamples.TOKEN,
             JobSamples.SLOT_ORIGIN,
             List.of()),
         new JobEvent.AttemptStarted(job(1), CoordinationSamples.T0, attempt, true),

@@ -35,6 +35,7 @@ class JournalWriterTest {
             new AttemptId(job(1), 1),
             peer(1),
             ReservationId.NONE,
+            JobSamples.TOKEN,
             JobSamples.SLOT_ORIGIN,
             List.of());
     writer.write(new SchedulerEffect.Write(3, late, null));

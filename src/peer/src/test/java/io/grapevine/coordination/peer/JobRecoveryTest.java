@@ -274,7 +274,14 @@ class JobRecoveryTest {
 
   private static JobEvent awarded() {
     return new JobEvent.Awarded(
-        JOB, Instant.now(), ATTEMPT, peer(1), reservation(1), JobSamples.SLOT_ORIGIN, List.of());
+        JOB,
+        Instant.now(),
+        ATTEMPT,
+        peer(1),
+        reservation(1),
+        JobSamples.TOKEN,
+        JobSamples.SLOT_ORIGIN,
+        List.of());
   }
 
   private static List<JobEvent> history(JobEvent... later) {

@@ -2,7 +2,7 @@ package io.grapevine.coordination.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.ScheduledJobs.Reason;
+import io.grapevine.coordination.StoredQueue.Reason;
 import io.grapevine.job.JobId;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;

@@ -34,6 +34,7 @@ class RecentActivityTest {
               new AttemptId(job, attempt),
               peer(1),
               reservation(1),
+              JobSamples.TOKEN,
               JobSamples.SLOT_ORIGIN,
               List.of()));
     }

@@ -43,6 +43,7 @@ class BrokenConnectionTest {
             "jdbc:sqlite:" + directory.resolve("store.db"),
             null,
             null,
+            null,
             4,
             Duration.ofMillis(300),
             32_768,

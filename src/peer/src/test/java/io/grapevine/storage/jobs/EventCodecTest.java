@@ -106,6 +106,7 @@ class EventCodecTest {
             ATTEMPT,
             peer(3),
             new ReservationId(42),
+            JobSamples.TOKEN,
             JobSamples.SLOT_ORIGIN,
             List.of(
                 new ScoredBid(
@@ -137,7 +138,7 @@ class EventCodecTest {
     all.addAll(StoredJobs.success(8, io.grapevine.testing.JobSamples.content("done")));
     all.add(StoredJobs.refused(9));
     all.add(new JobEvent.Submitted(job(7), START, scheduledSpec(), peer(1)));
-    all.add(new JobEvent.Released(job(7), START, peer(2)));
+    all.add(new JobEvent.Released(job(7), START, peer(2), START));
     all.add(new JobEvent.Deferred(job(7), START, START.plusSeconds(30)));
     return all;
   }

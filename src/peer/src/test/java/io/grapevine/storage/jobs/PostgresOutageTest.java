@@ -30,7 +30,14 @@ class PostgresOutageTest {
     PostgresServer server = PostgresServer.start();
     DatabaseConfig config =
         new DatabaseConfig(
-            server.url("postgres"), null, null, 4, Duration.ofMillis(200), 32_768, 128L << 20);
+            server.url("postgres"),
+            null,
+            null,
+            null,
+            4,
+            Duration.ofMillis(200),
+            32_768,
+            128L << 20);
     JournalConfig bounds = new JournalConfig(Duration.ofDays(9_999), 1_000, 1 << 20, LEASE);
     try (Database database = Database.open(config);
         SqlJobJournal journal =

@@ -94,6 +94,7 @@ public final class StoredJobs {
             attempt,
             worker,
             ReservationId.NONE,
+            JobSamples.TOKEN,
             JobSamples.SLOT_ORIGIN,
             List.of()),
         new JobEvent.OfferAnnounced(job(number), START, 1, 1),

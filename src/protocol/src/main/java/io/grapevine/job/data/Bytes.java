@@ -64,6 +64,15 @@ public final class Bytes {
     return new Bytes(NONE, source, size);
   }
 
+  /** Stands for bytes of which only the size is known. Reading them fails. */
+  public static Bytes absent(long size) {
+    return of(
+        _ -> {
+          throw new IOException("these bytes were not loaded");
+        },
+        size);
+  }
+
   /** Number of bytes. */
   public long size() {
     return size;

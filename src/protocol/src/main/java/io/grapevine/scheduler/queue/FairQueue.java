@@ -1,6 +1,7 @@
 package io.grapevine.scheduler.queue;
 
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Priority;
 import java.util.Collections;
@@ -55,7 +56,7 @@ public final class FairQueue {
   private long order;
 
   /** The place of a job, which it keeps when it waits again. */
-  record Place(Priority priority, long turn, long order) {}
+  public record Place(Priority priority, long turn, long order) {}
 
   private record Entry(JobId job, KindQueue queue, Place place, int size) {}
 
@@ -65,9 +66,27 @@ public final class FairQueue {
     bands.put(Priority.LOW, new Band(STRIDE_OF_ONE / LOW));
   }
 
-  /** A place behind the other jobs of the client. */
+  /**
+   * A place behind the other jobs of this client and kind. Turns are counted for each kind, so jobs
+   * that no worker can run do not delay their client's other jobs.
+   */
+  public Place newPlace(JobSpec job) {
+    return newPlace(job.options().priority(), account(job));
+  }
+
   Place newPlace(Priority priority, String client) {
     return new Place(priority, band(priority).nextTurn(client), order++);
+  }
+
+  /** Takes back the turns after this place, because the jobs that had them have left unserved. */
+  public void rewind(JobSpec job, Place place) {
+    band(place.priority())
+        .latestTurns
+        .computeIfPresent(account(job), (_, latest) -> Math.min(latest, place.turn()));
+  }
+
+  private static String account(JobSpec job) {
+    return job.client() + "\n" + Kind.of(job);
   }
 
   /** A place at the front of this priority, ahead of the turn that is being served. */
@@ -80,7 +99,7 @@ public final class FairQueue {
    *
    * @param size the number of slots that it could use: 1 for a job, more for a batch
    */
-  void add(JobId job, KindQueue queue, Place place, int size) {
+  public void add(JobId job, KindQueue queue, Place place, int size) {
     Entry entry = new Entry(job, queue, place, size);
     if (entry.equals(entries.get(job))) {
       return;

@@ -1,96 +1,96 @@
 package io.grapevine.scheduler.queue;
 
-import static io.grapevine.limits.Comparables.max;
-import static io.grapevine.limits.Comparables.min;
+import static java.util.Objects.requireNonNull;
 
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.Kind;
-import io.grapevine.job.Priority;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.EnumMap;
+import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Bytes;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The unfinished jobs of a requester, within limits for their number and size. A job enters before
- * its submission is written, which reserves its place. {@link #await} lets it wait for a slot. It
- * is active from its first award until {@link #over}.
+ * The unfinished jobs that a requester has in memory, within limits for their number and size. A
+ * job enters when it is accepted or claimed, {@link #await} lets it wait for a slot, and it is
+ * active while it has a worker.
  *
- * <p>A batch counts against a separate limit. It waits as long as it has items that can run, and
- * each of its turns starts a share, which is a job.
+ * <p>Waiting jobs are counted in separate rooms, so that none of these groups can keep another out:
+ * jobs that the store can take back, batches, live jobs, and jobs with files. A batch waits as long
+ * as it has items that can run, and each of its turns starts a share, which is a job.
  */
 public final class JobQueue {
-  /** The account of resumed and released jobs, which count against no client's quota. */
-  private static final String RESUMED = "\n";
 
-  private static final int ENDS_MAX = 128;
-
-  private final JobQueueLimits limits;
+  private final Set<WorkType> withFiles;
   private final Map<JobId, Entry> entries = new LinkedHashMap<>();
   private final FairQueue queue = new FairQueue();
+  private final Room active;
+  private final Room claimed;
+  private final Room batches;
+  private final Room live;
+  private final Room files;
 
-  /** When the latest active jobs ended. */
-  private final Deque<Instant> ends = new ArrayDeque<>();
-
-  private final Room unfinished = new Room();
-
-  private final Room active = new Room();
-  private final Room batches = new Room();
-  private final Map<Priority, Room> waiting = new EnumMap<>(Priority.class);
+  /** A job, its place in the queue, and the room in which it is counted. */
+  private record Entry(JobSpec job, FairQueue.Place place, Room room) {}
 
   /**
-   * A job and its place in the queue. {@code room} is the active or waiting count that it is
-   * charged to, or null for a batch and for a job that can start at once.
+   * @param withFiles the work types whose jobs may name files that only this requester has
    */
-  private record Entry(JobSpec job, FairQueue.Place place, String client, @Nullable Room room) {}
+  public JobQueue(JobQueueLimits limits, Set<WorkType> withFiles) {
+    this.withFiles = withFiles;
+    this.active = new Room(limits.activeMax(), limits.activeBytesMax());
+    this.batches = new Room(limits.activeMax(), limits.activeBytesMax());
+    this.claimed = new Room(limits.waitingMax(), limits.waitingBytesMax());
+    this.live = new Room(limits.waitingMax(), limits.waitingBytesMax());
+    this.files = new Room(limits.waitingMax(), limits.waitingBytesMax());
+  }
 
-  public JobQueue(JobQueueLimits limits) {
-    this.limits = limits;
+  /** Whether a new job cannot wait in the store, because no other requester could run it. */
+  public boolean isBoundHere(JobSpec job) {
+    return job.isLive() || withFiles.contains(job.type());
+  }
+
+  /** Whether a job that does not start can return to the store. A batch stays with its shares. */
+  public boolean mayReturn(JobSpec job) {
+    return job.batch() == null && !isBoundHere(job);
+  }
+
+  /** Whether one more such job can wait here. The last one that fits may exceed the bytes. */
+  public boolean hasRoom(JobSpec job) {
+    return roomOf(job).isBelow(1);
   }
 
   /**
-   * Reserves room for a job: among the active ones if it can start at once, else among the waiting
-   * ones of its priority. Ends with {@link #over}, also if the job is never written.
-   *
-   * @return false if there is no room
+   * Whether the room for such jobs is less than half full. The rest is for jobs that have a slot.
    */
-  public boolean enter(JobSpec job, String client) {
-    Room all = job.isBatch() ? batches : unfinished;
-    if (all.hasRoom(
-        size(job), limits.activeMax(), limits.activeBytesMax() / (job.isBatch() ? 2 : 1))) {
-      put(new Entry(job, newPlace(job, client), client, null));
-    } else if (!job.isBatch()
-        && waiting(job).fits(size(job), limits.queueMax(), limits.queueBytesMax())) {
-      put(new Entry(job, newPlace(job, client), client, waiting(job)));
+  public boolean hasRoomToSpare(JobSpec job) {
+    return roomOf(job).isBelow(2);
+  }
+
+  private Room roomOf(JobSpec job) {
+    if (job.isBatch()) {
+      return batches;
     }
-    return has(job.id());
+    if (job.isLive()) {
+      return live;
+    }
+    return isBoundHere(job) ? files : claimed;
   }
 
-  /**
-   * Adds a job that was accepted before a restart, or by another requester. No limit applies,
-   * because its client has the answer already.
-   */
-  public void resume(JobSpec job) {
-    put(new Entry(job, newPlace(job, job.client()), RESUMED, job.isBatch() ? null : waiting(job)));
+  /** Adds a job behind the others of its client. Ends with {@link #leave}. */
+  public void enter(JobSpec job) {
+    enter(job, queue.newPlace(job));
+  }
+
+  /** Adds a job at a place that was reserved for it. */
+  public void enter(JobSpec job, FairQueue.Place place) {
+    put(new Entry(job, place, roomOf(job)));
   }
 
   /** Adds a share, which is active at once. If it has to wait again, it does so at the front. */
   public void addShare(JobSpec share) {
-    put(new Entry(share, queue.presentPlace(share.options().priority()), RESUMED, active));
-  }
-
-  /**
-   * Assigns a place. Turns are counted per client and kind, so jobs that no worker can run do not
-   * delay their client's other jobs.
-   */
-  private FairQueue.Place newPlace(JobSpec job, String client) {
-    return queue.newPlace(job.options().priority(), client + "\n" + Kind.of(job));
+    put(new Entry(share, queue.presentPlace(share.options().priority()), active));
   }
 
   /** Adds an entry, in place of an earlier one of its job. */
@@ -99,17 +99,17 @@ public final class JobQueue {
     count(entry, 1);
   }
 
-  private void count(@Nullable Entry entry, int change) {
+  private static void count(@Nullable Entry entry, int change) {
     if (entry != null) {
-      (entry.job().isBatch() ? batches : unfinished).add(change, size(entry.job()));
-      if (entry.room() != null) {
-        entry.room().add(change, size(entry.job()));
-      }
+      Bytes payload = entry.job().payload().bytes();
+      // The items of a batch are always on the heap.
+      entry.room().add(change, entry.job().isBatch() ? payload.size() : payload.heapSize());
     }
   }
 
-  private static int size(JobSpec job) {
-    return job.payload().bytes().heapSize();
+  /** The place of a job that has entered. */
+  public FairQueue.Place placeOf(JobId job) {
+    return requireNonNull(entries.get(job)).place();
   }
 
   /**
@@ -129,65 +129,39 @@ public final class JobQueue {
     return queue;
   }
 
-  /**
-   * Whether the limits allow this job to become active. They always do if no other job is active.
-   */
+  /** Whether the limits allow this job to have a worker. */
   public boolean mayStart(JobId job) {
     Entry entry = entries.get(job);
-    return entry != null
-        && (entry.room() == active
-            || active.hasRoom(
-                entry.job().isBatch() ? 0 : size(entry.job()),
-                limits.activeMax(),
-                limits.activeBytesMax()));
+    return active.isBelow(1) || (entry != null && entry.room() == active);
   }
 
   /** The job gets a slot. A batch waits again with {@link #await}, behind other clients. */
   public void start(JobId job) {
     Entry entry = entries.get(job);
-    if (entry == null) {
-      return;
+    if (entry != null) {
+      queue.start(job);
+      put(
+          entry.job().isBatch()
+              ? new Entry(entry.job(), queue.newPlace(entry.job()), batches)
+              : new Entry(entry.job(), entry.place(), active));
     }
-    queue.start(job);
-    put(
-        entry.job().isBatch()
-            ? new Entry(entry.job(), newPlace(entry.job(), entry.client()), entry.client(), null)
-            : new Entry(entry.job(), entry.place(), entry.client(), active));
   }
 
-  /**
-   * Removes a job that is over, or that could not be written.
-   *
-   * @return the client that it entered for; empty if it was resumed or is unknown
-   */
-  public Optional<String> over(JobId job, Instant now) {
-    Entry entry = entries.remove(job);
-    if (entry == null) {
-      return Optional.empty();
+  /** The job has lost its worker, so it no longer counts as active. */
+  public void stop(JobId job) {
+    Entry entry = entries.get(job);
+    if (entry != null && entry.room() == active) {
+      put(new Entry(entry.job(), entry.place(), roomOf(entry.job())));
     }
+  }
+
+  /** Removes a job that is over, has returned to the store, or could not be written. */
+  public void leave(JobId job) {
     queue.remove(job);
-    count(entry, -1);
-    if (entry.room() == active) {
-      ends.addLast(now);
-      if (ends.size() > ENDS_MAX) {
-        ends.removeFirst();
-      }
-    }
-    return Optional.of(entry.client()).filter(client -> !client.equals(RESUMED));
+    count(entries.remove(job), -1);
   }
 
-  /**
-   * When a rejected client should submit again: after the time in which a tenth of the waiting jobs
-   * will end at the current rate.
-   */
-  public Duration retryAfter(Instant now) {
-    int others = (entries.size() - active.jobs - batches.jobs) / 10 + 1;
-    Duration seen = ends.isEmpty() ? Duration.ZERO : Duration.between(ends.getFirst(), now);
-    Duration estimate = seen.multipliedBy(others).dividedBy(Math.max(1, ends.size()));
-    return max(JobQueueLimits.RETRY_AFTER_MIN, min(estimate, JobQueueLimits.RETRY_AFTER_MAX));
-  }
-
-  /** Whether this is an unfinished job. */
+  /** Whether this job has entered and not left. */
   public boolean has(JobId job) {
     return entries.containsKey(job);
   }
@@ -197,30 +171,26 @@ public final class JobQueue {
     return active.jobs;
   }
 
-  /** The number of unfinished jobs. */
+  /** The number of jobs in memory. */
   public int size() {
     return entries.size();
   }
 
-  private Room waiting(JobSpec job) {
-    return waiting.computeIfAbsent(job.options().priority(), _ -> new Room());
-  }
-
-  /** A count of jobs and bytes. */
+  /** A count of jobs and bytes, with its limits. */
   private static final class Room {
+    private final int jobsMax;
+    private final long bytesMax;
     private int jobs;
     private long bytes;
 
-    boolean fits(int size, int jobsMax, long bytesMax) {
-      return jobs < jobsMax && bytes + size <= bytesMax;
+    Room(int jobsMax, long bytesMax) {
+      this.jobsMax = jobsMax;
+      this.bytesMax = bytesMax;
     }
 
-    /**
-     * Like {@link #fits}, but a first job is always accepted, since an oversized one could
-     * otherwise never run.
-     */
-    boolean hasRoom(int size, int jobsMax, long bytesMax) {
-      return jobs == 0 || fits(size, jobsMax, bytesMax);
+    /** Whether less than one of so many equal parts is used. */
+    boolean isBelow(int parts) {
+      return (long) jobs * parts < jobsMax && bytes * parts < bytesMax;
     }
 
     void add(int count, long size) {

@@ -3,17 +3,16 @@ package io.grapevine.scheduler.queue;
 import java.time.Duration;
 
 /**
- * Limits of the unfinished jobs of a requester.
+ * Limits of the jobs that a requester has in memory. Payloads that are on the disk do not count.
  *
- * @param activeMax active jobs at once; 0 for a peer that accepts no requests
- * @param activeBytesMax bytes of the payloads of all active jobs
- * @param queueMax waiting jobs of each priority; 0 for none
- * @param queueBytesMax bytes of the payloads of the waiting jobs of each priority
+ * @param activeMax jobs that have a worker; 0 for a peer that accepts no requests
+ * @param activeBytesMax bytes of their payloads
+ * @param waitingMax jobs that wait for a slot
+ * @param waitingBytesMax bytes of their payloads
  */
-public record JobQueueLimits(int activeMax, long activeBytesMax, int queueMax, long queueBytesMax) {
-  /** Shortest time that a rejected client is asked to wait. */
-  public static final Duration RETRY_AFTER_MIN = Duration.ofSeconds(1);
+public record JobQueueLimits(
+    int activeMax, long activeBytesMax, int waitingMax, long waitingBytesMax) {
 
-  /** Longest time that a rejected client is asked to wait. */
-  public static final Duration RETRY_AFTER_MAX = Duration.ofMinutes(1);
+  /** How long a rejected client is asked to wait. */
+  public static final Duration RETRY_AFTER_MIN = Duration.ofSeconds(1);
 }

@@ -22,7 +22,7 @@ class JobQueueTest {
   private static final Duration LEAST = Duration.ofSeconds(1);
 
   /** Two active jobs with 100 bytes, and for each priority one that waits, with 40 bytes. */
-  private final JobQueue queue = new JobQueue(new JobQueueLimits(2, 100, 1, 40));
+  private final JobQueue queue = new JobQueue(new JobQueueLimits(2, 100, 1, 40), Set.of());
 
   @Test
   void activeAndWaitingJobsAreLimited() {
@@ -95,7 +95,7 @@ class JobQueueTest {
 
   @Test
   void batchTakesTurnsWithJobsOfOthers() {
-    JobQueue large = new JobQueue(new JobQueueLimits(100, 10_000, 100, 10_000));
+    JobQueue large = new JobQueue(new JobQueueLimits(100, 10_000, 100, 10_000), Set.of());
     JobSpec batch = batch(9);
     large.enter(batch, "batch");
     large.await(batch.id(), KindQueue.of(batch, Set.of()), 1_000);
@@ -134,7 +134,7 @@ class JobQueueTest {
 
   @Test
   void retryAfterFollowsTheRateAtWhichJobsEnd() {
-    JobQueue large = new JobQueue(new JobQueueLimits(10, 100, 1_000, 1_000));
+    JobQueue large = new JobQueue(new JobQueueLimits(10, 100, 1_000, 1_000), Set.of());
     assertThat(large.retryAfter(START)).as("nothing is known").isEqualTo(LEAST);
     for (int number = 0; number < 110; number++) {
       assertThat(large.enter(spec(number, Priority.NORMAL, 0), "c")).isTrue();

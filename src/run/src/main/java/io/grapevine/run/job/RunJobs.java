@@ -95,15 +95,9 @@ public record RunJobs(
 
   /** The job that a request with this key has made, if there was one. */
   public Optional<JobId> madeBy(String key) {
-    // No real request has this payload, so a key that was used shows as a conflict.
     return request(Content.of(Content.JSON, new byte[0]), JobOptions.DEFAULTS, key)
         .key()
-        .flatMap(journal::recall)
-        .flatMap(
-            answer ->
-                answer instanceof Submission.KeyConflict(JobId job)
-                    ? Optional.of(job)
-                    : Optional.empty());
+        .flatMap(journal::jobOf);
   }
 
   /** Empty if there is no id, or if the job has ended so long ago that it was deleted. */

@@ -4,7 +4,7 @@ import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.ScheduledJobs.Hold;
+import io.grapevine.coordination.StoredQueue.Hold;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -68,10 +68,10 @@ final class JobViews {
   /** What the store knows of a job besides its history. */
   private Circumstances stored(Job job) {
     if (job.status() == JobStatus.SCHEDULED) {
-      Hold hold = journal.scheduled().hold(job.id()).orElse(null);
+      Hold hold = journal.queue().hold(job.id()).orElse(null);
       if (hold == null) {
         return new Circumstances(
-            "It is due, and about to be released.", job.refusals(), null, null);
+            "It is due, and about to get a worker.", job.refusals(), null, null);
       }
       Instant nextAttemptAt = job.attempts().isEmpty() ? null : hold.dueAt();
       return new Circumstances(WaitText.of(job, hold), job.refusals(), nextAttemptAt, null);

@@ -159,7 +159,8 @@ public final class Submissions {
       case Submission.QueueFull full ->
           ProblemException.temporary(
               ProblemType.QUEUE_FULL,
-              "The queue for this priority is full. Retry later or use another peer.",
+              "The queue is full. Retry later, add workers, or raise grapevine.jobs.waiting-max and"
+                  + " waiting-size-max.",
               full.retryAfter());
       case Submission.OverQuota over ->
           ProblemException.temporary(ProblemType.QUOTA_EXCEEDED, over.detail(), over.retryAfter());

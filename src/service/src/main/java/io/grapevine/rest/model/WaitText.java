@@ -4,7 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.ScheduledJobs;
+import io.grapevine.coordination.StoredQueue;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -52,7 +52,7 @@ public final class WaitText {
   }
 
   /** The sentence for a scheduled job. */
-  public static String of(Job job, ScheduledJobs.Hold hold) {
+  public static String of(Job job, StoredQueue.Hold hold) {
     Instant dueAt = hold.dueAt().truncatedTo(ChronoUnit.SECONDS);
     return switch (hold.reason()) {
       case TIME ->
@@ -67,7 +67,7 @@ public final class WaitText {
       case KEY ->
           "Other jobs have the concurrency key `%s`."
               .formatted(Objects.requireNonNull(job.spec().options().concurrency()).key());
-      case ROOM -> "It is due, and waits behind many jobs of its kind.";
+      case WORKER -> "It is due, and waits for a worker.";
     };
   }
 
@@ -82,6 +82,7 @@ public final class WaitText {
                   job.options().requirements().soft().isEmpty() ? "faster" : "faster or preferred",
                   busy(reason));
       case TURN -> "A machine is free. The job waits for its turn.";
+      case SLOT -> "It waits for a free slot.";
       case RETRY -> "The work failed. It is tried again after a pause.";
       case THROTTLED ->
           reason.pausedFor() == null || reason.pausedFor().compareTo(LONG_PAUSE) < 0
@@ -158,7 +159,9 @@ public final class WaitText {
     if (freeIn != null) {
       text += (isOne ? "" : ", the first") + " until about " + timeAfter(freeIn);
     }
-    return text + (reason.waiting() > 1 ? ". %d such jobs wait.".formatted(reason.waiting()) : ".");
+    String count =
+        (reason.waiting() < WaitReason.COUNTED_MAX ? "" : "At least ") + reason.waiting();
+    return text + (reason.waiting() > 1 ? ". %s such jobs wait.".formatted(count) : ".");
   }
 
   /**

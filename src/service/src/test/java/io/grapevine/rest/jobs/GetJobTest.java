@@ -154,6 +154,7 @@ class GetJobTest extends RestTest {
             attempt,
             Peers.numbered(1),
             ReservationId.NONE,
+            JobSamples.TOKEN,
             JobSamples.SLOT_ORIGIN,
             List.of()));
     service.happens(

@@ -1,13 +1,14 @@
 package io.grapevine.starter.settings;
 
 import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.coordination.StoreLimits;
+import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.queue.JobQueueLimits;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
-import jakarta.validation.constraints.PositiveOrZero;
+import jakarta.validation.constraints.Positive;
 import java.time.Duration;
 import java.util.Set;
 import org.hibernate.validator.constraints.time.DurationMin;
@@ -25,14 +26,14 @@ import org.springframework.util.unit.DataSize;
  * @param policy how to choose a worker for a job without a policy
  * @param lease silence of a worker after which another one gets the job
  * @param activeMax jobs that run at once; further ones are queued
- * @param queueMax queued jobs of each priority; further ones get a 503
- * @param queueSizeMax total size of the payloads of queued jobs of each priority; further jobs get
- *     a 503. Payloads above 128 KB are on the disk and do not count
- * @param clientOpenMax unfinished jobs of one client; further ones get a 429
+ * @param waitingMax unfinished jobs in the store, whether due or not; further ones get a 503
+ * @param waitingSizeMax total size of their payloads; further jobs get a 503
+ * @param clientWaitingMax unfinished jobs of one client, with its idempotency keys that have
+ *     outlived their jobs; further ones get a 429
+ * @param clientWaitingSizeMax total size of the payloads of one client's unfinished jobs; further
+ *     ones get a 429
  * @param clientRate jobs per second of one client, twice as many after a pause; further ones get a
  *     429
- * @param scheduledMax jobs in the store that are not due yet; further ones get a 503
- * @param clientScheduledMax jobs of one client that are not due yet; further ones get a 429
  * @param outcomesKept outcomes in the ledger, at most 10 000 in memory; the oldest are removed
  *     first
  * @param drainLimit longest wait for running work when the peer stops
@@ -46,12 +47,11 @@ public record JobProperties(
     @DefaultValue("soonest") SelectionPolicy policy,
     @DurationMin(millis = 100) @DefaultValue("5s") Duration lease,
     @Min(1) @DefaultValue("1000") int activeMax,
-    @Min(0) @DefaultValue("10000") int queueMax,
-    @PositiveOrZero @DefaultValue("16MB") DataSize queueSizeMax,
-    @Min(1) @DefaultValue("10000") int clientOpenMax,
+    @Min(1) @DefaultValue("10000000") long waitingMax,
+    @Positive @DefaultValue("20GB") DataSize waitingSizeMax,
+    @Min(1) @DefaultValue("5000000") long clientWaitingMax,
+    @Positive @DefaultValue("10GB") DataSize clientWaitingSizeMax,
     @Min(1) @Max(1_000_000) @DefaultValue("10000") int clientRate,
-    @Min(0) @DefaultValue("5000000") long scheduledMax,
-    @Min(0) @DefaultValue("2000000") long clientScheduledMax,
     @Min(1) @DefaultValue("200000") int outcomesKept,
     @DurationMin @DefaultValue("20s") Duration drainLimit) {
   /** Longest time to reach a worker and get its answer to an award. */
@@ -61,14 +61,31 @@ public record JobProperties(
   private static final int MAILBOX_CAPACITY = 10_000;
 
   private static final long ACTIVE_BYTES_MAX = 48L << 20;
-  private static final int CLIENTS_MAX = 10_000;
+
+  /**
+   * What may wait in memory for a slot: for a few seconds, or because it cannot wait in the store.
+   */
+  private static final int HELD_MAX = 10_000;
+
+  private static final long HELD_BYTES_MAX = 24L << 20;
+
+  /** A store in memory holds no more than this, whatever the settings say. */
+  private static final Size IN_MEMORY_MAX = new Size(100_000, 256L << 20);
 
   /**
    * The configuration of the coordination service.
    *
    * @param requests whether the peer accepts jobs
+   * @param isDurable whether the store is on a disk
    */
-  public CoordinationConfig toConfig(boolean requests) {
+  public CoordinationConfig toConfig(boolean requests, boolean isDurable) {
+    Size store = new Size(waitingMax, waitingSizeMax.toBytes());
+    if (!isDurable) {
+      store =
+          new Size(
+              Math.min(store.jobs(), IN_MEMORY_MAX.jobs()),
+              Math.min(store.bytes(), IN_MEMORY_MAX.bytes()));
+    }
     return new CoordinationConfig(
         defaultTimeout,
         maxTimeout,
@@ -76,11 +93,9 @@ public record JobProperties(
         policy,
         DIAL_LIMIT,
         lease,
-        new JobQueueLimits(
-            requests ? activeMax : 0, ACTIVE_BYTES_MAX, queueMax, queueSizeMax.toBytes()),
-        new ClientLimits(clientOpenMax, clientRate, 2 * clientRate, CLIENTS_MAX),
-        scheduledMax,
-        clientScheduledMax,
+        new JobQueueLimits(requests ? activeMax : 0, ACTIVE_BYTES_MAX, HELD_MAX, HELD_BYTES_MAX),
+        new StoreLimits(
+            store, new Size(clientWaitingMax, clientWaitingSizeMax.toBytes()), clientRate),
         MAILBOX_CAPACITY,
         drainLimit);
   }

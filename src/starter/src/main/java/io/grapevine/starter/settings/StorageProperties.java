@@ -16,30 +16,35 @@ import org.springframework.util.unit.DataSize;
  *
  * @param url where jobs are stored: jdbc:sqlite: and a file for this peer only,
  *     jdbc:postgresql://host/name for a database that several requesters can share, or memory to
- *     keep at most 10 000 jobs and 256 MB until the peer stops
+ *     keep at most 100 000 waiting jobs and 10 000 finished ones until the peer stops
  * @param user user of the PostgreSQL database
  * @param password password of the PostgreSQL database
+ * @param schema schema of the PostgreSQL database that has the tables; grapevine by default
  * @param lease silence of a requester after which others on the same database resume its jobs
- * @param keptFor how long finished jobs are kept
- * @param keptMax finished jobs that are kept; the oldest are removed first
- * @param keptSizeMax total size of the finished jobs that are kept
+ * @param keptFor how long jobs that have succeeded are kept
+ * @param deadKeptFor how long jobs that have ended without success are kept
+ * @param keptMax jobs that are kept after a success, and as many again without one; the oldest are
+ *     removed first
+ * @param keptSizeMax total size of each of these two groups
  */
 @ConfigurationProperties("grapevine.storage")
 public record StorageProperties(
     @DefaultValue("jdbc:sqlite:data/grapevine.db") String url,
     @Nullable String user,
     @Nullable String password,
+    @Nullable String schema,
     @DurationMin(seconds = 1) @DefaultValue("15s") Duration lease,
     @DurationMin(millis = 1) @DefaultValue("30d") Duration keptFor,
+    @DurationMin(millis = 1) @DefaultValue("30d") Duration deadKeptFor,
     @Min(1) @DefaultValue("100000") long keptMax,
     @Positive @DefaultValue("2GB") DataSize keptSizeMax) {
 
   public DatabaseConfig toDatabase() {
-    return DatabaseConfig.of(url, user, password);
+    return DatabaseConfig.of(url, user, password).inSchema(schema);
   }
 
   public JournalConfig toJournal() {
-    return new JournalConfig(keptFor, keptMax, keptSizeMax.toBytes(), lease);
+    return new JournalConfig(keptFor, deadKeptFor, keptMax, keptSizeMax.toBytes(), lease, true);
   }
 
   /** Without the password. */

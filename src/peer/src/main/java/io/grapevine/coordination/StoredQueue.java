@@ -1,0 +1,92 @@
+package io.grapevine.coordination;
+
+import static io.grapevine.limits.Comparables.min;
+
+import io.grapevine.job.JobId;
+import io.grapevine.job.WorkType;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Port: what clients, quotas and meters read of the queue in the store. The counts are those of all
+ * requesters on the store, and may be some seconds old. The defaults are those of an empty store.
+ * Safe for use by many threads.
+ */
+public interface StoredQueue {
+
+  /** For a store in which nothing waits. */
+  StoredQueue NONE = new StoredQueue() {};
+
+  /** What keeps a job in the store, in the order in which a job passes through these reasons. */
+  enum Reason {
+    /** A job that it names in {@code after} has not succeeded yet. */
+    PREDECESSOR,
+    /** Its {@code runAt} has not come, or the pause after a failed attempt is not over. */
+    TIME,
+    /** Other jobs currently hold its concurrency key. */
+    KEY,
+    /** It is due, and no requester has had a slot for it yet. */
+    WORKER
+  }
+
+  /**
+   * Why a job waits in the store.
+   *
+   * @param dueAt when a job that waits for its time is due
+   * @param predecessors those that are still unfinished
+   */
+  record Hold(Reason reason, long lane, Instant dueAt, List<JobId> predecessors) {}
+
+  /** A number of jobs, and the bytes of their payloads. */
+  record Size(long jobs, long bytes) {
+    public static final Size ZERO = new Size(0, 0);
+
+    public Size plus(Size other) {
+      return new Size(jobs + other.jobs, bytes + other.bytes);
+    }
+
+    public Size minus(Size other) {
+      return new Size(jobs - other.jobs, bytes - other.bytes);
+    }
+  }
+
+  /**
+   * The jobs of one type that are due and have no worker.
+   *
+   * @param since when the oldest of them became due
+   */
+  record Due(long jobs, Instant since) {
+    public Due plus(Due other) {
+      return new Due(jobs + other.jobs, min(since, other.since));
+    }
+  }
+
+  /**
+   * Why a job waits in the store; empty if a requester has it, or it is over. Waits for the store.
+   */
+  default Optional<Hold> hold(JobId job) {
+    return Optional.empty();
+  }
+
+  /** The unfinished jobs, and one job for each idempotency key that has outlived its own. */
+  default Size size() {
+    return Size.ZERO;
+  }
+
+  /** One client's part of {@link #size}. */
+  default Size size(String client) {
+    return Size.ZERO;
+  }
+
+  /** The number of jobs that are not due yet. */
+  default long scheduled() {
+    return 0;
+  }
+
+  /** The jobs that wait for a worker, by their type. A batch counts only until it is claimed. */
+  default Map<WorkType, Due> due() {
+    return Map.of();
+  }
+}

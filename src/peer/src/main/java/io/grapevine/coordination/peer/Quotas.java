@@ -1,0 +1,78 @@
+package io.grapevine.coordination.peer;
+
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.StoreLimits;
+import io.grapevine.coordination.StoredQueue;
+import io.grapevine.coordination.StoredQueue.Size;
+import io.grapevine.coordination.Submission;
+import io.grapevine.job.Delivery;
+import io.grapevine.limits.BoundedMap;
+import io.grapevine.limits.RateLimit;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+
+/**
+ * Applies the {@link StoreLimits} to new jobs, so that no client can crowd out the others. It is
+ * the same for jobs that are due and for those that are not. Safe for use by many threads.
+ */
+final class Quotas {
+
+  /**
+   * The rates of so many clients are remembered. One that is forgotten begins with a full bucket.
+   */
+  private static final int CLIENTS_MAX = 10_000;
+
+  private static final Duration FULL_RETRY_AFTER = Duration.ofSeconds(10);
+
+  private final StoreLimits limits;
+  private final StoredQueue queue;
+  private final InstantSource clock;
+  private final BoundedMap<String, RateLimit> rates = new BoundedMap<>(CLIENTS_MAX);
+
+  Quotas(StoreLimits limits, StoredQueue queue, InstantSource clock) {
+    this.limits = limits;
+    this.queue = queue;
+    this.clock = clock;
+  }
+
+  /** Why a job is refused; empty if it may be stored. It then counts against its client's rate. */
+  Optional<Submission> refusal(JobRequest request) {
+    // A live job is never stored, so only the rate applies to it.
+    boolean isStored = request.options().delivery() != Delivery.LIVE;
+    if (isStored && isReached(queue.size(request.client()), limits.client())) {
+      return Optional.of(
+          new Submission.OverQuota(
+              ("This client has reached its quota of %d unfinished jobs or %d bytes of payloads."
+                      + " The idempotency keys of the last 24 hours count as jobs. Wait for jobs to"
+                      + " end, or cancel some.")
+                  .formatted(limits.client().jobs(), limits.client().bytes()),
+              FULL_RETRY_AFTER));
+    }
+    if (isStored && isReached(queue.size(), limits.store())) {
+      return Optional.of(new Submission.QueueFull(FULL_RETRY_AFTER));
+    }
+    return useRate(request.client());
+  }
+
+  private static boolean isReached(Size used, Size limit) {
+    return used.jobs() >= limit.jobs() || used.bytes() >= limit.bytes();
+  }
+
+  private synchronized Optional<Submission> useRate(String client) {
+    int perSecond = limits.clientRate();
+    RateLimit rate =
+        rates.computeIfAbsent(
+            client, _ -> new RateLimit(Duration.ofSeconds(1).dividedBy(perSecond), 2 * perSecond));
+    rates.putLast(client, rate);
+    Instant now = clock.instant();
+    return rate.tryUse(now)
+        ? Optional.empty()
+        : Optional.of(
+            new Submission.OverQuota(
+                "This client submits too fast. The limit for one client is %d jobs per second, and %d at once."
+                    .formatted(perSecond, 2 * perSecond),
+                rate.untilNext(now)));
+  }
+}

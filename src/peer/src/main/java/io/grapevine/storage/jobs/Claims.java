@@ -1,0 +1,427 @@
+package io.grapevine.storage.jobs;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.coordination.JobJournal.Ownership;
+import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.StopSignal;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
+import io.grapevine.scheduler.SchedulerEvent.Claimed.Rest;
+import io.grapevine.scheduler.SchedulerEvent.Recovered;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.WriteBatch;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The jobs that this requester has claimed, and all ways in which a stored job comes into its
+ * memory: from its lane, to be ended, from a dead requester, or after a restart. Safe for use by
+ * many threads.
+ *
+ * <p><em>The store is right.</em> A claim whose commit is repeated leaves rows that this memory
+ * does not have, and a fail-over of the database can bring back a job that had ended, or lose one.
+ * So after any loss of the connection, and once a minute anyway, the two are {@linkplain #compare
+ * compared}.
+ *
+ * <p>Rows are read in the writer's transaction, where no write of the same job can come between,
+ * and one such read runs at a time, up to the moment when its jobs are in memory. Otherwise a slow
+ * read could bring back a job that has ended meanwhile.
+ */
+final class Claims implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Claims.class);
+
+  private static final Duration COMPARISON_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+
+  /** The most jobs that are taken over in one transaction. */
+  private static final int TAKE_OVER_MAX = 200;
+
+  private final PeerId self;
+  private final Database database;
+  private final JobTables tables;
+  private final Lease lease;
+  private final InstantSource clock;
+  private final Function<JobId, List<JobEvent>> endDamaged;
+  private final PeriodicTask task = new PeriodicTask("store-claims", RETRY_PAUSE, this::work);
+
+  /** The claimed jobs, including those whose submission is still being written. */
+  private final Map<JobId, UnfinishedJob> jobs = new ConcurrentHashMap<>();
+
+  /** The number of jobs that the scheduler wants from each lane. */
+  private final Map<Long, Integer> wanted = new ConcurrentHashMap<>();
+
+  /** When to compare next, by {@link System#nanoTime}. */
+  private volatile long compareAt = System.nanoTime() + COMPARISON_INTERVAL.toNanos();
+
+  private volatile @Nullable Ownership ownership;
+
+  /** Reads or claims rows, and adds them to a list. The writer may run it more than once. */
+  private interface Source {
+    void read(WriteBatch batch, List<JobTables.Claimed> rows) throws SQLException;
+  }
+
+  /** The rows of one transaction, with the stored cancellations of their jobs. */
+  private record Found(List<JobTables.Claimed> rows, Map<JobId, CancelRequested> cancellations) {}
+
+  /** The answer for one lane. */
+  private record FromLane(List<JobId> jobs, Rest rest) {}
+
+  /**
+   * @param endDamaged fails a job that cannot be read, and returns what stands in for its history
+   */
+  Claims(
+      PeerId self,
+      Database database,
+      JobTables tables,
+      Lease lease,
+      InstantSource clock,
+      Function<JobId, List<JobEvent>> endDamaged) {
+    this.self = self;
+    this.database = database;
+    this.tables = tables;
+    this.lease = lease;
+    this.clock = clock;
+    this.endDamaged = endDamaged;
+  }
+
+  void start(Ownership owner) {
+    ownership = owner;
+    task.start();
+  }
+
+  private Ownership owner() {
+    return requireNonNull(ownership);
+  }
+
+  // The jobs in memory
+
+  Optional<UnfinishedJob> find(JobId id) {
+    return Optional.ofNullable(jobs.get(id));
+  }
+
+  boolean has(JobId id) {
+    return jobs.containsKey(id);
+  }
+
+  /** Adds a job that is about to be inserted as claimed; false if its id is taken. */
+  boolean add(JobId id, UnfinishedJob job) {
+    return jobs.putIfAbsent(id, job) == null;
+  }
+
+  void remove(JobId id, UnfinishedJob job) {
+    jobs.remove(id, job);
+  }
+
+  /** Lets all further writes fail, until the jobs were read again. */
+  void markAllBroken() {
+    jobs.values().forEach(UnfinishedJob::markBroken);
+  }
+
+  /** The stored cancellations of the claimed jobs. */
+  List<CancelRequested> cancellations() {
+    return database
+        .reads()
+        .sql(tables.sql("cancellations_of_owner"))
+        .param(self.toString())
+        .query(Claims::cancellation)
+        .list();
+  }
+
+  private static CancelRequested cancellation(ResultSet row, int number) throws SQLException {
+    String signal = row.getString(2);
+    return new CancelRequested(
+        Columns.job(row.getBytes(1)),
+        row.getString(3),
+        signal.isEmpty() ? null : StopSignal.valueOf(signal));
+  }
+
+  // Claims
+
+  /** Asks for the first jobs of a lane. The lanes that wait together share one transaction. */
+  void claim(long lane, int count) {
+    wanted.put(lane, count);
+    task.wake();
+  }
+
+  private Duration work() {
+    if (!wanted.isEmpty()) {
+      claimLanes(Map.copyOf(wanted));
+    }
+    if (System.nanoTime() - compareAt >= 0) {
+      compare();
+    }
+    return Duration.ofNanos(compareAt - System.nanoTime());
+  }
+
+  private void claimLanes(Map<Long, Integer> counts) {
+    wanted.keySet().removeAll(counts.keySet());
+    Map<Long, FromLane> answers = new ConcurrentHashMap<>();
+    Map<JobId, Recovered> loaded = new HashMap<>();
+    boolean isComplete = false;
+    try {
+      adopt(
+          true,
+          (batch, rows) -> {
+            for (var lane : counts.entrySet()) {
+              answers.put(lane.getKey(), claimLane(batch, lane.getKey(), lane.getValue(), rows));
+            }
+          },
+          job -> loaded.put(job.history().getFirst().job(), job));
+      isComplete = true;
+    } finally {
+      // The scheduler holds the lane's slots until it has an answer, so it gets one whatever
+      // happens.
+      for (long lane : counts.keySet()) {
+        FromLane answer = answers.getOrDefault(lane, new FromLane(List.of(), Rest.UNKNOWN));
+        List<Recovered> claimed =
+            answer.jobs().stream().map(loaded::get).filter(Objects::nonNull).toList();
+        owner()
+            .report(
+                new SchedulerEvent.Claimed(
+                    lane, claimed, isComplete ? answer.rest() : Rest.UNKNOWN));
+      }
+    }
+  }
+
+  private FromLane claimLane(WriteBatch batch, long lane, int count, List<JobTables.Claimed> all)
+      throws SQLException {
+    List<JobTables.Claimed> rows =
+        batch.query(tables.sql("claim_lane"), tables::claimed, lane, count, self.toString());
+    all.addAll(rows);
+    boolean hasMore =
+        rows.size() == count
+            && !batch.query(tables.sql("lane_has_jobs"), (_, _) -> true, lane).isEmpty();
+    Comparator<JobTables.Claimed> order =
+        Comparator.comparingLong(JobTables.Claimed::dueAt).thenComparing(JobTables.Claimed::id);
+    return new FromLane(
+        rows.stream().sorted(order).map(JobTables.Claimed::id).toList(),
+        hasMore ? Rest.MORE : Rest.NONE);
+  }
+
+  /** Claims jobs that have expired, were cancelled or are damaged, whatever they wait for. */
+  void claimToEnd(List<JobId> ids) {
+    adopt(
+        true,
+        (batch, rows) ->
+            rows.addAll(
+                batch.query(
+                    tables.sql("claim_jobs"),
+                    tables::claimed,
+                    database.dialect().anyOf(ids),
+                    self.toString())),
+        owner()::report);
+  }
+
+  /** Takes over some jobs of a requester that was fenced, and returns how many. */
+  int takeOver(String peer) {
+    return adopt(
+        false,
+        (batch, rows) -> {
+          if (lease.isFenced(batch, peer)) {
+            rows.addAll(
+                batch.query(
+                    tables.sql("take_over"),
+                    tables::claimed,
+                    peer,
+                    TAKE_OVER_MAX,
+                    self.toString()));
+          }
+        },
+        owner()::takenOver);
+  }
+
+  // The store is right
+
+  /** Asks for a comparison, because the memory may have missed something. */
+  void compareSoon() {
+    compareAt = System.nanoTime();
+    task.wake();
+  }
+
+  /**
+   * Continues the rows that the memory does not have, and drops the jobs that the store does not
+   * list.
+   */
+  private void compare() {
+    compareAt = System.nanoTime() + COMPARISON_INTERVAL.toNanos();
+    Set<JobId> lost = ConcurrentHashMap.newKeySet();
+    int found =
+        adopt(
+            false,
+            (batch, rows) -> {
+              Set<JobId> own = ownJobs(batch);
+              lost.clear();
+              jobs.forEach(
+                  (id, job) -> {
+                    if (job.isStored() && !job.isBroken() && !own.contains(id)) {
+                      lost.add(id);
+                    }
+                  });
+              own.removeIf(jobs::containsKey);
+              load(batch, own, rows);
+            },
+            owner()::takenOver);
+    lost.forEach(id -> find(id).ifPresent(UnfinishedJob::markBroken));
+    if (found > 0 || !lost.isEmpty()) {
+      LOG.warn(
+          "The store {} differs from this peer's memory, as after a fail-over. {} jobs that only"
+              + " the store has continue, and {} that it lacks are dropped.",
+          database.name(),
+          found,
+          lost.size());
+      owner().report(new SchedulerEvent.Disowned(Set.copyOf(lost)));
+    }
+  }
+
+  /**
+   * Reads the histories of claimed jobs, and replaces those in memory whose writes have failed. It
+   * first waits until no earlier transaction can still commit, which a server may do after its
+   * connection was closed.
+   *
+   * @param gone gets the jobs with a failed write that are over, or belong to another requester
+   */
+  synchronized List<List<JobEvent>> reload(Predicate<JobId> isWanted, Consumer<JobId> gone) {
+    SortedMap<JobId, List<JobEvent>> histories = new TreeMap<>();
+    Set<JobId> own = ConcurrentHashMap.newKeySet();
+    Map<JobId, UnfinishedJob> broken = new HashMap<>(jobs);
+    broken.values().removeIf(job -> !job.isBroken());
+    adopt(
+        false,
+        (batch, rows) -> {
+          lease.outwait(batch);
+          own.clear();
+          own.addAll(ownJobs(batch));
+          load(
+              batch,
+              own.stream().filter(id -> isWanted.test(id) && sound(id).isEmpty()).toList(),
+              rows);
+        },
+        job -> histories.put(job.history().getFirst().job(), job.history()));
+    broken.forEach(
+        (id, job) -> {
+          if (!own.contains(id) && jobs.remove(id, job)) {
+            gone.accept(id);
+          }
+        });
+    own.stream()
+        .filter(isWanted)
+        .forEach(
+            id ->
+                sound(id)
+                    .filter(UnfinishedJob::isStored)
+                    .ifPresent(job -> histories.put(id, job.history())));
+    return List.copyOf(histories.values());
+  }
+
+  private Optional<UnfinishedJob> sound(JobId id) {
+    return find(id).filter(job -> !job.isBroken());
+  }
+
+  private Set<JobId> ownJobs(WriteBatch batch) throws SQLException {
+    return new HashSet<>(batch.query(tables.sql("own_jobs"), JobTables::id, self.toString()));
+  }
+
+  private void load(WriteBatch batch, Collection<JobId> ids, List<JobTables.Claimed> rows)
+      throws SQLException {
+    if (!ids.isEmpty()) {
+      rows.addAll(
+          batch.query(tables.sql("load_jobs"), tables::claimed, database.dialect().anyOf(ids)));
+    }
+  }
+
+  /**
+   * Brings rows into memory, the oldest first, and returns their number. If anything fails, the
+   * next comparison finds the rows that were left behind.
+   *
+   * @param isFromQueue whether the jobs waited in the store until now
+   */
+  private synchronized int adopt(boolean isFromQueue, Source source, Consumer<Recovered> receiver) {
+    try {
+      Found found = JournalFailures.join(database.writer().call(batch -> read(batch, source)));
+      for (JobTables.Claimed row : found.rows()) {
+        List<JobEvent> history = JournalFailures.read(() -> remember(row));
+        if (!history.isEmpty()) {
+          receiver.accept(
+              new Recovered(
+                  history,
+                  found.cancellations().get(row.id()),
+                  isFromQueue ? timeLeft(row, history) : null));
+        }
+      }
+      return found.rows().size();
+    } catch (RuntimeException | VirtualMachineError failed) {
+      compareAt = System.nanoTime() + RETRY_PAUSE.toNanos();
+      task.wake();
+      throw failed;
+    }
+  }
+
+  private Found read(WriteBatch batch, Source source) throws SQLException {
+    lease.fence(batch);
+    List<JobTables.Claimed> rows = new ArrayList<>();
+    source.read(batch, rows);
+    rows.sort(Comparator.comparing(JobTables.Claimed::id));
+    Map<JobId, CancelRequested> cancellations = new HashMap<>();
+    if (!rows.isEmpty()) {
+      // A cancellation without a signal comes last and wins, since it ends the job at once.
+      batch
+          .query(tables.sql("cancellations_of_owner"), Claims::cancellation, self.toString())
+          .forEach(request -> cancellations.put(request.job(), request));
+    }
+    return new Found(rows, cancellations);
+  }
+
+  /**
+   * Puts a job into memory, and returns its history; empty if it is too damaged to have an outcome.
+   */
+  private List<JobEvent> remember(JobTables.Claimed row) {
+    try {
+      UnfinishedJob job = JobTables.load(row);
+      jobs.put(row.id(), job);
+      return job.history();
+    } catch (DamagedJobException damaged) {
+      LOG.error(
+          "Job {} is damaged in the store and cannot continue: {}", row.id(), damaged.getMessage());
+      jobs.remove(row.id());
+      return endDamaged.apply(row.id());
+    }
+  }
+
+  private Duration timeLeft(JobTables.Claimed row, List<JobEvent> history) {
+    return row.expiresAt() == null
+        ? JobEvent.submission(history).spec().timeout()
+        : Duration.between(clock.instant(), row.expiresAt());
+  }
+
+  @Override
+  public void close() {
+    task.close();
+  }
+}

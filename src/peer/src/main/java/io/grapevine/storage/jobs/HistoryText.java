@@ -1,0 +1,70 @@
+package io.grapevine.storage.jobs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.coordination.journal.EventCodec;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.data.WellFormedText;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.StoreException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+
+/**
+ * The stored form of a history. It has a line for each event: eight hexadecimal digits of a
+ * CRC-32C, and the event's JSON. The checksum covers the number of the line too, so a line that is
+ * missing is noticed, and the lines before a damaged one can still be read.
+ */
+final class HistoryText {
+
+  private static final int CHECKSUM_LENGTH = 8;
+
+  private HistoryText() {}
+
+  /** The line of an event, with its line break. The submission has the number 0. */
+  static String line(int number, JobEvent event) {
+    String json = WellFormedText.of(EventCodec.encode(event));
+    return checksum(number, json) + json + "\n";
+  }
+
+  private static String checksum(int number, String json) {
+    byte[] place = ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
+    return HexFormat.of().toHexDigits((int) Columns.checksum(place, json.getBytes(UTF_8)));
+  }
+
+  /**
+   * Reads the first events of a history, which has at least its submission.
+   *
+   * @throws StoreException if a newer version wrote it
+   * @throws DamagedJobException if one of these events is damaged
+   */
+  static List<JobEvent> read(int version, String text, int eventsMax) {
+    if (version > EventCodec.VERSION) {
+      throw new StoreException(
+          ("The store holds events of version %d, and this version of Grapevine reads version %d."
+                  + " Start the version that wrote them, or a newer one.")
+              .formatted(version, EventCodec.VERSION));
+    }
+    List<JobEvent> events = new ArrayList<>();
+    text.lines().limit(eventsMax).forEachOrdered(line -> events.add(event(events.size(), line)));
+    if (version < 1 || events.isEmpty()) {
+      throw new DamagedJobException("The store holds a job without a history of a known version");
+    }
+    return events;
+  }
+
+  private static JobEvent event(int number, String line) {
+    String json = line.substring(Math.min(CHECKSUM_LENGTH, line.length()));
+    if (!line.startsWith(checksum(number, json))) {
+      throw new DamagedJobException("The store holds an event that does not match its checksum");
+    }
+    try {
+      return EventCodec.decode(json);
+    } catch (IllegalArgumentException damaged) {
+      throw new DamagedJobException(
+          "The store holds an event that cannot be read: " + damaged.getMessage(), damaged);
+    }
+  }
+}

@@ -1,0 +1,141 @@
+package io.grapevine.storage.jobs;
+
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobStatus;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Dialect;
+import io.grapevine.storage.sql.WriteBatch;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.RowMapper;
+
+/**
+ * One transaction that moves waiting jobs on towards their lanes.
+ *
+ * <p>A job that waits in the store is a row without an owner. Its column {@code waits_for} says
+ * what holds it back, and an index has the jobs of each value, so a pass only touches the rows that
+ * it changes:
+ *
+ * <pre>
+ * PREDECESSOR --&gt; TIME --&gt; KEY --&gt; WORKER --&gt; claimed by a requester
+ *                  ^                 ^                |
+ *                  |                 +-- given back --+
+ *                  +------------- backoff ------------+
+ * </pre>
+ *
+ * <p>A job skips the states that do not apply to it, so a plain one begins at {@code WORKER}. For
+ * example, A and B have the same concurrency key, and C names A in {@code after}. The first pass
+ * finds A and B due, and grants the key to A, which was stored first. When A has succeeded, the
+ * next pass grants the key to B, and lets C go on to {@code TIME}, which it passes at once.
+ *
+ * <p>The transaction that ends a job knows nothing of this. A job that others may wait for is
+ * marked as {@code awaited}, so its outcome puts it into the index of finished jobs that a pass has
+ * yet to process. The pass clears the mark before it reads the waiting jobs, and a new successor
+ * sets it again. Both lock the job's row, so no wake-up is lost between requesters.
+ *
+ * <p>On PostgreSQL an advisory lock lets one pass run at a time, which is what keeps a concurrency
+ * limit across requesters. Every step follows from the rows alone, so a pass may be repeated, and
+ * needs no lease.
+ */
+final class Promotion {
+
+  /** Most jobs in each step, so that a pass does not delay other writes for long. */
+  private static final int STEP_MAX = 500;
+
+  /** The lock is named after the table, so stores in different schemas do not share it. */
+  private static final String LOCK =
+      "SELECT 1 WHERE pg_try_advisory_xact_lock((SELECT CAST(tableoid AS BIGINT) FROM owners LIMIT"
+          + " 1))";
+
+  private final WriteBatch batch;
+  private final JobTables tables;
+  private final Dialect dialect;
+  private final long now;
+
+  /** The concurrency keys to re-examine, because a holder has finished or a new job is waiting. */
+  private final Set<String> keys = new LinkedHashSet<>();
+
+  /** The jobs that wait for nothing but a worker now. */
+  private final List<JobId> ready = new ArrayList<>();
+
+  private boolean hasMore;
+
+  private record Ended(JobId id, JobStatus outcome, @Nullable String key) {}
+
+  private record Due(JobId id, @Nullable String wantedKey) {}
+
+  Promotion(WriteBatch batch, JobTables tables, Dialect dialect, Instant now) {
+    this.batch = batch;
+    this.tables = tables;
+    this.dialect = dialect;
+    this.now = Columns.nanos(now);
+  }
+
+  /** Runs the pass, and returns whether another one should follow at once. */
+  boolean run() throws SQLException {
+    if (dialect == Dialect.POSTGRESQL && batch.query(LOCK, (_, _) -> true).isEmpty()) {
+      return true;
+    }
+    noticeEnds();
+    passTime();
+    for (String key : keys) {
+      grant(key);
+    }
+    if (!ready.isEmpty()) {
+      batch.execute(tables.sql("await_worker"), now, now, dialect.anyOf(ready));
+    }
+    return hasMore;
+  }
+
+  private <T> List<T> step(List<T> rows) {
+    hasMore |= rows.size() == STEP_MAX;
+    return rows;
+  }
+
+  private void noticeEnds() throws SQLException {
+    RowMapper<Ended> mapper =
+        (row, _) ->
+            new Ended(
+                Columns.job(row.getBytes(1)),
+                JobStatus.valueOf(row.getString(2)),
+                row.getString(3));
+    for (Ended job : step(batch.query(tables.sql("notice_ends"), mapper, STEP_MAX))) {
+      byte[] id = Columns.id(job.id());
+      if (job.outcome() == JobStatus.SUCCEEDED) {
+        batch.execute(tables.sql("free_successors"), now, id, id);
+      } else {
+        String reason = "its predecessor %s ended as %s".formatted(job.id(), job.outcome());
+        hasMore |= batch.execute(tables.sql("cancel_successors"), reason, id) > 0;
+      }
+      batch.execute("DELETE FROM job_predecessors WHERE predecessor = ?", (Object) id);
+      Optional.ofNullable(job.key()).ifPresent(keys::add);
+    }
+  }
+
+  private void passTime() throws SQLException {
+    RowMapper<Due> mapper = (row, _) -> new Due(Columns.job(row.getBytes(1)), row.getString(2));
+    List<JobId> needKeys = new ArrayList<>();
+    for (Due job : step(batch.query(tables.sql("due_jobs"), mapper, now, STEP_MAX))) {
+      (job.wantedKey() == null ? ready : needKeys).add(job.id());
+      Optional.ofNullable(job.wantedKey()).ifPresent(keys::add);
+    }
+    if (!needKeys.isEmpty()) {
+      batch.execute(tables.sql("await_key"), dialect.anyOf(needKeys));
+    }
+  }
+
+  private void grant(String key) throws SQLException {
+    int holders =
+        batch.query(tables.sql("count_key_holders"), (row, _) -> row.getInt(1), key).getFirst();
+    while (ready.addAll(
+        batch.query(tables.sql("grant_key"), JobTables::id, now, holders, key, now))) {
+      holders++;
+    }
+  }
+}

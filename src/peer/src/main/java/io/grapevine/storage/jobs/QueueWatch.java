@@ -1,0 +1,231 @@
+package io.grapevine.storage.jobs;
+
+import static io.grapevine.limits.Comparables.max;
+import static io.grapevine.limits.Comparables.min;
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.coordination.JobJournal.Ownership;
+import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The task that watches the queue in the store for this requester. It {@linkplain Promotion
+ * promotes} jobs that have become due, shows the scheduler the {@linkplain LaneScan lanes}, and
+ * hands it the jobs that have expired or were cancelled while they waited, since only a scheduler
+ * can end a job.
+ *
+ * <p>It sleeps until the next job is due, or until something happens that may free one. It also
+ * polls once a second, which covers a clock that jumps and a notification that is lost. A poll is a
+ * read of a few indexes, and only if it finds work does a transaction follow.
+ */
+final class QueueWatch implements AutoCloseable {
+
+  /** The notification that makes the other requesters poll at once. */
+  private static final String HINT = "queue";
+
+  private static final Duration SLEEP_MAX = Duration.ofSeconds(1);
+
+  /** The pause between two steps of a long task, which leaves room for other work. */
+  private static final Duration STEP_PAUSE = Duration.ofMillis(2);
+
+  /** Scans of the lanes take at most one part of the time in so many. */
+  private static final int SCAN_PARTS = 5;
+
+  /** So many jobs, and bytes of payloads, are in memory at once only to be ended. */
+  private static final int ENDING_MAX = 200;
+
+  private static final long ENDING_BYTES_MAX = 8L << 20;
+
+  private final Database database;
+  private final JobTables tables;
+  private final Claims claims;
+  private final InstantSource clock;
+  private final LaneScan lanes;
+  private final PeriodicTask task =
+      new PeriodicTask("store-queue", SLEEP_MAX, () -> JournalFailures.read(this::poll));
+
+  /** The jobs that were claimed to be ended, and may not have ended yet. */
+  private final Set<JobId> ending = new HashSet<>();
+
+  /** When the lanes may be scanned again, by {@link System#nanoTime}. */
+  private long scanAt = System.nanoTime();
+
+  private volatile boolean hasSuccessors;
+  private volatile @Nullable Ownership ownership;
+
+  private record Look(
+      Instant nextDueAt,
+      Instant nextExpiry,
+      boolean hasEnds,
+      boolean hasSuccessors,
+      boolean hasCancellations) {}
+
+  private record Doomed(JobId id, long bytes) {}
+
+  QueueWatch(Database database, JobTables tables, Claims claims, InstantSource clock) {
+    this.database = database;
+    this.tables = tables;
+    this.claims = claims;
+    this.clock = clock;
+    this.lanes = new LaneScan(tables, database.reads());
+  }
+
+  void start(Ownership owner) {
+    ownership = owner;
+    database
+        .notifications()
+        .subscribe(
+            hint -> {
+              if (hint.equals(HINT)) {
+                task.wake();
+              }
+            });
+    task.start();
+  }
+
+  /** Lets all requesters on this store look at once. */
+  void wake() {
+    task.wake();
+    wakeOthers();
+  }
+
+  /** Tells the other requesters of due jobs that the own scheduler knows of already. */
+  void wakeOthers() {
+    database.notifications().publish(HINT);
+  }
+
+  /** Looks at once after a job's outcome is durable, if other jobs may be waiting for that job. */
+  void concluded(JobSpec job) {
+    if (hasSuccessors || job.options().concurrency() != null) {
+      task.wake();
+    }
+  }
+
+  /** Does what is due, and returns the time until the next poll. */
+  private Duration poll() {
+    Ownership owner = requireNonNull(ownership);
+    Look look = database.reads().sql(tables.sql("look")).query((row, _) -> look(row)).single();
+    hasSuccessors = look.hasSuccessors();
+    if (look.hasCancellations()) {
+      claims.cancellations().forEach(owner::report);
+    }
+    if (!owner.takesOver()) {
+      return SLEEP_MAX;
+    }
+    Instant now = clock.instant();
+    boolean hasMore = false;
+    if (look.hasEnds() || !look.nextDueAt().isAfter(now)) {
+      hasMore =
+          JournalFailures.join(
+              database
+                  .writer()
+                  .call(
+                      batch ->
+                          new Promotion(batch, tables, database.dialect(), clock.instant()).run()));
+      wakeOthers();
+    }
+    if (look.hasCancellations()) {
+      hasMore |= deleteSpentCancellations();
+      hasMore |= end("cancelled_jobs", ENDING_MAX);
+    }
+    if (!look.nextExpiry().isAfter(now)) {
+      hasMore |= end("expired_jobs", Columns.nanos(now), ENDING_MAX);
+    }
+    Instant next = min(now.plus(scan(owner)), min(look.nextDueAt(), look.nextExpiry()));
+    return hasMore ? STEP_PAUSE : max(STEP_PAUSE, Duration.between(clock.instant(), next));
+  }
+
+  private static Look look(ResultSet row) throws SQLException {
+    return new Look(
+        time(row, 1), time(row, 2), row.getInt(3) == 1, row.getBoolean(4), row.getBoolean(5));
+  }
+
+  private static Instant time(ResultSet row, int column) throws SQLException {
+    long nanos = row.getLong(column);
+    return row.wasNull() ? Instant.MAX : Instant.EPOCH.plusNanos(nanos);
+  }
+
+  /**
+   * Scans the lanes unless it is too soon, and returns the time until that should be done again.
+   */
+  private Duration scan(Ownership owner) {
+    long begin = System.nanoTime();
+    if (begin - scanAt < 0) {
+      return Duration.ofNanos(scanAt - begin);
+    }
+    List<JobId> damaged = new ArrayList<>();
+    owner.report(new SchedulerEvent.LanesSeen(lanes.run(damaged::add)));
+    // One slow answer of the database must not stop the scans for long.
+    scanAt =
+        begin
+            + Math.min(SCAN_PARTS * (System.nanoTime() - begin), SCAN_PARTS * SLEEP_MAX.toNanos());
+    if (!damaged.isEmpty()) {
+      claims.claimToEnd(damaged);
+    }
+    return SLEEP_MAX;
+  }
+
+  /** Claims some of the jobs that a query finds, and returns whether it found any. */
+  private boolean end(String query, Object... values) {
+    List<Doomed> found =
+        database
+            .reads()
+            .sql(tables.sql(query))
+            .params(values)
+            .query((row, _) -> new Doomed(Columns.job(row.getBytes(1)), row.getLong(2)))
+            .list();
+    ending.removeIf(job -> !claims.has(job));
+    List<JobId> next = new ArrayList<>();
+    long bytes = 0;
+    for (Doomed job : found) {
+      if (ending.size() < ENDING_MAX && bytes < ENDING_BYTES_MAX) {
+        next.add(job.id());
+        ending.add(job.id());
+        bytes += job.bytes();
+      }
+    }
+    if (!next.isEmpty()) {
+      claims.claimToEnd(next);
+    }
+    return !found.isEmpty();
+  }
+
+  /**
+   * A cancellation stays until its job is over, so that it reaches whichever requester gets the
+   * job.
+   */
+  private boolean deleteSpentCancellations() {
+    List<JobId> spent =
+        database
+            .reads()
+            .sql(tables.sql("spent_cancellations"))
+            .param(ENDING_MAX)
+            .query(JobTables::id)
+            .list();
+    if (!spent.isEmpty()) {
+      String delete = "DELETE FROM job_cancellations WHERE job " + tables.sql("anyOf");
+      JournalFailures.join(
+          database.writer().submit(batch -> batch.add(delete, database.dialect().anyOf(spent))));
+    }
+    return spent.size() == ENDING_MAX;
+  }
+
+  @Override
+  public void close() {
+    task.close();
+  }
+}

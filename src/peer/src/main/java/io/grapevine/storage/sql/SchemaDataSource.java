@@ -1,0 +1,70 @@
+package io.grapevine.storage.sql;
+
+import io.grapevine.limits.BoundedMap;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collections;
+import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+
+/**
+ * Connections whose prepared statements name the tables of one PostgreSQL schema. The search path
+ * would do the same, but it is state of a session, which a pooler such as PgBouncer does not keep.
+ *
+ * <p>A table is a word in lower case after FROM, INTO, JOIN or UPDATE in capitals, unless it is a
+ * function, has a schema already, or the statement defines it by WITH.
+ */
+final class SchemaDataSource extends DelegatingDataSource {
+
+  private static final Pattern TABLE =
+      Pattern.compile("\\b(FROM|INTO|JOIN|UPDATE)(\\s+)(?!pg_)([a-z_]++)(?![(.])");
+
+  /** Lists build their conditions, so the number of different statements has no small limit. */
+  private static final int CACHED_MAX = 1_000;
+
+  private final String schema;
+  private final Map<String, String> qualified =
+      Collections.synchronizedMap(new BoundedMap<>(CACHED_MAX));
+
+  SchemaDataSource(DataSource server, String schema) {
+    super(server);
+    this.schema = schema;
+  }
+
+  /** Puts the schema in front of each table of a statement. */
+  static String qualify(String sql, String schema) {
+    return TABLE
+        .matcher(sql)
+        .replaceAll(table -> isDefinedIn(sql, table) ? "$0" : "$1$2\"" + schema + "\".$3");
+  }
+
+  private static boolean isDefinedIn(String sql, MatchResult table) {
+    return sql.contains("WITH " + table.group(3) + " AS");
+  }
+
+  @Override
+  public Connection getConnection() throws SQLException {
+    Connection connection = super.getConnection();
+    InvocationHandler handler =
+        (_, method, arguments) -> {
+          if (method.getName().equals("prepareStatement")) {
+            arguments[0] =
+                qualified.computeIfAbsent((String) arguments[0], sql -> qualify(sql, schema));
+          }
+          try {
+            return method.invoke(connection, arguments);
+          } catch (InvocationTargetException failed) {
+            throw failed.getCause();
+          }
+        };
+    return (Connection)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(), new Class<?>[] {Connection.class}, handler);
+  }
+}

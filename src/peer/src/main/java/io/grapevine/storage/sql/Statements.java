@@ -1,0 +1,55 @@
+package io.grapevine.storage.sql;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The named statements of an SQL file. A line {@code -- name: claim_lane} begins a statement, and
+ * other lines that begin with {@code --} are comments. <code>${name}</code> stands for one of the
+ * {@linkplain Dialect#placeholders dialect's placeholders}, or for an earlier statement.
+ */
+public final class Statements {
+
+  private static final String NAME = "-- name: ";
+  private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{(\\w+)}");
+
+  private final Map<String, String> texts;
+
+  /** Reads a file that lies beside a class. */
+  public Statements(Class<?> owner, String file, Dialect dialect) {
+    texts = new HashMap<>(dialect.placeholders());
+    try (InputStream in = requireNonNull(owner.getResourceAsStream(file), file)) {
+      new String(in.readAllBytes(), UTF_8)
+          .transform(text -> Stream.of(text.split(NAME, -1)))
+          .skip(1)
+          .forEach(this::add);
+    } catch (IOException unreadable) {
+      throw new UncheckedIOException(unreadable);
+    }
+  }
+
+  private void add(String section) {
+    List<String> lines = section.lines().filter(line -> !line.startsWith("--")).toList();
+    String text = String.join("\n", lines.subList(1, lines.size())).strip();
+    texts.put(
+        lines.getFirst(),
+        PLACEHOLDER
+            .matcher(text)
+            .replaceAll(found -> Matcher.quoteReplacement(get(found.group(1)))));
+  }
+
+  /** The text of a statement, which must exist. */
+  public String get(String name) {
+    return requireNonNull(texts.get(name), name);
+  }
+}

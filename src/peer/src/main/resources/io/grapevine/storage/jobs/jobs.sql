@@ -1,0 +1,180 @@
+-- The statements of the queue, for SQLite and PostgreSQL. The class Statements reads this file, and Dialect fills in the
+-- placeholders: ${anyOf} compares with a list of ids in one parameter, and ${skipLocked} passes over rows that another
+-- requester is changing. The tables are described in storage/migration.
+--
+-- A job that finds a slot at once is written twice: by insert_job, together with its award, and by finish_job. One that
+-- waits in the store adds claim_lane, and record_history for its award.
+
+-- Writing a job --------------------------------------------------------------------------------------------------------
+
+-- name: insert_job
+-- It affects a row also when a commit is repeated, but not when the id belongs to another submission.
+INSERT INTO jobs (
+  id, owner, client, type, status, worker, batch, submitted_at, content_size, secrets,
+  waits_for, lane, due_at, timeout, expires_at, wake_at, concurrency_key, concurrency_limit, awaited,
+  version, history, payload_type, payload_digest, payload, payload_large)
+VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+ON CONFLICT (id) DO UPDATE SET version = jobs.version WHERE jobs.submitted_at = excluded.submitted_at
+
+-- name: insert_key
+INSERT INTO job_keys (name, fingerprint, job, client, submitted_at) VALUES (?, ?, ?, ?, ?)
+ON CONFLICT (name) DO UPDATE SET job = excluded.job WHERE job_keys.job = excluded.job
+
+-- name: record_history
+-- The whole history is written each time, so a write can be repeated, and it leaves no gap.
+UPDATE jobs SET status = ?, worker = ?, version = ?, history = ? WHERE id = ? AND owner = ?
+
+-- name: finish_job
+UPDATE jobs SET outcome = ?, finished_at = ?, content_size = ?,
+  result_type = ?, result_digest = ?, result = ?, result_large = ?,
+  status = ?, worker = ?, version = ?, history = ?
+WHERE id = ? AND owner = ?
+
+-- name: give_back
+-- The job keeps its due_at, and so its place in its lane. Without a time to wake up, it waits until it expires.
+UPDATE jobs SET owner = NULL, waits_for = ?, wake_at = coalesce(?, expires_at),
+  status = ?, worker = ?, version = ?, history = ?
+WHERE id = ? AND owner = ?
+
+-- name: mark_damaged
+UPDATE jobs SET status = 'DAMAGED', outcome = 'FAILED', finished_at = ? WHERE id = ? AND owner = ?
+
+-- Claims ---------------------------------------------------------------------------------------------------------------
+
+-- name: claimed_columns
+-- What a requester needs to run a job. The statements below include it as ${claimed_columns}.
+payload_type, payload_digest, payload, payload_large, (SELECT size FROM large_contents WHERE large_contents.id = payload_large),
+  id, due_at, expires_at, version, history
+
+-- name: claim_lane
+WITH next AS MATERIALIZED (
+  SELECT id FROM jobs WHERE waits_for = 'WORKER' AND lane = ? ORDER BY due_at, id LIMIT ? ${skipLocked})
+UPDATE jobs SET owner = ?, waits_for = NULL WHERE id IN (SELECT id FROM next)
+RETURNING ${claimed_columns}
+
+-- name: lane_has_jobs
+SELECT 1 FROM jobs WHERE waits_for = 'WORKER' AND lane = ? ORDER BY due_at LIMIT 1
+
+-- name: claim_jobs
+-- For jobs that have to end, whatever they wait for.
+WITH next AS MATERIALIZED (SELECT id FROM jobs WHERE id ${anyOf} AND owner IS NULL ${skipLocked})
+UPDATE jobs SET owner = ?, waits_for = NULL WHERE id IN (SELECT id FROM next)
+RETURNING ${claimed_columns}
+
+-- name: take_over
+WITH next AS MATERIALIZED (SELECT id FROM jobs WHERE owner = ? AND outcome IS NULL ORDER BY id LIMIT ? ${skipLocked})
+UPDATE jobs SET owner = ? WHERE id IN (SELECT id FROM next)
+RETURNING ${claimed_columns}
+
+-- name: own_jobs
+SELECT id FROM jobs WHERE owner = ? AND outcome IS NULL ORDER BY id
+
+-- name: load_jobs
+SELECT ${claimed_columns} FROM jobs WHERE id ${anyOf}
+
+-- name: cancellations_of_owner
+-- CROSS JOIN makes SQLite begin with the cancellations, of which there are usually none.
+SELECT job, signal, reason FROM job_cancellations CROSS JOIN jobs
+WHERE id = job AND owner = ? AND outcome IS NULL ORDER BY signal DESC
+
+-- Looking at the queue -------------------------------------------------------------------------------------------------
+
+-- name: look
+SELECT
+  (SELECT wake_at FROM jobs WHERE waits_for = 'TIME' ORDER BY wake_at LIMIT 1),
+  (SELECT wake_at FROM jobs WHERE waits_for = 'WORKER' ORDER BY wake_at LIMIT 1),
+  (SELECT awaited FROM jobs WHERE awaited = 1 AND outcome IS NOT NULL ORDER BY awaited LIMIT 1),
+  EXISTS (SELECT 1 FROM job_predecessors),
+  EXISTS (SELECT 1 FROM job_cancellations)
+
+-- name: next_lane
+-- The first job and the length of the next lane. Repeating it walks the lanes without reading their jobs.
+SELECT lane, id, content_size, version, history,
+  (SELECT count(*) FROM (
+    SELECT 1 FROM jobs WHERE waits_for = 'WORKER' AND lane = head.lane ORDER BY due_at LIMIT ?) counted)
+FROM jobs head WHERE waits_for = 'WORKER' AND lane > ? ORDER BY lane, due_at, id LIMIT 1
+
+-- name: expired_jobs
+SELECT id, content_size FROM jobs WHERE waits_for = 'WORKER' AND wake_at <= ? ORDER BY wake_at LIMIT ?
+
+-- name: cancelled_jobs
+SELECT id, content_size FROM job_cancellations CROSS JOIN jobs WHERE id = job AND owner IS NULL LIMIT ?
+
+-- name: spent_cancellations
+SELECT job FROM job_cancellations CROSS JOIN jobs WHERE id = job AND outcome IS NOT NULL LIMIT ?
+
+-- Promotion ------------------------------------------------------------------------------------------------------------
+
+-- name: notice_ends
+WITH ended AS MATERIALIZED (SELECT id FROM jobs WHERE awaited = 1 AND outcome IS NOT NULL LIMIT ?)
+UPDATE jobs SET awaited = NULL WHERE id IN (SELECT id FROM ended)
+RETURNING id, outcome, concurrency_key
+
+-- name: free_successors
+UPDATE jobs SET waits_for = 'TIME', due_at = ${greatest}(due_at, ?)
+WHERE id IN (SELECT job FROM job_predecessors WHERE predecessor = ?) AND waits_for = 'PREDECESSOR'
+  AND NOT EXISTS (SELECT 1 FROM job_predecessors WHERE job = jobs.id AND predecessor <> ?)
+
+-- name: cancel_successors
+INSERT INTO job_cancellations (job, signal, reason)
+SELECT job, '', ? FROM job_predecessors WHERE predecessor = ? ON CONFLICT DO NOTHING
+
+-- name: due_jobs
+SELECT id, CASE WHEN holds_key = 0 THEN concurrency_key END FROM jobs
+WHERE waits_for = 'TIME' AND wake_at <= ? ORDER BY wake_at LIMIT ?
+
+-- name: await_key
+UPDATE jobs SET waits_for = 'KEY' WHERE id ${anyOf} AND waits_for = 'TIME'
+
+-- name: await_worker
+-- The timeout begins when a job gets here for the first time.
+UPDATE jobs SET waits_for = 'WORKER', status = CASE WHEN status = 'SCHEDULED' THEN 'QUEUED' ELSE status END,
+  expires_at = coalesce(expires_at, ? + timeout), wake_at = coalesce(expires_at, ? + timeout)
+WHERE id ${anyOf} AND waits_for IN ('TIME', 'KEY')
+
+-- name: count_key_holders
+SELECT count(*) FROM jobs WHERE concurrency_key = ? AND holds_key = 1 AND outcome IS NULL
+
+-- name: grant_key
+-- Due jobs that are still in TIME are included, so that a later job cannot overtake them.
+UPDATE jobs SET holds_key = 1, due_at = ?
+WHERE concurrency_limit > ? AND id = (
+  SELECT id FROM jobs WHERE concurrency_key = ? AND holds_key = 0 AND outcome IS NULL
+    AND waits_for IN ('TIME', 'KEY') AND wake_at <= ? ORDER BY position, id LIMIT 1)
+RETURNING id
+
+-- Counting -------------------------------------------------------------------------------------------------------------
+
+-- name: count_waiting
+-- It reads the index alone, and one job of each lane for the client and the type.
+SELECT client, type, CASE WHEN sums.waits_for = 'WORKER' THEN 'DUE' ELSE 'SCHEDULED' END,
+  sum(sums.job_count), sum(sums.bytes), min(sums.oldest)
+FROM (
+  SELECT waits_for, lane, count(*) AS job_count, sum(content_size) AS bytes, min(due_at) AS oldest
+  FROM jobs WHERE waits_for IS NOT NULL GROUP BY waits_for, lane) sums
+CROSS JOIN jobs
+WHERE id = (SELECT id FROM jobs member WHERE member.waits_for = sums.waits_for AND member.lane = sums.lane ORDER BY due_at LIMIT 1)
+GROUP BY 1, 2, 3
+
+-- name: count_claimed
+-- The shares of a batch are left out, and its requester counts the items that wait.
+SELECT client, type, CASE WHEN batch IS NULL AND status IN ('QUEUED', 'SOLICITING') THEN 'DUE' ELSE 'RUNNING' END,
+  count(*), sum(content_size), min(due_at)
+FROM jobs WHERE owner > '' AND outcome IS NULL AND coalesce(batch, id) = id GROUP BY 1, 2, 3
+
+-- name: count_kept_keys
+SELECT client, count(*) FROM job_keys WHERE outcome IS NOT NULL GROUP BY client
+
+-- Deleting -------------------------------------------------------------------------------------------------------------
+
+-- name: keep_keys
+UPDATE job_keys SET (outcome, finished_at) = (SELECT outcome, finished_at FROM jobs WHERE id = job)
+WHERE job ${anyOf} AND outcome IS NULL
+
+-- name: delete_jobs
+-- A successor sets awaited in its own transaction, so either that fails, or its predecessor stays until it has heard.
+DELETE FROM jobs WHERE id ${anyOf} AND awaited IS NULL RETURNING id
+
+-- name: delete_old_keys
+WITH old_keys AS MATERIALIZED (SELECT name FROM job_keys WHERE outcome IS NOT NULL AND submitted_at < ? LIMIT ?)
+DELETE FROM job_keys WHERE name IN (SELECT name FROM old_keys)

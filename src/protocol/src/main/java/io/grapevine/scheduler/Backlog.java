@@ -1,0 +1,255 @@
+package io.grapevine.scheduler;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.scheduler.queue.FairQueue;
+import io.grapevine.scheduler.queue.JobQueue;
+import io.grapevine.scheduler.queue.KindQueue;
+import io.grapevine.scheduler.queue.Lanes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+
+/**
+ * The due jobs that wait in the store, and the rule by which this requester claims them: <em>a job
+ * waits in the store, and a requester holds only what it can start soon</em>. So the size of a
+ * backlog costs no memory, and any requester on the store can serve it.
+ *
+ * <p>Each {@link Lane} with stored jobs has one entry in the {@link FairQueue}, among the jobs in
+ * memory. Priorities, turns, offers and the matching therefore treat a million stored jobs as they
+ * would treat them in memory. When it is the lane's turn and a slot is there, the {@link
+ * Dispatcher} has its first jobs {@linkplain #claim claimed}, and they take the lane's place.
+ *
+ * <p>For example, a million reports wait and their workers are off. This class holds one lane, and
+ * an offer goes out every two seconds. A worker appears and bids eight slots, so eight jobs are
+ * claimed and awarded. If a report takes a minute, each result causes a claim of one more. If it
+ * takes a millisecond, claims grow to what starts in a tenth of a second and are made ahead of
+ * need, so that no slot waits for the store.
+ *
+ * <p>A new job whose lane is empty is stored as claimed, which saves a commit. The {@link
+ * Scheduler} gives back whatever has not started within a few seconds.
+ *
+ * <p>The counts are hints, since other requesters claim and add jobs too. A count that is too high
+ * costs one empty claim, and one that is too low is corrected by the next look at the store.
+ */
+final class Backlog {
+
+  /** The most jobs of one lane that are claimed at once, or are admitted without a slot. */
+  static final int HELD_MAX = 256;
+
+  private static final int CLAIM_BYTES_MAX = 4 << 20;
+
+  /** With fewer recent starts, a slot loses too little by waiting for its claim. */
+  private static final int PREFETCH_MIN = 4;
+
+  private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+
+  private final JobQueue queue;
+  private final FairQueue fairQueue;
+  private final Effects effects;
+  private final Map<Long, Lane> lanes = new LinkedHashMap<>();
+
+  Backlog(JobQueue queue, Effects effects) {
+    this.queue = queue;
+    this.fairQueue = queue.fairQueue();
+    this.effects = effects;
+  }
+
+  /** The lane with this number; empty if it is not known to have stored jobs. */
+  Optional<Lane> find(long number) {
+    return Optional.ofNullable(lanes.get(number)).filter(lane -> fairQueue.has(lane.id));
+  }
+
+  /** The lane that has this name in the queue. */
+  Lane named(JobId id) {
+    return requireNonNull(lanes.get(id.value().getLeastSignificantBits()));
+  }
+
+  private Lane laneOf(long number, JobSpec job) {
+    return lanes.computeIfAbsent(number, _ -> new Lane(number, job));
+  }
+
+  /** The number of stored jobs. */
+  int size() {
+    return lanes.values().stream().mapToInt(lane -> lane.stored).sum();
+  }
+
+  /** Whether a new job may be stored as claimed, because it overtakes no stored job of its lane. */
+  boolean mayHold(JobSpec job) {
+    Lane lane = lanes.get(Lanes.of(job));
+    return queue.hasRoomToSpare(job)
+        && (lane == null
+            || (lane.stored <= lane.claiming
+                && lane.returning.isEmpty()
+                && lane.held.size() < HELD_MAX));
+  }
+
+  // Jobs in the store
+
+  /** This requester has put a due job into the store. */
+  void added(JobSpec job) {
+    add(laneOf(Lanes.of(job), job));
+  }
+
+  private void add(Lane lane) {
+    lane.stored++;
+    lane.addedSinceClaim++;
+    lane.isFresh = true;
+    update(lane);
+  }
+
+  /**
+   * Applies a look at the store. A lane is dropped when it is missing twice, because a look may be
+   * older than the job that this requester has just added.
+   */
+  void seen(List<SchedulerEvent.LanesSeen.Count> counts) {
+    for (var count : counts) {
+      Lane lane = laneOf(count.lane(), count.first());
+      lane.beginsWith(count.first());
+      lane.stored = count.jobs();
+      lane.isFresh = true;
+    }
+    for (Lane lane : List.copyOf(lanes.values())) {
+      lane.stored = lane.isFresh ? lane.stored : 0;
+      lane.isFresh = false;
+      update(lane);
+    }
+  }
+
+  /** Gives a lane its entry in the queue, or takes that away, and forgets a lane without jobs. */
+  private void update(Lane lane) {
+    if (lane.stored > 0 || lane.isMoving()) {
+      if (lane.places.isEmpty()) {
+        lane.places.add(fairQueue.newPlace(lane.spec()));
+      }
+      int size = Math.max(1, lane.stored + lane.returning.size());
+      fairQueue.add(lane.id, KindQueue.of(lane.spec(), Set.of()), lane.places.element(), size);
+    } else {
+      fairQueue.remove(lane.id);
+      if (lane.places.size() > 1) {
+        // Other requesters have claimed the jobs for which these turns were reserved.
+        fairQueue.rewind(lane.spec(), lane.places.element());
+      }
+      lane.places.clear();
+      if (lane.held.isEmpty()) {
+        lanes.remove(lane.number);
+      }
+    }
+  }
+
+  // Claims
+
+  /** Whether there is room for jobs of this lane, and the store is worth asking. */
+  boolean mayClaim(Lane lane) {
+    return queue.hasRoom(lane.spec()) && !effects.now().isBefore(lane.retryAt);
+  }
+
+  /** Claims jobs for so many free slots, and for those that the lane's recent pace promises. */
+  void claim(Lane lane, int slots) {
+    JobSpec first = lane.spec();
+    int ahead = queue.mayReturn(first) ? lane.recentStarts(effects.now()) : 0;
+    long fitting = CLAIM_BYTES_MAX / Math.clamp(first.payload().size(), 1, Bytes.PIECE_MAX);
+    lane.claiming = first.isBatch() ? 1 : Math.clamp(Math.min(slots + ahead, fitting), 1, HELD_MAX);
+    lane.addedSinceClaim = 0;
+    while (lane.places.size() < Math.min(lane.claiming, lane.stored)) {
+      lane.places.add(fairQueue.newPlace(first));
+    }
+    effects.add(new SchedulerEffect.Claim(lane.number, lane.claiming));
+  }
+
+  /**
+   * Applies the store's answer to a claim.
+   *
+   * @param resume continues a claimed job at a place in the queue
+   */
+  void claimed(
+      SchedulerEvent.Claimed answer, BiConsumer<SchedulerEvent.Recovered, FairQueue.Place> resume) {
+    Lane lane = requireNonNull(lanes.get(answer.lane()));
+    List<SchedulerEvent.Recovered> jobs = answer.jobs();
+    List<FairQueue.Place> places = new ArrayList<>();
+    while (places.size() < jobs.size()) {
+      places.add(lane.places.isEmpty() ? fairQueue.newPlace(lane.spec()) : lane.places.remove());
+    }
+    switch (answer.rest()) {
+      case NONE -> lane.stored = lane.addedSinceClaim;
+      case MORE -> {
+        lane.stored = Math.max(1, lane.stored - jobs.size());
+        lane.isFresh = true;
+      }
+      case UNKNOWN -> lane.retryAt = effects.now().plus(RETRY_PAUSE);
+    }
+    lane.claiming = 0;
+    update(lane);
+    for (int i = 0; i < jobs.size(); i++) {
+      resume.accept(jobs.get(i), places.get(i));
+    }
+  }
+
+  // Jobs in memory
+
+  /** Notes whether a job waits for a slot in memory. */
+  void setHeld(ActiveJob job, boolean isHeld) {
+    Lane lane = isHeld ? laneOf(job.lane, job.spec) : lanes.get(job.lane);
+    if (lane != null
+        && (isHeld ? lane.held.add(job.spec.id()) : lane.held.remove(job.spec.id()))
+        && lane.held.isEmpty()) {
+      update(lane);
+    }
+  }
+
+  /** The jobs in memory that wait in the same lane as this one, which is among them. */
+  List<JobId> heldWith(ActiveJob job) {
+    return List.copyOf(requireNonNull(lanes.get(job.lane)).held);
+  }
+
+  /**
+   * A job has got a slot. If its lane moves fast, the next jobs are claimed before they are needed.
+   */
+  void started(ActiveJob job) {
+    Lane lane = lanes.get(job.lane);
+    if (lane != null) {
+      lane.started(effects.now());
+      int recent = lane.recentStarts(effects.now());
+      boolean runsLow =
+          recent >= PREFETCH_MIN && 2 * lane.held.size() <= Math.min(recent, HELD_MAX);
+      if (runsLow
+          && lane.stored > 0
+          && !lane.isMoving()
+          && queue.mayReturn(job.spec)
+          && mayClaim(lane)) {
+        claim(lane, 0);
+      }
+    }
+  }
+
+  /** A job that is due begins its way back to the store. The lane takes its place in the queue. */
+  void returning(ActiveJob job) {
+    Lane lane = laneOf(job.lane, job.spec);
+    if (lane.returning.isEmpty() && lane.claiming == 0) {
+      FairQueue.Place place = queue.placeOf(job.spec.id());
+      lane.places.clear();
+      lane.places.add(place);
+      lane.beginsWith(job.spec);
+      fairQueue.rewind(job.spec, place);
+    }
+    lane.returning.add(job.spec.id());
+    update(lane);
+  }
+
+  /** A job has left the memory, perhaps for the store. */
+  void left(ActiveJob job) {
+    Lane lane = lanes.get(job.lane);
+    if (lane != null && lane.returning.remove(job.spec.id())) {
+      add(lane);
+    }
+    setHeld(job, false);
+  }
+}

@@ -1,0 +1,115 @@
+package io.grapevine.scheduler;
+
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.queue.FairQueue;
+import io.grapevine.scheduler.queue.Lanes;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * What this requester knows of one of the store's {@link Lanes}. In the {@link FairQueue} it stands
+ * for all jobs that are stored there, at the place of the first. {@link Backlog} changes it.
+ */
+final class Lane implements WaitingJob {
+
+  /** Starts are counted in periods of this length, which is many times that of a commit. */
+  private static final Duration PERIOD = Duration.ofMillis(100);
+
+  final long number;
+
+  /** Its name in the queue. No job has such an id, because it is not a UUID of version 7. */
+  final JobId id;
+
+  /** The jobs of this lane that wait for a slot in memory, the earliest first. */
+  final Set<JobId> held = new LinkedHashSet<>();
+
+  /** The jobs that are on their way back to the store. No claim may overtake them. */
+  final Set<JobId> returning = new LinkedHashSet<>();
+
+  /** The places of the first stored jobs. A claim reserves one for each job that it expects. */
+  final Deque<FairQueue.Place> places = new ArrayDeque<>();
+
+  /**
+   * The number of jobs in the store, as far as is known, including those that are being claimed.
+   */
+  int stored;
+
+  /** The number of jobs that the claim in progress asks for; 0 if there is none. */
+  int claiming;
+
+  /** The jobs that were stored since the latest claim began, which it may have missed. */
+  int addedSinceClaim;
+
+  /** Whether the lane was known to have jobs since the last look at the store. */
+  boolean isFresh;
+
+  /** No claim is made before this time, because the last one has failed. */
+  Instant retryAt = Instant.MIN;
+
+  private JobSpec sample;
+  private Instant periodEnd = Instant.EPOCH;
+  private int starts;
+  private int startsBefore;
+
+  Lane(long number, JobSpec sample) {
+    this.number = number;
+    this.id = new JobId(new UUID(-1, number));
+    this.sample = withoutPayload(sample);
+  }
+
+  private static JobSpec withoutPayload(JobSpec job) {
+    return job.withPayload(job.payload().from(Bytes.absent(job.payload().size())));
+  }
+
+  /** Lets this job stand for the others, because it is the first of the lane. */
+  void beginsWith(JobSpec first) {
+    sample = withoutPayload(first);
+  }
+
+  @Override
+  public JobSpec spec() {
+    return sample;
+  }
+
+  @Override
+  public boolean mayStartAt(KnownWorker worker, Instant now) {
+    return worker.accepts(sample);
+  }
+
+  @Override
+  public boolean hasTried(PeerId worker) {
+    return false;
+  }
+
+  /** Whether jobs are on their way from or to the store. */
+  boolean isMoving() {
+    return claiming > 0 || !returning.isEmpty();
+  }
+
+  void started(Instant now) {
+    advance(now);
+    starts++;
+  }
+
+  /** How many of its jobs have started in the last one or two periods. */
+  int recentStarts(Instant now) {
+    advance(now);
+    return starts + startsBefore;
+  }
+
+  private void advance(Instant now) {
+    if (!now.isBefore(periodEnd)) {
+      startsBefore = now.isBefore(periodEnd.plus(PERIOD)) ? starts : 0;
+      starts = 0;
+      periodEnd = now.plus(PERIOD);
+    }
+  }
+}
