@@ -138,9 +138,7 @@ final class ScheduledJobsBenchmark {
         sql.executeUpdate("UPDATE jobs SET waits_for = 'KEY' WHERE id = " + id(2));
       }
       multiply(sql, "jobs", "id", jobs - 2);
-      for (String table : List.of("job_events", "job_contents", "job_predecessors")) {
-        multiply(sql, table, "job", jobs - 2);
-      }
+      multiply(sql, "job_predecessors", "job", jobs - 2);
     }
   }
 

@@ -221,6 +221,7 @@ class BlockAttemptTest implements JobFiles {
         new WorkMessage.Award(
             ATTEMPT,
             NEVER_BID,
+            JobSamples.credential(ASSIGNMENT.requester()),
             ScriptedRunner.ECHO,
             LARGE.size(),
             LARGE.digest(),
@@ -231,7 +232,7 @@ class BlockAttemptTest implements JobFiles {
             0,
             null,
             true);
-    return new IncomingAttempt(context, ASSIGNMENT, award, worker);
+    return new IncomingAttempt(context, ASSIGNMENT, award, worker, true);
   }
 
   private FutureTask<?> serve(IncomingAttempt attempt) throws Exception {

@@ -71,7 +71,7 @@ class EarlyPayloadTest {
     Content payload = Content.of("text/plain", new byte[1]);
     var forged = new SignedSubmitter("admin", Bytes.wrap(new byte[64]));
 
-    RawPeer.send(stream, RawPeer.award(ATTEMPT, RawPeer.NEVER_BID, 1, payload, forged));
+    RawPeer.send(stream, requester.award(ATTEMPT, RawPeer.NEVER_BID, 1, payload, forged));
 
     assertThatThrownBy(() -> served.get(20, TimeUnit.SECONDS)).hasMessageContaining("did not sign");
   }
@@ -119,8 +119,8 @@ class EarlyPayloadTest {
         .hasCauseInstanceOf(MalformedException.class);
   }
 
-  private static WorkMessage.Award award(Content payload) {
-    return RawPeer.award(ATTEMPT, RawPeer.NEVER_BID, payload.size(), payload);
+  private WorkMessage.Award award(Content payload) {
+    return requester.award(ATTEMPT, RawPeer.NEVER_BID, payload.size(), payload);
   }
 
   private void send(Content payload) throws IOException {

@@ -108,7 +108,7 @@ abstract class HostilePeersContract {
     meet();
     AttemptId attempt = new AttemptId(JobId.at(1, 2, 3), 1);
     try (Stream stream = hostile.open(worker.id(), Topics.WORK_PROTOCOL)) {
-      RawPeer.send(stream, RawPeer.award(attempt, RawPeer.NEVER_BID, FOUR_GIB, PAYLOAD));
+      RawPeer.send(stream, hostile.award(attempt, RawPeer.NEVER_BID, FOUR_GIB, PAYLOAD));
       assertThat(RawPeer.read(stream))
           .isInstanceOfSatisfying(
               WorkMessage.Decline.class,
@@ -122,7 +122,7 @@ abstract class HostilePeersContract {
     meet();
     AttemptId attempt = new AttemptId(JobId.at(1, 2, 3), 1);
     try (Stream stream = hostile.open(worker.id(), Topics.WORK_PROTOCOL)) {
-      RawPeer.send(stream, RawPeer.award(attempt, RawPeer.NEVER_BID, PAYLOAD.size(), PAYLOAD));
+      RawPeer.send(stream, hostile.award(attempt, RawPeer.NEVER_BID, PAYLOAD.size(), PAYLOAD));
       assertThat(RawPeer.read(stream))
           .isInstanceOfSatisfying(
               WorkMessage.Decline.class,
@@ -138,7 +138,7 @@ abstract class HostilePeersContract {
     for (int number = 1; number <= 20; number++) {
       AttemptId attempt = new AttemptId(JobId.at(1, 2, 3), number);
       try (Stream stream = hostile.open(worker.id(), Topics.WORK_PROTOCOL)) {
-        RawPeer.send(stream, RawPeer.award(attempt, RawPeer.NEVER_BID, largest.size(), largest));
+        RawPeer.send(stream, hostile.award(attempt, RawPeer.NEVER_BID, largest.size(), largest));
         RawPeer.send(stream, new WorkMessage.Payload("text/plain", largest.size(), null, false));
         stream.output().write(largest.bytes().array());
         stream.output().flush();
@@ -240,7 +240,7 @@ abstract class HostilePeersContract {
     BidMessage.Placed placed = (BidMessage.Placed) hostile.bid();
     AttemptId attempt = new AttemptId(JobId.at(7, 7, 7), 1);
     WorkMessage.Award award =
-        RawPeer.award(attempt, placed.bid().reservation(), PAYLOAD.size(), PAYLOAD);
+        hostile.award(attempt, placed.bid().reservation(), PAYLOAD.size(), PAYLOAD);
     Stream first = hostile.open(worker.id(), Topics.WORK_PROTOCOL);
     RawPeer.send(first, award);
     assertThat(RawPeer.read(first)).isEqualTo(new WorkMessage.Confirmation(false));

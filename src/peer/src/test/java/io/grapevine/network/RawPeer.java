@@ -24,6 +24,7 @@ import io.grapevine.network.wire.OfferCodec;
 import io.grapevine.network.wire.SignedSubmitter;
 import io.grapevine.network.wire.WorkCodec;
 import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -100,12 +101,12 @@ public final class RawPeer implements AutoCloseable {
     return WorkCodec.decode(LengthPrefixed.read(stream.input(), WorkCodec.FRAME_MAX));
   }
 
-  static WorkMessage.Award award(
+  WorkMessage.Award award(
       AttemptId attempt, ReservationId reservation, long payloadSize, Content payload) {
     return award(attempt, reservation, payloadSize, payload, null);
   }
 
-  static WorkMessage.Award award(
+  WorkMessage.Award award(
       AttemptId attempt,
       ReservationId reservation,
       long payloadSize,
@@ -114,6 +115,7 @@ public final class RawPeer implements AutoCloseable {
     return new WorkMessage.Award(
         attempt,
         reservation,
+        JobSamples.credential(id()),
         ScriptedRunner.ECHO,
         payloadSize,
         payload.digest(),

@@ -13,6 +13,7 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
@@ -105,6 +106,7 @@ class ReattachmentTest {
         new WorkMessage.Award(
             ATTEMPT,
             RESERVATION,
+            JobSamples.credential(requester.id()),
             ScriptedRunner.ECHO,
             0,
             Digest.of(new byte[0]),

@@ -81,7 +81,7 @@ public class SettingsCheckTest {
     "grapevine.job.max-timeout, settings.md",
     "grapevin.worker.processors, settings.md",
     "grapevine.network.listen.port, settings.md",
-    "grapevine.jobs.queue.max, settings.md",
+    "grapevine.jobs.waiting.max, settings.md",
   })
   void unknownPropertyIsRefusedWithoutItsValue(String given, String advice) {
     assertThat(mistakes(given + "=secret"))
@@ -93,8 +93,8 @@ public class SettingsCheckTest {
   @ValueSource(
       strings = {
         "grapevine.worker.processors=1",
-        "grapevine.jobs.queueMax=1",
-        "grapevine.jobs.queue_max=1",
+        "grapevine.jobs.waitingMax=1",
+        "grapevine.jobs.waiting_max=1",
         "grapevine.roles[0]=worker",
         "grapevine.worker.attributes.region=eu",
         "grapevine.worker.attributes[a.b]=1",
@@ -125,10 +125,11 @@ public class SettingsCheckTest {
   @ExtendWith(OutputCaptureExtension.class)
   void misspeltVariableIsLogged(CapturedOutput log) {
     check(
-        environment(Map.of("GRAPEVINE_JOBS_QUEU", "1", "GRAPEVINE_JOBS_QUEUE_MAX", "1"), Map.of()));
+        environment(
+            Map.of("GRAPEVINE_JOBS_QUEU", "1", "GRAPEVINE_JOBS_WAITING_MAX", "1"), Map.of()));
     assertThat(log)
         .contains("grapevine.jobs.queu in the environment")
-        .doesNotContain("jobs.queue.max");
+        .doesNotContain("jobs.waiting.max");
   }
 
   @ParameterizedTest

@@ -48,7 +48,7 @@ class H2OutboxTest extends OutboxContract {
 
   @Test
   void jobWaitsInTheOutboxWhileTheQueueIsFull() throws Exception {
-    var other = start("grapevine.jobs.active-max=4", "grapevine.jobs.queue-max=0");
+    var other = start("grapevine.jobs.waiting-max=4");
     JobClient client = other.getBean(JobClient.class);
     var transaction = new TransactionTemplate(other.getBean(PlatformTransactionManager.class));
     List<JobId> blockers = new ArrayList<>();

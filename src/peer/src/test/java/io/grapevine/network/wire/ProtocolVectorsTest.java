@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.AwardCredential;
+import io.grapevine.job.AwardToken;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
@@ -74,6 +76,7 @@ class ProtocolVectorsTest {
   private static final long OFFER = 0x1122334455667788L;
   private static final Duration SLOT_TIME = Duration.ofSeconds(3);
   private static final ReservationId RESERVATION = new ReservationId(0x0123456789abcdefL);
+  private static final AwardToken TOKEN = new AwardToken(0x0011223344556677L, 0x8899aabbccddeeffL);
   private static final Bytes DIGEST_KEY = Bytes.wrap(HEX.parseHex("0f1e2d3c4b5a6978".repeat(4)));
   private static final Digest RESULT_DIGEST = JobSamples.keyedDigest(DIGEST_KEY, PAYLOAD.bytes());
   private static final AttemptId ATTEMPT = new AttemptId(JOB, 1);
@@ -155,6 +158,7 @@ class ProtocolVectorsTest {
         new WorkMessage.Award(
             ATTEMPT,
             RESERVATION,
+            new AwardCredential(requester.peerId(), TOKEN, 0),
             TYPE,
             PAYLOAD.size(),
             PAYLOAD.digest(),

@@ -1,6 +1,8 @@
 package io.grapevine.network.wire;
 
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.AwardCredential;
+import io.grapevine.job.AwardToken;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
@@ -258,6 +260,7 @@ public final class RandomValues {
     return new WorkMessage.Award(
         attemptId(),
         reservation(),
+        new AwardCredential(peer(), AwardToken.draw(random), random.nextInt(Integer.MAX_VALUE)),
         type(),
         random.nextLong(Long.MAX_VALUE),
         digest(),
