@@ -126,10 +126,11 @@ public abstract class JobJournalContract {
 
   @Test
   void sameKeyAndRequestGiveTheSameJob() {
-    assertThat(journal.recall(KEY)).isEmpty();
+    assertThat(journal.recall(KEY, submitted(1).spec()::withId)).isEmpty();
     journal.admit(submitted(1), KEY, null).join();
     Job first = journal.find(job(1)).orElseThrow();
-    assertThat(journal.recall(KEY)).contains(new Submission.Repeated(first));
+    assertThat(journal.recall(KEY, submitted(1).spec()::withId))
+        .contains(new Submission.Repeated(first));
     assertThat(journal.admit(submitted(2), KEY, null).join())
         .isEqualTo(new Submission.Repeated(first));
     assertThat(journal.find(job(2))).isEmpty();
@@ -139,7 +140,8 @@ public abstract class JobJournalContract {
   void sameKeyWithAnotherRequestIsAConflict() {
     journal.admit(submitted(1), KEY, null).join();
     JobJournal.Key other = new JobJournal.Key(KEY.value(), Digest.of(new byte[] {2}));
-    assertThat(journal.recall(other)).contains(new Submission.KeyConflict(job(1)));
+    assertThat(journal.recall(other, submitted(1).spec()::withId))
+        .contains(new Submission.KeyConflict(job(1)));
     assertThat(journal.admit(submitted(2), other, null).join())
         .isEqualTo(new Submission.KeyConflict(job(1)));
     assertThat(journal.find(job(2))).isEmpty();

@@ -3,26 +3,24 @@ package io.grapevine.coordination.peer;
 import static io.grapevine.testing.CoordinationSamples.peer;
 import static io.grapevine.testing.CoordinationSamples.request;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.peer.HeldJournal.Admissions;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
-import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.SchedulerEffect;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A journal that fails to keep jobs. There is room for one, and a client may have one. */
+/** A journal that fails to keep jobs. One job may have a worker at a time. */
 @Tag("slow")
 class AdmissionFailureTest {
   private final HeldJournal journal = new HeldJournal();
   private final PeerFixture bench =
-      new PeerFixture(
-          PeerFixture.bounds(1, 0, new ClientLimits(1, 1_000, 1_000, 10), Duration.ZERO),
-          setup -> setup.journal(journal));
+      new PeerFixture(PeerFixture.bounds(1, Duration.ZERO), setup -> setup.journal(journal));
 
   @AfterEach
   void stop() {
@@ -70,8 +68,9 @@ class AdmissionFailureTest {
     assertThat(bench.peer.submit(request("x", "key")))
         .isInstanceOfSatisfying(
             Submission.Repeated.class, again -> assertThat(again.job().id()).isEqualTo(job));
-    assertThat(bench.peer.submit(request("y")))
-        .as("the one place is taken by that job")
-        .isInstanceOf(Submission.QueueFull.class);
+    await()
+        .atMost(Duration.ofSeconds(20))
+        .alias("the one place is taken by that job")
+        .until(() -> bench.peer.snapshot().activeJobs() == 1);
   }
 }

@@ -10,14 +10,16 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.scheduler.SchedulerEvent;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 final class HeldJournal implements JobJournal {
   private final JobJournal kept = new InMemoryJobJournal();
   private final List<Held> held = new ArrayList<>();
-  private final Set<JobId> admitted = new LinkedHashSet<>();
   private Predicate<JobEvent> holding = event -> false;
   private @Nullable Ownership ownership;
   private Health health = Health.FINE;
@@ -133,22 +134,56 @@ final class HeldJournal implements JobJournal {
   @Override
   public synchronized CompletableFuture<Submission> admit(
       JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
+    return store(() -> kept.admit(event, key, award));
+  }
+
+  @Override
+  public CompletableFuture<Submission> enqueue(JobEvent.Submitted event, @Nullable Key key) {
+    return store(() -> kept.enqueue(event, key));
+  }
+
+  private synchronized CompletableFuture<Submission> store(
+      Supplier<CompletableFuture<Submission>> write) {
     if (admissions == Admissions.WAIT) {
-      return nextAdmissions().thenCompose(_ -> admit(event, key, award));
+      return nextAdmissions().thenCompose(_ -> store(write));
     }
     if (admissions == Admissions.FAIL) {
       return CompletableFuture.failedFuture(new JournalException("the disk is full"));
     }
-    admitted.add(event.job());
-    CompletableFuture<Submission> admission = kept.admit(event, key, award);
+    CompletableFuture<Submission> admission = write.get();
     return admissions == Admissions.FAIL_THOUGH_KEPT
         ? CompletableFuture.failedFuture(new JournalException("the database fell silent"))
         : admission;
   }
 
   @Override
-  public Optional<Submission> recall(Key key) {
-    return kept.recall(key);
+  public void claim(long lane, int jobs) {
+    kept.claim(lane, jobs);
+  }
+
+  @Override
+  public CompletableFuture<Void> giveBack(JobId job, Duration pause) {
+    return kept.giveBack(job, pause);
+  }
+
+  @Override
+  public boolean isClaimed(JobId job) {
+    return kept.isClaimed(job);
+  }
+
+  @Override
+  public void requestCancellation(SchedulerEvent.CancelRequested request) {
+    kept.requestCancellation(request);
+  }
+
+  @Override
+  public Optional<JobId> jobOf(Key key) {
+    return kept.jobOf(key);
+  }
+
+  @Override
+  public Optional<Submission> recall(Key key, Function<JobId, JobSpec> request) {
+    return kept.recall(key, request);
   }
 
   @Override
@@ -178,16 +213,13 @@ final class HeldJournal implements JobJournal {
 
   @Override
   public synchronized List<List<JobEvent>> unfinished(Predicate<JobId> wanted) {
-    return admitted.stream()
-        .filter(wanted)
-        .map(kept::history)
-        .filter(history -> !(history.getLast() instanceof JobEvent.Concluded))
-        .toList();
+    return kept.unfinished(wanted);
   }
 
   @Override
   public synchronized void own(Ownership owner) {
     ownership = owner;
+    kept.own(owner);
   }
 
   @Override

@@ -23,6 +23,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.message.Offer;
 import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.DamagedSource;
@@ -119,7 +120,7 @@ class JobRecoveryTest {
   void jobOfADeadRequesterIsTakenOver() {
     PeerFixture bench = start();
     journal.finding(history());
-    journal.ownership().takenOver(history());
+    journal.ownership().takenOver(new SchedulerEvent.Recovered(history()));
     assertThat(nextAwarded(bench)).isEqualTo(JOB);
     await()
         .atMost(LIMIT)

@@ -23,7 +23,6 @@ import io.grapevine.job.message.Offer;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
@@ -82,26 +81,15 @@ final class PeerFixture implements AutoCloseable {
   }
 
   static CoordinationConfig bounds(int activeJobsMax, Duration drainLimit) {
-    return bounds(activeJobsMax, 0, Settings.clients(), drainLimit);
+    return bounds(activeJobsMax, PeerSettings.coordination().mailboxCapacity(), drainLimit);
   }
 
   static CoordinationConfig bounds(int activeJobsMax, int mailboxCapacity, Duration drainLimit) {
-    return bounds(activeJobsMax, 0, Settings.clients(), mailboxCapacity, DIAL_TIMEOUT, drainLimit);
-  }
-
-  static CoordinationConfig bounds(
-      int activeJobsMax, int queueMax, ClientLimits clients, Duration drainLimit) {
-    int capacity = PeerSettings.coordination().mailboxCapacity();
-    return bounds(activeJobsMax, queueMax, clients, capacity, DIAL_TIMEOUT, drainLimit);
+    return bounds(activeJobsMax, mailboxCapacity, DIAL_TIMEOUT, drainLimit);
   }
 
   private static CoordinationConfig bounds(
-      int activeJobsMax,
-      int queueMax,
-      ClientLimits clients,
-      int mailboxCapacity,
-      Duration dialTimeout,
-      Duration drainLimit) {
+      int activeJobsMax, int mailboxCapacity, Duration dialTimeout, Duration drainLimit) {
     CoordinationConfig d = PeerSettings.coordination();
     JobQueueLimits q = d.queue();
     return new CoordinationConfig(
@@ -111,16 +99,14 @@ final class PeerFixture implements AutoCloseable {
         d.policy(),
         dialTimeout,
         d.lease(),
-        new JobQueueLimits(activeJobsMax, q.activeBytesMax(), queueMax, q.queueBytesMax()),
-        clients,
-        d.scheduledMax(),
-        d.clientScheduledMax(),
+        new JobQueueLimits(activeJobsMax, q.activeBytesMax(), q.waitingMax(), q.waitingBytesMax()),
+        d.limits(),
         mailboxCapacity,
         drainLimit);
   }
 
   static CoordinationConfig withDialTimeout(Duration timeout) {
-    return bounds(1_000, 0, Settings.clients(), 1_000, timeout, Duration.ZERO);
+    return bounds(1_000, 1_000, timeout, Duration.ZERO);
   }
 
   Job submit(String text) {

@@ -14,8 +14,10 @@ import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleService;
+import io.grapevine.coordination.StoreLimits;
 import io.grapevine.coordination.StoredQueue.Hold;
 import io.grapevine.coordination.StoredQueue.Reason;
+import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.job.BackoffPolicy;
@@ -24,7 +26,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
-import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
@@ -40,12 +41,12 @@ import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEffect.Dial;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
-import io.grapevine.scheduler.queue.JobQueueLimits;
 import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.jobs.StoredJobs;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Settings;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -79,7 +80,7 @@ abstract class ScheduledJobsContract {
 
   final JumpingClock clock = new JumpingClock();
   private final List<Requester> started = new ArrayList<>();
-  private CoordinationConfig bounds = bounds(1_000, 1_000, 1_000);
+  private CoordinationConfig bounds = bounds(PeerSettings.coordination().limits());
   Requester requester;
 
   /** A new connection to the one database of this test. */
@@ -237,30 +238,82 @@ abstract class ScheduledJobsContract {
         SqlJobJournal journal = SqlJobJournal.open(database, peer(2), StoredJobs.CONFIG, clock)) {
       journal.own(new IdleOwner());
       journal.requestCancellation(new SchedulerEvent.CancelRequested(job, "no need"));
-      await(() -> journal.scheduled().hold(job).isEmpty());
+      await(() -> journal.queue().hold(job).isEmpty());
     }
     requester = start(1, Duration.ofSeconds(3));
     assertCancelledUnrun(job, "no need");
   }
 
   @Test
-  void scheduledJobsHaveALimitAndAQuotaApartFromTheQueue() {
-    bounds = bounds(1, 3, 2);
-    restart();
-    requester.submit(at(HOUR));
-    requester.submit(at(HOUR));
-    restart();
-    await(() -> requester.journal.scheduled().count() == 2);
-    assertThat(requester.peer.submit(request("ada", at(HOUR))))
-        .isInstanceOf(Submission.OverQuota.class);
-
+  void quotaAndLimitCountDelayedAndKeyedJobsAlsoAfterARestart() {
+    restartWith(new StoreLimits(new Size(4, 1_000), new Size(3, 1_000), 1_000));
+    JobId delayed = requester.submit(at(HOUR));
+    requester.submit(key("k", 1));
     requester.submit(JobOptions.builder());
-    assertThat(requester.peer.submit(request("bob", JobOptions.builder())))
-        .isInstanceOf(Submission.QueueFull.class);
+    restart();
+    awaitCount(3);
+    assertEveryKindIsRefused("ada", Submission.OverQuota.class);
+
     requester.submit(request("bob", at(HOUR)));
-    await(() -> requester.peer.snapshot().scheduledJobs() == 3);
-    assertThat(requester.peer.submit(request("bob", at(HOUR))))
-        .isInstanceOf(Submission.NotAccepting.class);
+    awaitCount(4);
+    assertEveryKindIsRefused("bob", Submission.QueueFull.class);
+
+    cancel(delayed);
+    awaitCount(3);
+    requester.submit(key("k", 1));
+  }
+
+  @Test
+  void quotaAndLimitInBytesCountDelayedAndKeyedJobs() {
+    long each = content("x").size();
+    restartWith(new StoreLimits(new Size(1_000, 3 * each), new Size(1_000, 2 * each), 1_000));
+    requester.submit(at(HOUR));
+    requester.submit(key("k", 1));
+    awaitCount(2);
+    assertEveryKindIsRefused("ada", Submission.OverQuota.class);
+
+    requester.submit(request("bob", at(HOUR)));
+    awaitCount(3);
+    assertEveryKindIsRefused("bob", Submission.QueueFull.class);
+  }
+
+  @Test
+  void rateAppliesToDelayedAndKeyedJobs() {
+    Size plenty = new Size(1_000, 1_000);
+    restartWith(new StoreLimits(plenty, plenty, 1));
+    for (JobOptions.Builder options : List.of(at(YEAR.dividedBy(2)), key("k", 1))) {
+      clock.jump(MINUTE);
+      // The requester's own clock runs, so a slow machine may grant more than the first two.
+      assertThat(Stream.generate(() -> requester.peer.submit(request("ada", options))).limit(20))
+          .hasAtLeastOneElementOfType(Submission.Accepted.class)
+          .hasAtLeastOneElementOfType(Submission.OverQuota.class);
+    }
+    requester.submit(request("bob", at(HOUR)));
+  }
+
+  @Test
+  void repeatedRequestIsAnsweredThoughTheQuotaIsReached() {
+    restartWith(new StoreLimits(new Size(1, 1_000), new Size(1, 1_000), 1));
+    JobRequest request = new JobRequest(ECHO, content("x"), at(HOUR).build(), "ada", "once");
+    requester.submit(request);
+    for (int i = 0; i < 10; i++) {
+      assertThat(requester.peer.submit(request)).isInstanceOf(Submission.Repeated.class);
+    }
+  }
+
+  private void restartWith(StoreLimits limits) {
+    bounds = bounds(limits);
+    restart();
+  }
+
+  private void awaitCount(int jobs) {
+    await(() -> requester.journal.queue().size().jobs() == jobs);
+  }
+
+  private void assertEveryKindIsRefused(String client, Class<? extends Submission> refusal) {
+    for (JobOptions.Builder options : List.of(JobOptions.builder(), at(HOUR), key("new", 1))) {
+      assertThat(requester.peer.submit(request(client, options))).isInstanceOf(refusal);
+    }
   }
 
   @Test
@@ -403,7 +456,7 @@ abstract class ScheduledJobsContract {
   }
 
   Optional<Hold> hold(JobId job) {
-    return requester.journal.scheduled().hold(job);
+    return requester.journal.queue().hold(job);
   }
 
   void cancel(JobId job) {
@@ -451,7 +504,7 @@ abstract class ScheduledJobsContract {
   }
 
   /** The limits of time are so long that no jump of the clock ends an attempt. */
-  private static CoordinationConfig bounds(int queueMax, long scheduledMax, long clientMax) {
+  private static CoordinationConfig bounds(StoreLimits limits) {
     return new CoordinationConfig(
         Duration.ofDays(1),
         YEAR,
@@ -459,10 +512,8 @@ abstract class ScheduledJobsContract {
         SelectionPolicy.SOONEST,
         YEAR,
         YEAR,
-        new JobQueueLimits(queueMax, 1 << 20, 0, 0),
-        Settings.clients(),
-        scheduledMax,
-        clientMax,
+        Settings.queue(),
+        limits,
         1_000,
         Duration.ZERO);
   }
@@ -550,7 +601,7 @@ abstract class ScheduledJobsContract {
     /** Lets a job of its own through the store, so that all that was due before is released. */
     void awaitPass() {
       JobId marker = submit(key(UUID.randomUUID().toString(), 1));
-      await(() -> journal.scheduled().hold(marker).isEmpty());
+      await(() -> journal.queue().hold(marker).isEmpty());
     }
 
     /** Waits until an attempt of a job, or of a share of a batch, is under way. */
@@ -610,7 +661,10 @@ abstract class ScheduledJobsContract {
     }
 
     @Override
-    public void takenOver(List<JobEvent> history) {}
+    public void takenOver(SchedulerEvent.Recovered job) {}
+
+    @Override
+    public void report(SchedulerEvent news) {}
 
     @Override
     public void lost() {}

@@ -2,7 +2,6 @@ package io.grapevine.coordination.peer;
 
 import static io.grapevine.testing.CoordinationSamples.content;
 import static io.grapevine.testing.CoordinationSamples.peer;
-import static io.grapevine.testing.CoordinationSamples.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,7 +15,6 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Priority;
 import io.grapevine.job.WaitReason;
-import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.CoordinationSamples;
@@ -28,10 +26,9 @@ import org.junit.jupiter.api.Test;
 /** Jobs that are accepted and have to wait for their turn. One may be under way at once. */
 class WaitingJobsTest {
   private static final Duration LIMIT = Duration.ofSeconds(5);
-  private static final ClientLimits CLIENTS = new ClientLimits(3, 1_000, 1_000, 10);
 
   private final PeerFixture bench =
-      new PeerFixture(PeerFixture.bounds(1, 2, CLIENTS, Duration.ZERO), setup -> setup);
+      new PeerFixture(PeerFixture.bounds(1, Duration.ZERO), setup -> setup);
 
   @AfterEach
   void stop() {
@@ -111,43 +108,6 @@ class WaitingJobsTest {
         .map(WaitReason::cause)
         .contains(WaitReason.Cause.REQUESTER_FULL);
     assertThat(awards(waiting.id())).isZero();
-  }
-
-  @Test
-  void fullQueueRefusesJobsOfItsPriorityOnly() {
-    accepted("a", Priority.NORMAL, null);
-    accepted("a", Priority.NORMAL, null);
-    accepted("a", Priority.NORMAL, null);
-    assertThat(submit("b", Priority.NORMAL, null)).isInstanceOf(Submission.QueueFull.class);
-    assertThat(submit("b", Priority.HIGH, null)).isInstanceOf(Submission.Accepted.class);
-  }
-
-  @Test
-  void clientAtItsLimitIsRefusedUntilAJobEnds() {
-    accepted("a", Priority.NORMAL, null);
-    Job one = accepted("a", Priority.NORMAL, null);
-    accepted("a", Priority.NORMAL, null);
-    assertThat(submit("a", Priority.HIGH, null))
-        .isInstanceOfSatisfying(
-            Submission.OverQuota.class,
-            over -> {
-              assertThat(over.detail()).contains("3 unfinished jobs");
-              assertThat(over.retryAfter()).isPositive();
-            });
-    assertThat(submit("b", Priority.HIGH, null)).isInstanceOf(Submission.Accepted.class);
-    bench.peer.cancel(one.id(), "");
-    await()
-        .atMost(LIMIT)
-        .until(() -> submit("a", Priority.HIGH, null) instanceof Submission.Accepted);
-  }
-
-  @Test
-  void repeatedRequestDoesNotCountTowardsTheQuota() {
-    Submission first = bench.peer.submit(request("x", "key"));
-    assertThat(first).isInstanceOf(Submission.Accepted.class);
-    for (int i = 0; i < 10; i++) {
-      assertThat(bench.peer.submit(request("x", "key"))).isInstanceOf(Submission.Repeated.class);
-    }
   }
 
   /** Worker 1 gets a job, and worker 2 has a free slot. */

@@ -77,7 +77,9 @@ class BrokenConnectionTest {
       }
       assertThat(
               new JobTables(StoredJobs.SELF, database, InstantSource.system())
-                  .history(job(number))
+                  .find(job(number))
+                  .orElseThrow()
+                  .history()
                   .subList(1, expected.size()))
           .isEqualTo(expected.subList(1, expected.size()));
       assertThat(journal.health()).isEqualTo(JobJournal.Health.FINE);
@@ -124,7 +126,7 @@ class BrokenConnectionTest {
         .as("an entry of a job that is not in the store")
         .hasCauseInstanceOf(JournalException.class);
     unreliable.mend();
-    assertThat(journal.recall(KEY)).isEmpty();
+    assertThat(journal.recall(KEY, submitted(1).spec()::withId)).isEmpty();
     assertThat(journal.admit(submitted(2), KEY, null).join())
         .isInstanceOf(Submission.Accepted.class);
     assertThat(journal.find(job(1))).isEmpty();

@@ -53,7 +53,8 @@ class EventCodecTest {
     List<Class<?>> kinds = new ArrayList<>();
     for (JobEvent event : samples()) {
       kinds.add(event.getClass());
-      assertThat(JobTables.decode(EventCodec.VERSION, EventCodec.encode(event))).isEqualTo(event);
+      assertThat(HistoryText.read(EventCodec.VERSION, HistoryText.line(0, event), 1))
+          .containsExactly(event);
     }
     assertThat(kinds).contains(JobEvent.class.getPermittedSubclasses());
   }
@@ -77,7 +78,7 @@ class EventCodecTest {
 
   @Test
   void unknownVersionsAndDamagedTextsAreRefused() {
-    assertThatThrownBy(() -> JobTables.decode(99, "{}"))
+    assertThatThrownBy(() -> HistoryText.read(99, "{}", 1))
         .isInstanceOf(StoreException.class)
         .hasMessageContaining("version 99")
         .hasMessageContaining("newer");
@@ -89,7 +90,7 @@ class EventCodecTest {
             "null",
             "{\"kind\":\"OTHER\"}",
             "{\"kind\":\"RESUMED\",\"job\":\"x\"}")) {
-      assertThatThrownBy(() -> JobTables.decode(1, damaged))
+      assertThatThrownBy(() -> HistoryText.read(1, StoredJobs.line(0, damaged), 1))
           .as(damaged)
           .isInstanceOf(DamagedJobException.class);
     }

@@ -31,16 +31,24 @@ public final class EventFuzz implements FuzzTarget {
   private static void check(String stored) {
     JobEvent event;
     try {
-      event = JobTables.decode(EventCodec.VERSION, stored);
+      event = read(StoredJobs.line(0, stored));
     } catch (DamagedJobException damaged) {
       Claims.that(damaged.getMessage() != null, "an error without a reason");
       return;
     }
     try {
-      Claims.equal(event, JobTables.decode(EventCodec.VERSION, EventCodec.encode(event)), "event");
-      UnfinishedJob.foldIfSound(List.of(event));
+      Claims.equal(event, read(StoredJobs.line(0, EventCodec.encode(event))), "event");
     } catch (DamagedJobException again) {
       throw new AssertionError("what was read cannot be read again", again);
     }
+    try {
+      UnfinishedJob.fold(List.of(event));
+    } catch (DamagedJobException damaged) {
+      Claims.that(damaged.getMessage() != null, "an error without a reason");
+    }
+  }
+
+  private static JobEvent read(String history) {
+    return HistoryText.read(EventCodec.VERSION, history, 1).getFirst();
   }
 }

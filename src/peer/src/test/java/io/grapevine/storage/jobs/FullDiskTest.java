@@ -65,11 +65,10 @@ class FullDiskTest {
     assertThat(refusal).isInstanceOf(JournalException.class).hasMessageContaining("is full");
     assertThat(journal.health().works()).isFalse();
     assertThat(journal.health().detail()).contains("is full");
+    JobTables tables = new JobTables(StoredJobs.SELF, database, InstantSource.system());
     for (int earlier = 1; earlier < number; earlier++) {
-      assertThat(
-              new JobTables(StoredJobs.SELF, database, InstantSource.system())
-                  .fullHistory(job(earlier)))
-          .containsExactly(large(earlier));
+      assertThat(tables.payload(job(earlier))).contains(large(earlier).spec().payload());
+      assertThat(tables.find(job(earlier)).orElseThrow().history()).hasSize(1);
     }
     assertThat(journal.find(job(number))).isEmpty();
     int refused = number;

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JournalException;
-import io.grapevine.job.JobEvent;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.PostgresServer;
@@ -80,7 +80,10 @@ class PostgresOutageTest {
     }
 
     @Override
-    public void takenOver(List<JobEvent> history) {
+    public void report(SchedulerEvent news) {}
+
+    @Override
+    public void takenOver(SchedulerEvent.Recovered job) {
       throw new AssertionError("there is nobody else");
     }
 

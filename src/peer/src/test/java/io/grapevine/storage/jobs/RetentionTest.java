@@ -7,12 +7,10 @@ import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.CallbackStore;
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.data.Digest;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import java.nio.file.Path;
@@ -60,21 +58,16 @@ class RetentionTest {
 
   @Test
   void oldestJobsBeyondTheNumberAreDeletedWithAllTheirRows() {
-    JobJournal.Key key = new JobJournal.Key("k", Digest.of(new byte[] {1}));
-    journal.admit(submitted(1, Map.of("a", "b")), key, null).join();
+    journal.admit(submitted(1, Map.of("a", "b")), null, null).join();
     journal.append(refused(1), null).join();
     finish(2, 250);
     journal.admit(submitted(300), null, null).join();
     assertThat(apply(new JournalConfig(LONG, 20, 1 << 20, LEASE))).hasSize(231).contains(job(1));
-    assertThat(journal.recall(key)).isEmpty();
     assertThat(journal.find(job(1))).as("also not remembered in memory").isEmpty();
     assertThat(journal.find(job(251))).isPresent();
     assertThat(journal.find(job(300))).as("unfinished jobs stay").isPresent();
     assertThat(count("jobs")).isEqualTo(21);
-    assertThat(count("job_events")).isEqualTo(41);
-    assertThat(count("job_contents")).isEqualTo(21);
     assertThat(count("job_labels")).isZero();
-    assertThat(count("job_keys")).isZero();
   }
 
   @Test
@@ -187,7 +180,7 @@ class RetentionTest {
   void deletionOfABatchThatWasInterruptedIsCompleted() {
     batch(1, 120);
     journal.append(refused(1), null).join();
-    database.writer().submit(batch -> JobTables.delete(batch, job(2))).join();
+    database.writer().submit(batch -> tables().delete(batch, List.of(job(2)))).join();
     batch(500, 2);
     InstantSource later = InstantSource.fixed(START.plusSeconds(2).plus(LONG));
     assertThat(apply(new JournalConfig(LONG, 1_000, 1 << 20, LEASE), later))
@@ -226,9 +219,13 @@ class RetentionTest {
 
   private List<JobId> apply(JournalConfig config, InstantSource clock) {
     List<JobId> gone = new ArrayList<>();
-    new Retention(database, config, clock, gone::add).apply();
+    new Retention(database, tables(), config, clock, gone::add).apply();
     gone.forEach(journal::forget);
     return gone;
+  }
+
+  private JobTables tables() {
+    return new JobTables(StoredJobs.SELF, database, InstantSource.system());
   }
 
   /** A batch under way, with so many finished shares. */

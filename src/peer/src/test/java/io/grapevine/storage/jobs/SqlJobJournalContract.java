@@ -18,7 +18,6 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
-import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.coordination.journal.JobJournalContract;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -36,6 +35,7 @@ import io.grapevine.storage.sql.StoreException;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -113,7 +113,8 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     Content stored = first.result(job(1)).orElseThrow();
     assertThat(stored.bytes().array()).isEqualTo(result.bytes().array());
 
-    open.writer().submit(batch -> JobTables.delete(batch, job(1))).join();
+    JobTables tables = new JobTables(SELF, open, InstantSource.system());
+    open.writer().submit(batch -> tables.delete(batch, List.of(job(1)))).join();
     open.contents().deleteUnused(() -> true);
     assertThatThrownBy(() -> stored.bytes().array()).hasMessageContaining("deleted");
     assertThat(unnamed.bytes().array()).as("waits for its job").isEqualTo(large(3).bytes().array());
@@ -167,7 +168,8 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     assertThat(second.result(job(1))).contains(result);
 
     assertThat(second.history(job(1))).hasSize(later.size() + 1).endsWith(later.getLast());
-    assertThat(second.recall(key)).contains(new Submission.Repeated(before));
+    assertThat(second.recall(key, submitted(1).spec()::withId))
+        .contains(new Submission.Repeated(before));
     assertThat(second.unfinished()).isEmpty();
   }
 
@@ -258,24 +260,22 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   }
 
   @Test
-  void entryWhosePlaceIsTakenFails() {
+  void jobWhoseWriteHasFailedAcceptsNoEntryUntilItIsReadAgain() {
     SqlJobJournal journal = reopened();
     journal.admit(submitted(1), null, null).join();
-    List<JobEvent> later = StoredJobs.success(1, content("done"));
-    database
-        .orElseThrow()
-        .writer()
-        .submit(rows -> JobTables.insertEvent(rows, job(1), 1, EventCodec.encode(later.get(1))))
-        .join();
-    assertThatThrownBy(() -> journal.append(later.get(0), null).join())
+    JobEvent award = StoredJobs.success(1, content("done")).getFirst();
+    change("UPDATE jobs SET owner = ?", "another");
+    assertThatThrownBy(() -> journal.append(award, null).join())
         .hasCauseInstanceOf(JournalException.class);
+    change("UPDATE jobs SET owner = ?", SELF.toString());
+
     // Reading other jobs does not tell their owner of the gap.
     assertThat(journal.unfinished(job(2)::equals)).isEmpty();
-    assertThatThrownBy(() -> journal.append(later.get(0), null).join())
+    assertThatThrownBy(() -> journal.append(StoredJobs.refused(1), null).join())
         .hasCauseInstanceOf(JournalException.class);
-    assertThat(journal.unfinished()).containsExactly(List.of(submitted(1), later.get(1)));
-    journal.append(later.get(0), null).join();
-    assertThat(reopened().history(job(1))).hasSize(3).endsWith(later.get(0));
+    assertThat(journal.unfinished()).containsExactly(List.of(submitted(1)));
+    journal.append(award, null).join();
+    assertThat(reopened().history(job(1))).hasSize(2).endsWith(award);
   }
 
   @Test
@@ -297,11 +297,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     SqlJobJournal journal = reopened();
     journal.admit(submitted(1), null, null).join();
     journal.append(StoredJobs.refused(1), null).join();
-    database
-        .orElseThrow()
-        .writer()
-        .submit(rows -> rows.add("UPDATE job_events SET version = 99"))
-        .join();
+    database.orElseThrow().writer().submit(rows -> rows.add("UPDATE jobs SET version = 99")).join();
     SqlJobJournal second = reopened();
     assertThatThrownBy(() -> second.history(job(1)))
         .isInstanceOf(StoreException.class)
@@ -315,14 +311,11 @@ abstract class SqlJobJournalContract extends JobJournalContract {
       journal.admit(submitted(number), null, null).join();
     }
     journal.append(StoredJobs.success(5, content("x")).getFirst(), null).join();
-    change("UPDATE job_events SET event = '{}' WHERE job = ?", Columns.id(job(1)));
-    change("DELETE FROM job_contents WHERE job = ?", Columns.id(job(2)));
-    change("UPDATE job_events SET version = 0 WHERE job = ?", Columns.id(job(3)));
-    change("DELETE FROM job_events WHERE seq = 0 AND job = ?", Columns.id(job(5)));
-    change(
-        "UPDATE job_events SET event = '{\"kind\":\"SUBMITTED\"}' WHERE job = ?",
-        Columns.id(job(6)));
-
+    replaceLine(1, 0, StoredJobs.line(0, "{}"));
+    change("UPDATE jobs SET payload = substr(payload, 2) WHERE id = ?", Columns.id(job(2)));
+    change("UPDATE jobs SET version = 0 WHERE id = ?", Columns.id(job(3)));
+    replaceLine(5, 0, "");
+    replaceLine(6, 0, StoredJobs.line(0, "{\"kind\":\"SUBMITTED\"}"));
     SqlJobJournal second = reopened();
 
     List<List<JobEvent>> unfinished = second.unfinished();
@@ -337,7 +330,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     journal.admit(submitted(1), null, null).join();
     List<JobEvent> events = StoredJobs.success(1, content("x"));
     events.subList(0, events.size() - 1).forEach(event -> journal.append(event, null).join());
-    change("UPDATE job_events SET event = '{}' WHERE seq = 2 AND job = ?", Columns.id(job(1)));
+    replaceLine(1, 2, StoredJobs.line(2, "{}"));
 
     List<List<JobEvent>> found = reopened().unfinished();
 
@@ -349,21 +342,13 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     assertThat(later.unfinished()).isEmpty();
     assertThat(later.find(job(1)).orElseThrow().outcome())
         .isEqualTo(Job.of(found.getFirst()).outcome());
-    assertThat(
-            later
-                .database()
-                .reads()
-                .sql("SELECT event FROM job_events ORDER BY seq")
-                .query(String.class)
-                .list())
-        .hasSize(events.size())
-        .contains("{}");
+    assertThat(lines(1)).hasSize(events.size()).contains(StoredJobs.line(2, "{}"));
   }
 
   @Test
   void jobWithADamagedSubmissionDoesNotCountAsUnfinished() {
     reopened().admit(submitted(1), null, null).join();
-    change("UPDATE job_events SET event = '{}' WHERE job = ?", Columns.id(job(1)));
+    replaceLine(1, 0, StoredJobs.line(0, "{}"));
 
     SqlJobJournal journal = reopened();
 
@@ -412,7 +397,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   void changedEventIsNotRead() {
     reopened().admit(submitted(1), null, null).join();
     change(
-        "UPDATE job_events SET event = replace(event, 'echo', 'ecxo') WHERE job = ?",
+        "UPDATE jobs SET history = replace(history, 'echo', 'ecxo') WHERE id = ?",
         Columns.id(job(1)));
 
     assertThatThrownBy(() -> reopened().find(job(1))).matches(DamagedDataException::isCauseOf);
@@ -421,7 +406,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   @Test
   void changedResultIsNotRead() {
     finishWith(content("done"));
-    change("UPDATE job_contents SET content = ? WHERE kind = 1", content("dome").bytes().array());
+    change("UPDATE jobs SET result = ?", content("dome").bytes().array());
 
     Bytes read = reopened().result(job(1)).orElseThrow().bytes();
 
@@ -457,8 +442,29 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     }
   }
 
-  private void change(String sql, Object value) {
-    database.orElseThrow().writer().submit(rows -> rows.add(sql, value)).join();
+  /** The stored lines of a job's history, each with its line break. */
+  private List<String> lines(int job) {
+    return database
+        .orElseThrow()
+        .reads()
+        .sql("SELECT history FROM jobs WHERE id = ?")
+        .param(Columns.id(job(job)))
+        .query(String.class)
+        .single()
+        .lines()
+        .map(line -> line + "\n")
+        .toList();
+  }
+
+  private void replaceLine(int job, int number, String line) {
+    List<String> lines = new ArrayList<>(lines(job));
+    lines.set(number, line);
+    change(
+        "UPDATE jobs SET history = ? WHERE id = ?", String.join("", lines), Columns.id(job(job)));
+  }
+
+  private void change(String sql, Object... values) {
+    database.orElseThrow().writer().submit(rows -> rows.add(sql, values)).join();
   }
 
   /** A catalog in which every payload has a secret. */

@@ -4,6 +4,7 @@ import static io.grapevine.testing.JobSamples.ECHO;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobQuery;
@@ -20,8 +21,11 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.storage.sql.Columns;
 import io.grapevine.testing.JobSamples;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -67,6 +71,13 @@ public final class StoredJobs {
         new JobSpec(
             job(number), ECHO, alone.spec().payload(), JobSamples.OPTIONS, job(batch), "ada");
     return new JobEvent.Submitted(job(number), alone.at(), spec, SELF);
+  }
+
+  /** A line of a history that has any text, and the right checksum for it. */
+  static String line(int number, String text) {
+    byte[] place = ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
+    int checksum = (int) Columns.checksum(place, text.getBytes(UTF_8));
+    return HexFormat.of().toHexDigits(checksum) + text + "\n";
   }
 
   static JobQuery query(JobQuery.Scope scope) {

@@ -15,6 +15,7 @@ import io.grapevine.coordination.JournalException;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.storage.sql.Database;
 import java.time.Duration;
 import java.time.Instant;
@@ -132,12 +133,12 @@ abstract class TakeOverContract {
           private boolean hasFailed;
 
           @Override
-          public void takenOver(List<JobEvent> history) {
+          public void takenOver(SchedulerEvent.Recovered job) {
             if (!hasFailed) {
               hasFailed = true;
               throw new IllegalStateException("the first one fails");
             }
-            super.takenOver(history);
+            super.takenOver(job);
           }
         };
     requester(2).own(successor);
@@ -213,9 +214,9 @@ abstract class TakeOverContract {
     Successor slow =
         new Successor() {
           @Override
-          public void takenOver(List<JobEvent> history) {
+          public void takenOver(SchedulerEvent.Recovered job) {
             LockSupport.parkNanos(LEASE.dividedBy(8).toNanos());
-            super.takenOver(history);
+            super.takenOver(job);
           }
         };
     requester(2).own(slow);
@@ -252,9 +253,12 @@ abstract class TakeOverContract {
     }
 
     @Override
-    public void takenOver(List<JobEvent> history) {
-      histories.add(history);
+    public void takenOver(SchedulerEvent.Recovered job) {
+      histories.add(job.history());
     }
+
+    @Override
+    public void report(SchedulerEvent news) {}
 
     @Override
     public void lost() {
