@@ -124,6 +124,12 @@ final class Attempt {
     return startedAt == null ? now : min(startedAt, now);
   }
 
+  /** Gives the worker more time to answer. */
+  void postpone(Duration time) {
+    dueAt = phase == Phase.LOST || dueAt.equals(Instant.MAX) ? dueAt : dueAt.plus(time);
+    giveUpAt = giveUpAt.equals(Instant.MAX) ? giveUpAt : giveUpAt.plus(time);
+  }
+
   /** Notes that the contact with the worker is lost, and until when to dial it again. */
   void lost(Instant until, String how) {
     giveUpAt = until;

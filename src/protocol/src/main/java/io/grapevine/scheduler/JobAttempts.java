@@ -797,6 +797,13 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
     return attempt;
   }
 
+  /** The silence of a worker does not count while this process could not listen. */
+  void stoodStill(Duration time) {
+    if (!isOver() && !wakeUp()) {
+      attempts.live().forEach(attempt -> attempt.postpone(time));
+    }
+  }
+
   /**
    * A timer that is seconds late shows that this machine was asleep. Its workers may have finished
    * in time, so they are asked first, as after a restart.

@@ -197,6 +197,9 @@ public final class Scheduler {
       case SchedulerEvent.SharesRead read ->
           stepBatch(read.request().batch(), batch -> batch.sharesRead(read));
       case SchedulerEvent.EffectFailed(var job, var effect, var fault) -> fault(job, effect, fault);
+      case SchedulerEvent.StoodStill(var time) ->
+          List.copyOf(jobs.keySet())
+              .forEach(id -> step(id, JobAttempts.class, "a pause", job -> job.stoodStill(time)));
       case SchedulerEvent.OwnershipLost() -> loseOwnership();
       case SchedulerEvent.OwnershipRegained() -> owned = true;
       case SchedulerEvent.Drain() -> drain();

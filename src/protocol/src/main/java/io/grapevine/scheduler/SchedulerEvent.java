@@ -162,6 +162,9 @@ public sealed interface SchedulerEvent {
   /** An effect for this job failed because of a defect. Only this job ends. */
   record EffectFailed(JobId job, String effect, RuntimeException fault) implements SchedulerEvent {}
 
+  /** This process has stood still for so long, as in a long collection of garbage. */
+  record StoodStill(Duration time) implements SchedulerEvent {}
+
   /** The lease of this requester expired, so others may have its jobs. */
   record OwnershipLost() implements SchedulerEvent {}
 

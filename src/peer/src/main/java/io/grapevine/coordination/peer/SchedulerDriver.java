@@ -89,6 +89,9 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   /** How long a client waits for its job to be written. The write continues after the timeout. */
   private static final Duration ADMISSION_LIMIT = Duration.ofSeconds(30);
 
+  /** The loop runs at least once a second, so a longer gap shows that this process stood still. */
+  private static final Duration GAP_MAX = Duration.ofSeconds(2);
+
   private final Scheduler scheduler;
   private final SchedulerConfig config;
   private final JobJournal journal;
@@ -118,6 +121,9 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private CompletableFuture<?> takeOvers = CompletableFuture.completedFuture(null);
 
   private boolean running;
+
+  /** When the loop was last seen running; absent before its start. */
+  private @Nullable Instant awakeAt;
 
   /** The effects of the current event. */
   private List<SchedulerEffect> effects = List.of();
@@ -344,6 +350,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     if (event instanceof SchedulerEvent.BidReceived) {
       listeners.notifyEach(CoordinationListener::bidReceived);
     }
+    noticeGap();
     next.add(event);
     if (running) {
       return;
@@ -360,6 +367,25 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
       effects = List.of();
       load = scheduler.load();
     }
+  }
+
+  /**
+   * Tells the scheduler if the loop has not run for long. It must be called after each entry of the
+   * loop.
+   */
+  void awake() {
+    noticeGap();
+    if (!next.isEmpty()) {
+      handle(new SchedulerEvent.DeadlineReached());
+    }
+  }
+
+  private void noticeGap() {
+    Instant now = clock.instant();
+    if (awakeAt != null && now.isAfter(awakeAt.plus(GAP_MAX))) {
+      next.add(new SchedulerEvent.StoodStill(Duration.between(awakeAt, now)));
+    }
+    awakeAt = now;
   }
 
   @Override
