@@ -6,6 +6,7 @@ import io.grapevine.job.Concurrency;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.WorkType;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.jobs.StoredJobs;
 import io.grapevine.storage.sql.Database;
@@ -30,15 +31,16 @@ import java.util.function.Consumer;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * What many scheduled jobs cost a peer with 256 MB of heap and SQLite. Run with {@code ./mvnw -q
- * -Pbenchmark -Dbenchmark=ScheduledJobsBenchmark}.
+ * What many waiting jobs cost a peer with 256 MB of heap and SQLite. Run with {@code ./mvnw -q
+ * -Pbenchmark -Dbenchmark=WaitingJobsBenchmark}.
  *
- * <p>{@code -Dbenchmark.options} takes the number of {@code jobs=}, the {@code seconds=} without
- * load, and {@code mixes=empty,time,key,predecessor}.
+ * <p>{@code -Dbenchmark.options} takes the number of {@code jobs=}, the {@code seconds=} of each
+ * measurement, and {@code mixes=empty,worker,time,key,predecessor}.
  */
-final class ScheduledJobsBenchmark {
+final class WaitingJobsBenchmark {
   private static final Map<String, String> DEFAULTS =
-      Map.of("jobs", "1000000", "seconds", "20", "mixes", "empty,time,key,predecessor");
+      Map.of("jobs", "1000000", "seconds", "20", "mixes", "empty,worker,time,key,predecessor");
+  private static final int CALLERS = 64;
   private static final Duration DELAY = Duration.ofMillis(500);
   private static final byte[] DELAYED_JOB =
       "{\"type\":\"echo\",\"payload\":1,\"delay\":\"%s\"}".formatted(DELAY).getBytes(UTF_8);
@@ -46,12 +48,13 @@ final class ScheduledJobsBenchmark {
   /** What the jobs in the store wait for. */
   private enum Mix {
     EMPTY,
+    WORKER,
     TIME,
     KEY,
     PREDECESSOR
   }
 
-  private ScheduledJobsBenchmark() {}
+  private WaitingJobsBenchmark() {}
 
   /** Measures and prints. */
   public static void main(String... arguments) throws Exception {
@@ -79,7 +82,7 @@ final class ScheduledJobsBenchmark {
     System.exit(0);
   }
 
-  private static void measure(String url, Duration idle, Consumer<Measurement> figures)
+  private static void measure(String url, Duration window, Consumer<Measurement> figures)
       throws Exception {
     ServiceVariant usual = ServiceVariant.parse("scheduled=");
     List<String> jvm = new ArrayList<>(usual.jvmOptions());
@@ -98,16 +101,21 @@ final class ScheduledJobsBenchmark {
       figures.accept(Measurement.low("heap in use, MiB", service.heapMebibytes()));
 
       Duration before = service.cpu();
-      Thread.sleep(idle);
+      Thread.sleep(window);
       double cpu = service.cpu().minus(before).toMillis();
-      figures.accept(Measurement.low("idle, CPU %", 100 * cpu / idle.toMillis()));
+      figures.accept(Measurement.low("idle, CPU %", 100 * cpu / window.toMillis()));
+
+      // The first run only warms up.
+      Load.run(CALLERS, window, _ -> client.job());
+      double perSecond = Load.run(CALLERS, window, _ -> client.job()).perSecond();
+      figures.accept(Measurement.high("jobs of another type/s", perSecond));
     }
   }
 
   /**
-   * Stores two real jobs, and lets SQL multiply the rows of the second. The first is due in a year,
-   * and meanwhile has the key or is the predecessor. The events of the copies name the original, so
-   * the copies can wait but could not run.
+   * Stores two real jobs of a type without workers, and lets SQL multiply the rows of the second.
+   * The first is due in a year, and meanwhile has the key or is the predecessor. The events of the
+   * copies name the original, so the copies can wait but could not run.
    */
   private static void fill(String url, Mix mix, int jobs) throws SQLException {
     Instant later = Instant.now().plus(Duration.ofDays(365));
@@ -126,6 +134,7 @@ final class ScheduledJobsBenchmark {
           2,
           switch (mix) {
             case EMPTY, TIME -> options.runAt(later);
+            case WORKER -> options.timeout(Duration.ofDays(1));
             case KEY -> options.concurrency(key);
             case PREDECESSOR -> options.after(List.of(JobSamples.job(1)));
           });
@@ -146,13 +155,13 @@ final class ScheduledJobsBenchmark {
     JobSpec job =
         new JobSpec(
             JobSamples.job(number),
-            JobSamples.ECHO,
+            new WorkType("unserved"),
             JobSamples.content("payload"),
             options.build(),
             null,
             "ada");
     journal
-        .admit(new JobEvent.Submitted(job.id(), Instant.now(), job, StoredJobs.SELF), null, null)
+        .enqueue(new JobEvent.Submitted(job.id(), Instant.now(), job, StoredJobs.SELF), null)
         .join();
   }
 
