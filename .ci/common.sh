@@ -47,6 +47,17 @@ step() {
   fi
 }
 
+# Most scripts start the jar with the java of JAVA_HOME or of the path.
+select_java() {
+  local home
+  for home in "${JAVA_HOME:-}" /usr/lib/jvm/*25*; do
+    if grep -qs '^JAVA_VERSION="25' "$home/release"; then
+      export JAVA_HOME=$home PATH=$home/bin:$PATH
+      return
+    fi
+  done
+}
+
 start_engine() {
   if has_tool docker; then "$tools/docker"; fi
   docker info >/dev/null
