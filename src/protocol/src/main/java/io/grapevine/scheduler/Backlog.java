@@ -235,6 +235,8 @@ final class Backlog {
     Lane lane = laneOf(job.lane, job.spec);
     if (lane.returning.isEmpty() && lane.claiming == 0) {
       FairQueue.Place place = queue.placeOf(job.spec.id());
+      // The queue cannot have two entries at one place.
+      fairQueue.remove(job.spec.id());
       lane.places.clear();
       lane.places.add(place);
       lane.beginsWith(job.spec);

@@ -50,7 +50,9 @@ public final class AttemptHolders {
       return Verdict.REFUSED;
     }
     detached.remove(assignment);
-    attached.put(assignment, new Holder(peer, credential.token(), credential.takeOver()));
+    // An earlier award of the holder may arrive late, and must not lower the fencing token.
+    int takeOver = Math.max(credential.takeOver(), known == null ? 0 : known.takeOver());
+    attached.put(assignment, new Holder(peer, credential.token(), takeOver));
     return Verdict.HOLDER;
   }
 
