@@ -87,7 +87,7 @@ final class Network {
 
   /** A message to the worker on the stream of its attempt. */
   void toWorker(WorkStream stream, WorkerEvent event) {
-    deliver(stream, stream.requester, stream.worker, () -> stream.worker.peer.tellWorker(event));
+    deliver(stream, stream.requester, stream.worker, () -> stream.worker.peer.received(stream, event));
   }
 
   /** A message to the requester on the stream of its attempt. */
@@ -117,7 +117,7 @@ final class Network {
         stream.worker,
         () -> {
           stream.worker.open = false;
-          stream.worker.peer.tellWorker(event);
+          stream.worker.peer.received(stream, event);
         });
     stream.requester.open = false;
   }

@@ -49,6 +49,10 @@ final class ObservedJob {
 
   final Set<AttemptId> startsWritten = new LinkedHashSet<>();
 
+  final Set<AttemptId> endsWritten = new LinkedHashSet<>();
+
+  final Set<AttemptId> payloadsSent = new LinkedHashSet<>();
+
   final Set<AttemptId> live = new LinkedHashSet<>();
 
   /** Attempts that were written before this life of the requester, or presented in it. */

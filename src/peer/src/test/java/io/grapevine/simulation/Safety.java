@@ -65,6 +65,9 @@ final class Safety {
     if (event instanceof JobEvent.Awarded awarded) {
       watched.awardsWritten.add(awarded.attempt());
     }
+    if (event instanceof JobEvent.AttemptEnded ended) {
+ watched.endsWritten.add(ended.attempt());
+}
     if (event instanceof JobEvent.AttemptStarted attempt) {
       watched.startsWritten.add(attempt.attempt());
     }
@@ -92,12 +95,14 @@ final class Safety {
   }
 
   /** A requester continues a job from what is written of it. */
-  private void resumed(SimulatedPeer requester, List<JobEvent> history) {
+  private void resumed(SimulatedPeer requester, List<JobEvent> history, boolean isClaim) {
     ObservedJob watched = observed(history.getFirst().job());
     watched.requester = requester;
     watched.config = requester.requester().config();
     watched.confirmed.clear();
-    watched.resumedAt = requester.clock();
+    if (!isClaim) {
+ watched.resumedAt = requester.clock();
+}
     watched.concluded = false;
     watched.job = Job.submitted((JobEvent.Submitted) history.getFirst());
     for (JobEvent event : history.subList(1, history.size())) {
@@ -214,6 +219,10 @@ final class Safety {
           submitted(requester, entry.spec());
         }
       }
+      // This entry is in the history that comes with the effect Resumed.
+      case SchedulerEffect.Write(long _, JobEvent.Released _, var _) -> {}
+      case SchedulerEffect.GiveBack(long _, JobId job, Duration _) ->
+ require(observed(job).live.isEmpty(), "only a job without a worker is given back", job);
       case SchedulerEffect.Write(long _, JobEvent event, var result) -> {
         ObservedJob watched = observed(event.job());
         require(
@@ -240,7 +249,7 @@ final class Safety {
             job);
         watched.discarded = true;
       }
-      case SchedulerEffect.Resumed(var history) -> resumed(requester, history);
+      case SchedulerEffect.Resumed(var history, boolean isClaim) -> resumed(requester, history, isClaim);
       default -> {}
     }
   }
@@ -261,6 +270,7 @@ final class Safety {
             dial);
       }
       case SchedulerEffect.SendPayload(AttemptId attempt, var _) -> {
+        watched.payloadsSent.add(attempt);
         require(watched.cancelledIn != requester.life(), "no cancelled job starts", attempt);
         require(
             watched.awardsWritten.contains(attempt),
@@ -277,7 +287,12 @@ final class Safety {
               watched.outcome != null,
               "a worker may forget its result only when the outcome is durable",
               attempt);
-      case SchedulerEffect.AbandonAttempt _, SchedulerEffect.SignalAttempt _ -> {}
+      case SchedulerEffect.AbandonAttempt(AttemptId attempt, var _) ->
+          require(
+              watched.endsWritten.contains(attempt) || !watched.payloadsSent.contains(attempt),
+              "an attempt that may run is cancelled only when its end is durable",
+              attempt);
+      case SchedulerEffect.SignalAttempt _ -> {}
     }
   }
 

@@ -152,13 +152,25 @@ final class SimulatedPeer {
 
   /** An award arrives on a fresh stream. */
   void awarded(WorkStream stream, WorkerEvent.AwardReceived award) {
-    workerEffects.accept(stream);
-    tellWorker(award);
+    if (workerEffects.accept(stream)) {
+      boolean isSuccessor = !stream.requester.peer.id().equals(stream.assignment.requester());
+      tellWorker(isSuccessor ? new WorkerEvent.SuccessorArrived(award, stream.isEntitled) : award);
+    }
+  }
+
+  /** A message arrives after the award. */
+  void received(WorkStream stream, WorkerEvent event) {
+    if (stream.isEntitled) {
+      tellWorker(event);
+      if (!stream.worker.open) {
+        workerEffects.forget(stream, true);
+      }
+    }
   }
 
   /** A stream of an attempt broke under its worker. */
   void streamLost(WorkStream stream) {
-    if (workerEffects.forget(stream)) {
+    if (workerEffects.forget(stream, false) && stream.isEntitled) {
       tellWorker(new WorkerEvent.RequesterLost(stream.assignment));
     }
   }

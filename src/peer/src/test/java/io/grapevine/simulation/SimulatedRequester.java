@@ -57,7 +57,7 @@ final class SimulatedRequester {
 
   private Scheduler newScheduler() {
     return new Scheduler(
-        config, world::nextJob, _ -> 0, _ -> network.peers().size(), _ -> BatchPlan.FIXED);
+        config, world::nextJob, world.random(), _ -> 0, _ -> network.peers().size(), _ -> BatchPlan.FIXED);
   }
 
   SchedulerConfig config() {
@@ -77,9 +77,15 @@ final class SimulatedRequester {
     if (peer.isAlive()) {
       safety.submitted(peer, spec);
       JobEvent.Submitted entry = new JobEvent.Submitted(spec.id(), peer.clock(), spec, peer.id());
-      // The second client waits for its outcomes, and has no idempotency keys.
-      int client = world.random().nextInt(2);
       handle(new SchedulerEvent.Submitted(entry));
+    }
+  }
+
+  /** A client cancels a job, wherever it waits. */
+  void cancel(SchedulerEvent.CancelRequested request) {
+    if (peer.isAlive()) {
+      store.cancel(request);
+      handle(request);
     }
   }
 
@@ -93,6 +99,7 @@ final class SimulatedRequester {
   }
 
   void restart() {
+    store.restarted();
     for (List<JobEvent> history : store.unfinished(peer, _ -> true)) {
       handle(new SchedulerEvent.Recovered(history));
     }
@@ -130,6 +137,8 @@ final class SimulatedRequester {
   private void carryOut(SchedulerEffect effect) {
     switch (effect) {
       case SchedulerEffect.Write write -> store.write(peer, write, null);
+      case SchedulerEffect.Enqueue _, SchedulerEffect.GiveBack _ -> store.write(peer, effect, null);
+      case SchedulerEffect.Claim claim -> store.claim(peer, claim);
       case SchedulerEffect.PublishOffer(Offer offer) -> publish(offer);
       case SchedulerEffect.Dial dial -> dial(dial);
       case SchedulerEffect.SendPayload(AttemptId attempt, Content payload) ->
@@ -209,7 +218,7 @@ final class SimulatedRequester {
     }
     WorkerEvent.AwardReceived award =
         new WorkerEvent.AwardReceived(
-            new Assignment(peer.id(), dial.attempt(), dial.reservation()),
+            new Assignment(dial.credential().awardedBy(), dial.attempt(), dial.reservation()),
             job.type(),
             dial.waiting(),
             job.payload().size(),
@@ -217,7 +226,7 @@ final class SimulatedRequester {
             dial.timeLeft(),
             dial.lease(),
             null);
-    WorkStream stream = new WorkStream(award.assignment(), peer, worker);
+    WorkStream stream = new WorkStream(award.assignment(), dial.credential(), peer, worker);
     streams.put(dial.attempt(), stream);
     present(stream, award);
     if (world.chance(world.faults().falseReport())) {
@@ -246,7 +255,7 @@ final class SimulatedRequester {
         || safety.isUnheard(attempt)) {
       return;
     }
-    WorkStream stream = new WorkStream(award.assignment(), peer, worker);
+    WorkStream stream = new WorkStream(award.assignment(), first.credential, peer, worker);
     present(stream, award);
     if (payloadsSent.contains(attempt)) {
       world.after(

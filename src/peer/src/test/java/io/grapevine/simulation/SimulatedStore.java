@@ -1,5 +1,11 @@
 package io.grapevine.simulation;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.Optional;
+import io.grapevine.scheduler.SchedulerEvent.Claimed;
+import io.grapevine.limits.Comparables;
+import io.grapevine.testing.StoredLanes;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.coordination.journal.ShareResultReader;
@@ -21,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The store of one requester, or of several. It keeps entries in order and in groups. It can
  * freeze, fail, commit a write after it has failed, and give the jobs of a requester that it takes
- * for dead to another one.
+ * for dead to another one. Jobs without a requester wait in its lanes.
  */
 final class SimulatedStore {
 
@@ -42,6 +48,8 @@ final class SimulatedStore {
   private final List<Write> late = new ArrayList<>();
 
   private JobJournal kept = new InMemoryJobJournal();
+  private StoredLanes lanes = new StoredLanes(kept::history);
+  private boolean isWatching;
   private final Duration clockSkew;
   private boolean committing;
   private Instant frozenUntil = Instant.MIN;
@@ -51,16 +59,41 @@ final class SimulatedStore {
    */
   private final Map<SimulatedPeer, Integer> epochs = new LinkedHashMap<>();
 
-  /** An entry, and the award that is stored atomically with it if it is a submission. */
+  /**
+   * An effect that changes one job, and the award that is stored atomically with it if it is a
+   * submission.
+   */
   private record Write(
-      SimulatedPeer writer,
-      int epoch,
-      SchedulerEffect.Write entry,
-      SchedulerEffect.@Nullable Write award) {
+      SimulatedPeer writer, int epoch, SchedulerEffect effect, SchedulerEffect.@Nullable Write award) {
     JobId job() {
-      return entry.event().job();
+      return switch (effect) {
+        case SchedulerEffect.Write write -> write.event().job();
+        case SchedulerEffect.Enqueue enqueue -> enqueue.entry().job();
+        default -> ((SchedulerEffect.GiveBack) effect).job();
+      };
+    }
+
+    boolean isNew() {
+      return effect instanceof SchedulerEffect.Enqueue
+          || (effect instanceof SchedulerEffect.Write write && write.event() instanceof JobEvent.Submitted);
+    }
+
+    /** What the scheduler hears. Of a job that it has not claimed, it hears only a success. */
+    List<SchedulerEvent> answers(Verdict verdict) {
+      if (effect instanceof SchedulerEffect.Enqueue(var entry)) {
+        return verdict == Verdict.STORED ? List.of(new SchedulerEvent.Enqueued(entry.spec())) : List.of();
+      }
+      long number = effect instanceof SchedulerEffect.Write write ? write.write() : ((SchedulerEffect.GiveBack) effect).write();
+      SchedulerEvent first = verdict == Verdict.DUPLICATE ? new SchedulerEvent.Duplicate(job()) : answer(verdict, number);
+      return award == null ? List.of(first) : List.of(first, answer(verdict, award.write()));
+    }
+
+    private SchedulerEvent answer(Verdict verdict, long number) {
+      return verdict == Verdict.STORED ? new SchedulerEvent.Stored(job(), number) : new SchedulerEvent.StoreFailed(job(), number);
     }
   }
+
+  private enum Verdict { STORED, FAILED, DUPLICATE }
 
   SimulatedStore(World world, Safety safety) {
     this.world = world;
@@ -98,8 +131,8 @@ final class SimulatedStore {
   }
 
   void write(
-      SimulatedPeer writer, SchedulerEffect.Write entry, SchedulerEffect.@Nullable Write award) {
-    unwritten.add(new Write(writer, epochs.getOrDefault(writer, 0), entry, award));
+      SimulatedPeer writer, SchedulerEffect effect, SchedulerEffect.@Nullable Write award) {
+    unwritten.add(new Write(writer, epochs.getOrDefault(writer, 0), effect, award));
     if (!committing) {
       committing = true;
       afterFreeze(world.upTo(world.faults().commitMillis()), this::commit);
@@ -128,6 +161,7 @@ final class SimulatedStore {
   void wipe() {
     late.clear();
     kept = new InMemoryJobJournal();
+    lanes = new StoredLanes(kept::history);
     owners.clear();
   }
 
@@ -145,6 +179,10 @@ final class SimulatedStore {
     world.transcript().add(world.now(), () -> heir + " takes the jobs of " + from + " over");
     List<List<JobEvent>> histories = unfinished(from, _ -> true);
     histories.forEach(history -> owners.put(history.getFirst().job(), heir));
+    if (world.random().nextBoolean()) {
+      // A comparison with the store may find the loss before the lease does.
+      from.requester().handle(new SchedulerEvent.Disowned(histories.stream().map(history -> history.getFirst().job()).collect(Collectors.toSet())));
+    }
     from.requester().handle(new SchedulerEvent.OwnershipLost());
     histories.forEach(history -> heir.requester().handle(new SchedulerEvent.Recovered(history)));
     world.after(world.between(500, 3_000), () -> readmit(from));
@@ -236,34 +274,23 @@ final class SimulatedStore {
     committing = false;
     List<Write> group = List.copyOf(unwritten);
     unwritten.clear();
-    List<SchedulerEvent> answers = group.stream().map(this::answered).toList();
+    List<Verdict> verdicts = group.stream().map(this::carryOut).toList();
     for (int i = 0; i < group.size(); i++) {
       Write write = group.get(i);
-      write.writer().requester().handle(answers.get(i));
-      SchedulerEffect.Write award = write.award();
-      if (award != null) {
-        write
-            .writer()
-            .requester()
-            .handle(
-                answers.get(i) instanceof SchedulerEvent.Stored
-                    ? new SchedulerEvent.Stored(write.job(), award.write())
-                    : new SchedulerEvent.StoreFailed(write.job(), award.write()));
-      }
+      write.answers(verdicts.get(i)).forEach(write.writer().requester()::handle);
     }
   }
 
-  private SchedulerEvent answered(Write write) {
-    boolean isNew = write.entry().event() instanceof JobEvent.Submitted;
+  private Verdict carryOut(Write write) {
     // Another submission had the same idempotency key.
-    if (isNew && world.chance(world.faults().duplicate() / 10)) {
-      return new SchedulerEvent.Duplicate(write.job());
+    if (write.isNew() && world.chance(world.faults().duplicate() / 10)) {
+      return Verdict.DUPLICATE;
     }
     if (mayKeep(write) && world.chance(world.faults().storeFailure() / 2)) {
       incomplete.add(write.job());
       late.add(write);
       world.after(world.upTo(3_000), this::commitLate);
-      return new SchedulerEvent.StoreFailed(write.job(), write.entry().write());
+      return Verdict.FAILED;
     }
     boolean keeps = mayKeep(write) && !world.chance(world.faults().storeFailure());
     if (keeps) {
@@ -276,9 +303,7 @@ final class SimulatedStore {
     if (keeps && !heard) {
       incomplete.add(write.job());
     }
-    return heard
-        ? new SchedulerEvent.Stored(write.job(), write.entry().write())
-        : new SchedulerEvent.StoreFailed(write.job(), write.entry().write());
+    return heard ? Verdict.STORED : Verdict.FAILED;
   }
 
   private void commitLate() {
@@ -287,11 +312,10 @@ final class SimulatedStore {
   }
 
   private boolean mayKeep(Write write) {
-    boolean isNew = write.entry().event() instanceof JobEvent.Submitted;
     return !fenced.contains(write.writer())
         && write.epoch() == epochs.getOrDefault(write.writer(), 0)
         && !incomplete.contains(write.job())
-        && (isNew || owners.get(write.job()) == write.writer());
+        && (write.isNew() || owners.get(write.job()) == write.writer());
   }
 
   private void keep(Write write) {
@@ -301,17 +325,112 @@ final class SimulatedStore {
   }
 
   private void store(Write write) {
-    JobEvent event = write.entry().event();
-    if (event instanceof JobEvent.Submitted submitted) {
-      kept.admit(submitted, null, null).join();
-      owners.put(write.job(), write.writer());
-    } else {
-      kept.append(event, write.entry().result()).join();
+    switch (write.effect()) {
+      case SchedulerEffect.Enqueue(var entry) -> {
+        kept.admit(entry, null, null).join();
+        safety.written(write.writer(), entry);
+        addToLane(write.job(), Duration.ZERO);
+      }
+      case SchedulerEffect.GiveBack back -> addToLane(back.job(), back.pause());
+      default -> append(write.writer(), (SchedulerEffect.Write) write.effect());
     }
-    safety.written(write.writer(), event);
     if (write.award() != null) {
-      store(new Write(write.writer(), write.epoch(), write.award(), null));
+      append(write.writer(), write.award());
     }
+  }
+
+  private void append(SimulatedPeer writer, SchedulerEffect.Write entry) {
+    if (entry.event() instanceof JobEvent.Submitted submitted) {
+      kept.admit(submitted, null, null).join();
+      owners.put(submitted.job(), writer);
+    } else {
+      kept.append(entry.event(), entry.result()).join();
+    }
+    safety.written(writer, entry.event());
+  }
+
+  // The jobs that no requester has claimed
+
+  private void addToLane(JobId job, Duration pause) {
+    owners.remove(job);
+    Instant expiresAt = lanes.add(job, clock().plus(pause));
+    world.after(Comparables.max(Duration.ZERO, Duration.between(clock(), expiresAt)), this::claimToEnd);
+    if (!isWatching) {
+      isWatching = true;
+      look();
+    }
+  }
+
+  private void look() {
+    afterFreeze(
+        StoredLanes.LOOK_INTERVAL,
+        () -> {
+          requesters.forEach(peer -> peer.requester().handle(lanes.look(clock())));
+          claimToEnd();
+          look();
+        });
+  }
+
+  /** Stores the cancellation of a job that waits here, or is on its way here. */
+  void cancel(SchedulerEvent.CancelRequested request) {
+    boolean isComing =
+        Stream.concat(unwritten.stream(), late.stream())
+            .filter(write -> !(write.effect() instanceof SchedulerEffect.Write))
+            .anyMatch(write -> write.job().equals(request.job()));
+    if (isComing || lanes.has(request.job())) {
+      lanes.cancel(request);
+      claimToEnd();
+    }
+  }
+
+  /** Answers a claim after a commit, unless its requester has died meanwhile. */
+  void claim(SimulatedPeer requester, SchedulerEffect.Claim claim) {
+    int life = requester.life();
+    afterFreeze(
+        world.upTo(world.faults().commitMillis()),
+        () -> {
+          if (requester.life() != life) {
+            return;
+          }
+          boolean fails = fenced.contains(requester) || world.chance(world.faults().storeFailure());
+          Claimed answer = fails ? new Claimed(claim.lane(), List.of(), Claimed.Rest.UNKNOWN) : lanes.claim(claim, clock());
+          answer.jobs().forEach(job -> own(requester, job.history().getFirst().job()));
+          requester.requester().handle(answer);
+        });
+  }
+
+  /** Gives the jobs that have expired or were cancelled to a requester, which ends them. */
+  private void claimToEnd() {
+    if (lanes.toEnd(clock()).isEmpty()) {
+      return;
+    }
+    afterFreeze(
+        world.upTo(world.faults().commitMillis()),
+        () -> {
+          Optional<SimulatedPeer> claimant =
+              requesters.stream().filter(peer -> peer.isAlive() && !fenced.contains(peer)).findFirst();
+          for (JobId job : lanes.toEnd(clock())) {
+            if (claimant.isPresent()) {
+              own(claimant.get(), job);
+              claimant.get().requester().handle(lanes.claim(job, clock()));
+            }
+          }
+        });
+  }
+
+  /** A requester lives again. Jobs that expired while none was alive could not end earlier. */
+  void restarted() {
+    lanes.toEnd(clock()).forEach(job -> safety.observed(job).resumedAt = clock().plusMillis(world.faults().commitMillis()));
+    claimToEnd();
+  }
+
+  private void own(SimulatedPeer requester, JobId job) {
+    owners.put(job, requester);
+    incomplete.remove(job);
+  }
+
+  private Instant clock() {
+    return world.now().plus(clockSkew);
   }
 
   private static boolean isOver(List<JobEvent> history) {

@@ -1,5 +1,7 @@
 package io.grapevine.simulation;
 
+import io.grapevine.job.message.DeclineReason;
+import io.grapevine.worker.AttemptHolders;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
@@ -45,6 +47,7 @@ final class SimulatedWorker {
   private final Map<Assignment, Copy> writing = new LinkedHashMap<>();
   private final Set<Assignment> shares = new HashSet<>();
   private final Map<Assignment, StoredAttempt> attempts = new LinkedHashMap<>();
+  private AttemptHolders holders = new AttemptHolders();
   private long recovered;
 
   /**
@@ -61,13 +64,34 @@ final class SimulatedWorker {
     this.network = network;
   }
 
-  void accept(WorkStream stream) {
-    streams.put(stream.assignment, stream);
+  /** Gives an attempt to a new stream, unless its requester is refused. */
+  boolean accept(WorkStream stream) {
+    SimulatedPeer requester = stream.requester.peer;
+    var verdict = holders.present(stream.assignment, requester.id(), stream.credential);
+    if (verdict == AttemptHolders.Verdict.REFUSED) {
+      network.closeWith(
+          stream, new AttemptEvent.AwardDeclined(stream.assignment.attempt(), DeclineReason.NO_BID, ""));
+      return false;
+    }
+    stream.isEntitled = verdict == AttemptHolders.Verdict.HOLDER;
+    WorkStream earlier = streams.put(stream.assignment, stream);
+    if (earlier != null && earlier.requester.peer != requester) {
+      network.breakUp(earlier);
+    }
+    return true;
   }
 
-  /** Whether this was the latest stream of its attempt. */
-  boolean forget(WorkStream stream) {
-    return streams.remove(stream.assignment, stream);
+  /**
+   * Returns whether this was the latest stream of its attempt.
+   *
+   * @param isSettled whether the attempt was declined, acknowledged or cancelled
+   */
+  boolean forget(WorkStream stream, boolean isSettled) {
+    boolean isLatest = streams.remove(stream.assignment, stream);
+    if (isLatest) {
+      holders.left(stream.assignment, isSettled);
+    }
+    return isLatest;
   }
 
   void dropAll() {
@@ -78,6 +102,7 @@ final class SimulatedWorker {
   /** Dies: what was being written is there afterwards, or it is not. */
   void crash(boolean keepsDisk) {
     dropAll();
+    holders = new AttemptHolders();
     writing.forEach(
         (assignment, copy) -> {
           if (world.chance(0.5)) {
@@ -163,7 +188,7 @@ final class SimulatedWorker {
 
   /** The requester answers from its journal. */
   private void check(Assignment assignment) {
-    SimulatedPeer requester = network.peer(assignment.requester());
+    SimulatedPeer requester = network.peer(holders.of(assignment));
     network.send(
         peer,
         requester,
@@ -372,9 +397,9 @@ final class SimulatedWorker {
   private void deliver(
       Assignment assignment, Content result, Duration slotFor, @Nullable Failure failure) {
     AttemptId attempt = assignment.attempt();
-    Receipt receipt = JobSamples.receipt(attempt, assignment.requester(), peer.id(), result);
+    Receipt receipt = JobSamples.receipt(attempt, holders.of(assignment), peer.id(), result);
     Receipt stolen =
-        JobSamples.receipt(attempt, assignment.requester(), JobSamples.peer(999), result);
+        JobSamples.receipt(attempt, holders.of(assignment), JobSamples.peer(999), result);
     switch (behaviour) {
       case SILENT -> {}
       case FORGER ->
@@ -399,8 +424,9 @@ final class SimulatedWorker {
   }
 
   private void close(Assignment assignment, AttemptEvent event) {
-    WorkStream stream = streams.remove(assignment);
+    WorkStream stream = streams.get(assignment);
     if (stream != null) {
+      forget(stream, event instanceof AttemptEvent.AwardDeclined);
       Safety.require(
           !(stream.confirmed && event instanceof AttemptEvent.AwardDeclined),
           "no decline follows a confirmation on one stream",

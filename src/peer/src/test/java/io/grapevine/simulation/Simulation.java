@@ -1,5 +1,6 @@
 package io.grapevine.simulation;
 
+import java.util.Map;
 import static io.grapevine.simulation.Safety.require;
 import static io.grapevine.testing.JobSamples.ECHO;
 import static java.nio.charset.StandardCharsets.US_ASCII;
@@ -26,7 +27,6 @@ import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.Comparables;
-import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEvent;
@@ -84,8 +84,8 @@ final class Simulation {
     random = Randomised.ofSeed(seed);
     world = new World(random, FaultRates.any(random), transcript);
     network = new Network(world);
-    // A write waits for the one before it.
-    slack = TIMER_SLACK.plusMillis(2 * world.faults().commitMillis());
+    // A job may be on its way to the store at its deadline. It is then claimed, and concluded.
+    slack = TIMER_SLACK.plusMillis(3 * world.faults().commitMillis());
     harmsStores = world.faults().harmStores();
   }
 
@@ -110,6 +110,16 @@ final class Simulation {
   /** Runs a world whose peers are sound and answer late for a minute. Every job must succeed. */
   static Safety runOverloaded(long seed) {
     return new Simulation(seed, Transcript.none()).overload();
+  }
+
+  /** Runs a world in which only requesters fail. Every job must succeed, and run exactly once. */
+  static Safety runWithFailingRequesters(long seed) {
+    Transcript transcript = Transcript.recording();
+    try {
+      return new Simulation(seed, transcript).failRequesters();
+    } catch (AssertionError failure) {
+      throw new AssertionError("%s%n%s".formatted(failure.getMessage(), transcript.tail(150)), failure);
+    }
   }
 
   /** Runs the world of this seed, as far as it goes, and writes down what happens. */
@@ -159,9 +169,9 @@ final class Simulation {
               usual.dialTimeout(),
               PROBE_TIME,
               Set.of(),
+ Set.of(),
               usual.reconnect(),
               usual.queue(),
-              usual.clients(),
               true,
               usual.writesMax());
       WorkerConfig worker = Settings.worker(types(2)).reservation(Duration.ofSeconds(20)).config();
@@ -189,6 +199,59 @@ final class Simulation {
           watched.outcome);
     }
     return safety;
+  }
+
+  private Safety failRequesters() {
+    world.turn(FaultRates.calm());
+    SimulatedStore shared = new SimulatedStore(world, safety);
+    for (int number = 1; number <= 5; number++) {
+      boolean isRequester = number > 2;
+      SimulatedStore store = isRequester ? shared : new SimulatedStore(world, safety);
+      WorkerConfig worker = Settings.worker(isRequester ? Map.of(RARE, 1) : Map.of(ECHO, 2)).config();
+      SchedulerConfig config = Settings.scheduler(JobSamples.peer(number));
+      SimulatedPeer peer = new SimulatedPeer(number, Behaviour.HONEST, worker, config, store, world, network, safety);
+      store.share(peer);
+      network.add(peer);
+      if (isRequester) {
+        requesters.add(peer);
+      }
+    }
+    for (int count = 0; count < 30; count++) {
+      Delivery delivery = random.nextBoolean() ? Delivery.AT_MOST_ONCE : Delivery.AT_LEAST_ONCE;
+      JobSpec spec = spec(ECHO, PROBE_TIME, 3, delivery);
+      if (!isPoison(spec.id())) {
+        world.after(world.upTo(5_000), () -> anyRequester().requester().submit(spec));
+      }
+    }
+    for (int count = 0; count < 8; count++) {
+      world.after(world.upTo(10_000), () -> failRequester(anyRequester()));
+    }
+    world.runFor(PROBE_TIME);
+    for (ObservedJob watched : safety.jobs().values()) {
+      require(
+          !watched.stored
+              || (watched.runs == 1 && watched.outcome != null && watched.outcome.status() == JobStatus.SUCCEEDED),
+          "a fault of a requester alone repeats no attempt and fails no job",
+          watched.runs,
+          watched.job);
+    }
+    return safety;
+  }
+
+  private SimulatedPeer anyRequester() {
+    return requesters.get(random.nextInt(requesters.size()));
+  }
+
+  /** The requester is taken for dead, is killed, or stops for an upgrade. */
+  private void failRequester(SimulatedPeer peer) {
+    if (!peer.isAlive()) {
+      return;
+    }
+    switch (random.nextInt(3)) {
+      case 0 -> peer.requester().store().takeOver(peer);
+      case 1 -> die(peer, world.upTo(5_000), true);
+      default -> drain(peer);
+    }
   }
 
   /** The first peer is an honest worker; whatever else there is, is left to chance. */
@@ -244,7 +307,7 @@ final class Simulation {
     return types;
   }
 
-  /** Queues are short, and clients have little, in some worlds. */
+  /** In some worlds, a requester has room for very few jobs. */
   private SchedulerConfig anyScheduler(int number) {
     boolean small = random.nextInt(4) == 0;
     return new SchedulerConfig(
@@ -253,11 +316,11 @@ final class Simulation {
         world.between(100, 2_000),
         world.between(300, 3_000),
         Set.of(RARE),
+        random.nextInt(4) == 0 ? Set.of(RARE) : Set.of(),
         random.nextBoolean() ? ReconnectPolicy.defaults() : anyReattachment(),
         small
-            ? new JobQueueLimits(1 + random.nextInt(3), 1_000, random.nextInt(3), 500)
+            ? new JobQueueLimits(1 + random.nextInt(3), 1_000, 1 + random.nextInt(3), 500)
             : Settings.queue(),
-        random.nextInt(8) == 0 ? new ClientLimits(1, 1, 1, 10) : Settings.clients(),
         true,
         random.nextInt(8) == 0 ? 5 : 10_000);
   }
@@ -274,14 +337,14 @@ final class Simulation {
 
   private void submitAny() {
     JobSpec spec = anySpec();
-    SimulatedPeer requester = requesters.get(random.nextInt(requesters.size()));
+    SimulatedPeer requester = anyRequester();
     requester.requester().submit(spec);
     if (random.nextInt(6) == 0) {
       int choice = random.nextInt(StopSignal.values().length + 1);
       var cancel =
           new SchedulerEvent.CancelRequested(
               spec.id(), "", choice == 0 ? null : List.of(StopSignal.values()).get(choice - 1));
-      world.after(world.upTo(5_000), () -> requester.requester().handle(cancel));
+      world.after(world.upTo(5_000), () -> requester.requester().cancel(cancel));
     }
   }
 
@@ -371,6 +434,11 @@ final class Simulation {
       store.takeOver(peer);
     }
     if (peer.isAlive() && world.chance(world.faults().crash() / 30)) {
+      drain(peer);
+    }
+  }
+
+  private void drain(SimulatedPeer peer) {
       peer.requester().handle(new SchedulerEvent.Drain());
       int life = peer.life();
       world.after(
@@ -380,7 +448,6 @@ final class Simulation {
               die(peer, world.upTo(1_000), true);
             }
           });
-    }
   }
 
   private void dieSoon(SimulatedPeer peer) {

@@ -37,6 +37,12 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("quick")
+  void faultOfARequesterAloneRepeatsNoAttempt() {
+    Randomised.runs(WORLDS / 10).check(random -> Simulation.runWithFailingRequesters(random.nextLong()));
+  }
+
+  @Test
   void worldsSeeEveryOutcomeEventAndEffect() {
     Set<JobStatus> outcomes = EnumSet.noneOf(JobStatus.class);
     Set<AttemptEnd> ends = EnumSet.noneOf(AttemptEnd.class);

@@ -1,5 +1,6 @@
 package io.grapevine.simulation;
 
+import io.grapevine.testing.StoredLanes;
 import static io.grapevine.testing.JobSamples.START;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
@@ -173,7 +174,8 @@ final class SpreadWorld {
     final PeerId id;
     private final InMemoryJobJournal journal = new InMemoryJobJournal();
     private final Map<AttemptId, Machine> workers = new LinkedHashMap<>();
-    private final List<SchedulerEffect.Write> unwritten = new ArrayList<>();
+    private final List<Runnable> unwritten = new ArrayList<>();
+    private final StoredLanes stored = new StoredLanes(journal::history);
     private final Scheduler scheduler;
     private final Timer timer = new Timer();
 
@@ -185,6 +187,7 @@ final class SpreadWorld {
     String client = "a client";
     int awards;
     int offers;
+    private boolean isWatching;
 
     private Requester(PeerId id) {
       this.id = id;
@@ -192,6 +195,7 @@ final class SpreadWorld {
           new Scheduler(
               Settings.scheduler(id),
               SpreadWorld.this::nextJob,
+ Randomised.ofSeed(0),
               _ -> 0,
               _ -> living,
               _ -> BatchPlan.FIXED);
@@ -223,7 +227,7 @@ final class SpreadWorld {
               payload,
               options.toBuilder().timeout(LONGEST).maxAttempts(3).build(),
               isBatch ? job : null,
-              "ada");
+              client);
       unfinished++;
       handle(new SchedulerEvent.Submitted(new JobEvent.Submitted(job, now, spec, id)));
       return job;
@@ -237,12 +241,10 @@ final class SpreadWorld {
     private void carryOut(SchedulerEffect effect) {
       links.sent(id, effect, now);
       switch (effect) {
-        case SchedulerEffect.Write write -> {
-          unwritten.add(write);
-          if (unwritten.size() == 1) {
-            after(COMMIT, this::commit);
-          }
-        }
+        case SchedulerEffect.Write write -> inCommit(() -> write(write));
+        case SchedulerEffect.Enqueue(var entry) -> inCommit(() -> enqueue(entry));
+        case SchedulerEffect.GiveBack back -> inCommit(() -> giveBack(back));
+        case SchedulerEffect.Claim claim -> inCommit(() -> handle(stored.claim(claim, now)));
         case SchedulerEffect.Notify(JobEvent event) -> notified(event);
         case SchedulerEffect.PublishOffer(Offer offer) -> publish(offer);
         case SchedulerEffect.Dial dial -> {
@@ -290,17 +292,46 @@ final class SpreadWorld {
       }
     }
 
-    private void commit() {
-      List<SchedulerEffect.Write> group = List.copyOf(unwritten);
-      unwritten.clear();
-      for (SchedulerEffect.Write write : group) {
-        if (write.event() instanceof JobEvent.Submitted entry) {
-          journal.admit(entry, null, null).join();
-        } else {
-          journal.append(write.event(), write.result()).join();
-        }
-        handle(new SchedulerEvent.Stored(write.event().job(), write.write()));
+    private void inCommit(Runnable write) {
+      unwritten.add(write);
+      if (unwritten.size() == 1) {
+        after(COMMIT, this::commit);
       }
+    }
+
+    private void commit() {
+      List<Runnable> group = List.copyOf(unwritten);
+      unwritten.clear();
+      group.forEach(Runnable::run);
+      if (!isWatching && stored.size() > 0) {
+        isWatching = true;
+        after(StoredLanes.LOOK_INTERVAL, this::look);
+      }
+    }
+
+    private void write(SchedulerEffect.Write write) {
+      if (write.event() instanceof JobEvent.Submitted entry) {
+        journal.admit(entry, null, null).join();
+      } else {
+        journal.append(write.event(), write.result()).join();
+      }
+      handle(new SchedulerEvent.Stored(write.event().job(), write.write()));
+    }
+
+    private void enqueue(JobEvent.Submitted entry) {
+      journal.admit(entry, null, null).join();
+      stored.add(entry.job(), now);
+      handle(new SchedulerEvent.Enqueued(entry.spec()));
+    }
+
+    private void giveBack(SchedulerEffect.GiveBack back) {
+      stored.add(back.job(), now.plus(back.pause()));
+      handle(new SchedulerEvent.Stored(back.job(), back.write()));
+    }
+
+    private void look() {
+      handle(stored.look(now));
+      after(StoredLanes.LOOK_INTERVAL, this::look);
     }
 
     private void notified(JobEvent event) {

@@ -1,5 +1,6 @@
 package io.grapevine.simulation;
 
+import io.grapevine.job.AwardCredential;
 import io.grapevine.worker.Assignment;
 import java.time.Instant;
 
@@ -9,10 +10,14 @@ import java.time.Instant;
  */
 final class WorkStream {
   final Assignment assignment;
+  final AwardCredential credential;
   final End requester;
   final End worker;
   boolean broken;
   boolean confirmed;
+
+  /** Whether the worker obeys what comes on this stream after the award. */
+  boolean isEntitled;
 
   /** One end. */
   static final class End {
@@ -31,8 +36,9 @@ final class WorkStream {
     }
   }
 
-  WorkStream(Assignment assignment, SimulatedPeer requester, SimulatedPeer worker) {
+  WorkStream(Assignment assignment, AwardCredential credential, SimulatedPeer requester, SimulatedPeer worker) {
     this.assignment = assignment;
+    this.credential = credential;
     this.requester = new End(requester);
     this.worker = new End(worker);
   }

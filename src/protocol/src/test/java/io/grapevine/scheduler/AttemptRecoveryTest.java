@@ -1,5 +1,8 @@
 package io.grapevine.scheduler;
 
+import java.util.ArrayList;
+import io.grapevine.testing.Settings;
+import io.grapevine.job.AwardCredential;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.peer;
 import static io.grapevine.testing.JobSamples.reservation;
@@ -113,10 +116,11 @@ class AttemptRecoveryTest {
     assertThat(Duration.between(START, fixture.now)).isEqualTo(fixture.spec.timeout());
   }
 
+  /** A job with files stays in memory. For one that returns to the store, the store's time counts. */
   @Test
   void clockThatWasSetBackAddsNoTime() {
     SchedulerFixture fixture = new SchedulerFixture();
-    JobSpec spec = JobSamples.spec(1, 3, Delivery.AT_LEAST_ONCE);
+    JobSpec spec = withFiles(Delivery.AT_LEAST_ONCE).spec;
     JobEvent tomorrow =
         new JobEvent.Submitted(
             spec.id(), START.plus(Duration.ofDays(1)), spec, SchedulerFixture.SELF);
@@ -133,7 +137,7 @@ class AttemptRecoveryTest {
   @EnumSource(DeclineReason.class)
   void jobWaitsForAnotherSlotIfTheWorkerDoesNotKnowIt(DeclineReason reason) {
     JobFixture fixture = JobFixture.running().restarted(SOON).declined(1, reason);
-    assertThat(fixture.lines()).containsExactly("ended #1 DECLINED");
+    assertThat(fixture.lines()).containsExactly(reason == DeclineReason.NO_CAPACITY ? "ended #1 NOT_BEGUN" : "ended #1 DECLINED");
     assertThat(fixture.isWaiting()).isTrue();
     assertThat(fixture.attempts.hasTried(peer(1))).as("it comes last").isTrue();
   }
@@ -213,9 +217,71 @@ class AttemptRecoveryTest {
 
   // Another requester
 
+  @ParameterizedTest
+  @EnumSource(Delivery.class)
+  void successorAttachesToTheAttemptAndGetsItsResult(Delivery delivery) {
+    JobFixture first = JobFixture.of(3, delivery).award(1).confirmed(1);
+    JobFixture fixture = first.resumed(first.history(), OTHER, SOON);
+    assertThat(fixture.lines()).containsExactly("record Resumed", "dial #1 worker 1");
+
+    Outcome outcome = fixture.confirmed(1).result(1, 1).outcome();
+
+    assertThat(outcome.status()).isEqualTo(JobStatus.SUCCEEDED);
+    assertThat(outcome.attempts()).isOne();
+    assertThat(outcome.requester()).isEqualTo(peer(OTHER));
+  }
+
   @Test
-  void attemptOfAnotherRequesterIsGivenUpAndCountsAsAStart() {
-    JobFixture first = JobFixture.dialing();
+  void eachSuccessorPresentsTheTokenWithAHigherNumber() {
+    JobFixture fixture = JobFixture.running();
+    assertThat(fixture.dial().credential().takeOver()).isZero();
+    for (int number = 1; number <= 3; number++) {
+      fixture = fixture.resumed(fixture.history(), JobFixture.REQUESTER + number % 3, SOON);
+      assertThat(fixture.dial().credential())
+          .isEqualTo(new AwardCredential(peer(JobFixture.REQUESTER), JobSamples.TOKEN, number));
+    }
+  }
+
+  @Test
+  void laterAwardOfASuccessorIsItsOwn() {
+    JobFixture first = JobFixture.running();
+    JobFixture second = first.resumed(first.history(), OTHER, SOON).declined(1, DeclineReason.NO_BID).award(2);
+    JobFixture back = second.resumed(second.history(), JobFixture.REQUESTER, SOON);
+    assertThat(back.lines()).containsExactly("record Resumed", "dial #2 worker 2");
+    assertThat(back.dial().credential().awardedBy()).isEqualTo(peer(OTHER));
+  }
+
+  @Test
+  void successorDialsOnlyWhenItsNumberIsDurable() {
+    JobFixture first = JobFixture.running().withSlowDisk();
+    JobFixture fixture = first.resumed(first.history(), OTHER, SOON);
+    assertThat(fixture.lines()).containsExactly("record Resumed");
+    assertThat(fixture.committed().lines()).containsExactly("dial #1 worker 1");
+  }
+
+  @Test
+  void attemptIsCancelledOnlyWhenItsEndIsDurable() {
+    JobFixture silent = JobFixture.running().withSlowDisk().whenDue();
+    assertThat(silent.lines()).containsExactly("ended #1 HEARTBEATS_MISSED");
+    assertThat(silent.committed().lines()).containsExactly("abandon #1");
+
+    JobFixture cancelled = JobFixture.running().withSlowDisk().cancel();
+    assertThat(cancelled.lines()).containsExactly("ended #1 CANCELLED", "conclude CANCELLED");
+    assertThat(cancelled.committed().lines()).containsExactly("abandon #1");
+  }
+
+  @Test
+  void atMostOnceJobWhosePayloadNeverLeftStartsElsewhere() {
+    JobFixture first = JobFixture.of(1, Delivery.AT_MOST_ONCE).award(1).confirmed(1);
+    JobFixture fixture = first.resumed(first.history(), OTHER, SOON);
+    assertThat(fixture.declined(1, DeclineReason.NO_CAPACITY).lines()).containsExactly("ended #1 NOT_BEGUN");
+    assertThat(fixture.restarted(SOON).isWaiting()).as("also after a restart").isTrue();
+    assertThat(fixture.award(2).confirmed(2).result(2, 2).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
+  }
+
+  @Test
+  void attemptWithFilesOfAnotherRequesterIsGivenUpAndCountsAsAStart() {
+    JobFixture first = withFiles(Delivery.AT_LEAST_ONCE).award(1);
     JobFixture fixture = first.resumed(first.history(), OTHER, SOON);
     assertThat(fixture.lines())
         .containsExactly(
@@ -227,11 +293,16 @@ class AttemptRecoveryTest {
   }
 
   @Test
-  void atMostOnceJobOfAnotherRequesterIsNotRetried() {
-    JobFixture first = JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1);
+  void atMostOnceJobWithFilesOfAnotherRequesterIsNotRetried() {
+    JobFixture first = withFiles(Delivery.AT_MOST_ONCE).award(1);
     JobFixture fixture = first.resumed(first.history(), OTHER, SOON);
     assertThat(fixture.failure().code()).isEqualTo(FailureCode.POSSIBLY_STARTED);
     assertThat(fixture.outcome().requester()).isEqualTo(peer(OTHER));
+  }
+
+  private static JobFixture withFiles(Delivery delivery) {
+    JobSpec plain = JobSamples.spec(1, 3, delivery);
+    return JobFixture.of(new JobSpec(plain.id(), Settings.WITH_FILES, plain.payload(), plain.options(), null, "ada"));
   }
 
   // The end was decided before the restart
@@ -268,7 +339,7 @@ class AttemptRecoveryTest {
             Failure.permanent(FailureCode.INPUT_REJECTED, "bad")));
     JobFixture again = fixture.resumed(history, JobFixture.REQUESTER, SOON);
     assertThat(again.lines())
-        .containsExactly("record Resumed", "ended #2 CANCELLED", "abandon #2", "conclude FAILED");
+        .containsExactly("record Resumed", "ended #2 CANCELLED", "conclude FAILED", "abandon #2");
     assertThat(again.failure().code()).isEqualTo(FailureCode.INPUT_REJECTED);
   }
 
@@ -280,7 +351,8 @@ class AttemptRecoveryTest {
     assertThat(both.lines())
         .containsSubsequence("record AttemptStarted", "ended #2 CANCELLED", "conclude SUCCEEDED");
     JobFixture another = both.resumed(both.history(), OTHER, SOON);
-    assertThat(another.isWaiting()).isTrue();
+    assertThat(another.lines()).containsExactly("record Resumed", "dial #1 worker 1");
+    assertThat(another.declined(1, DeclineReason.NO_BID).isWaiting()).isTrue();
     assertThat(another.resumed(another.history(), OTHER, SOON).isWaiting()).isTrue();
   }
 

@@ -113,18 +113,19 @@ class DispatcherTest {
   private void waits(int number) {
     JobId id = JobSamples.spec(number, 3, Delivery.AT_LEAST_ONCE).id();
     JobSpec other = new JobSpec(id, kind(number).type(), job.payload(), job.options(), null, "ada");
-    queue.resume(other);
+    queue.enter(other);
     queue.await(id, KindQueue.of(other, Set.of()), 1);
   }
 
   /** This job waits, in a network of thousands of workers. */
   private Dispatcher dispatcher(JobSpec waiting) {
-    queue.resume(waiting);
+    queue.enter(waiting);
     queue.await(waiting.id(), KindQueue.of(waiting, Set.of()), 1);
     return new Dispatcher(
         config.self(),
         _ -> 3_200,
         queue,
+        new Backlog(queue, effects),
         new Matching(config.policy(), _ -> 0),
         effects,
         _ -> JobFixture.of(waiting).attempts,

@@ -71,7 +71,7 @@ class GracefulStopTest {
   @Test
   void cancellationWithoutASignalWaitsForNoWorker() {
     assertThat(running().cancel(TERMINATE).cancel().lines())
-        .containsExactly("ended #1 CANCELLED", "abandon #1", "conclude CANCELLED");
+        .containsExactly("ended #1 CANCELLED", "conclude CANCELLED", "abandon #1");
   }
 
   @Test

@@ -54,9 +54,8 @@ class JobAttemptsTest {
     assertThat(fixture.lines())
         .containsExactly(
             "ended #2 CANCELLED",
-            "abandon #2",
             "ended #1 SUCCEEDED",
-            "conclude SUCCEEDED",
+            "conclude SUCCEEDED", "abandon #2",
             "acknowledge #1");
     assertThat(fixture.outcome().worker()).isEqualTo(peer(1));
   }
@@ -79,7 +78,7 @@ class JobAttemptsTest {
     JobFixture fixture = JobFixture.running();
     fixture.now = START.plus(fixture.spec.timeout());
     assertThat(fixture.result(1, 2).lines())
-        .containsExactly("ended #1 INVALID_RESULT", "abandon #1", "conclude EXPIRED");
+        .containsExactly("ended #1 INVALID_RESULT", "conclude EXPIRED", "abandon #1");
     assertThat(fixture.outcome().worker()).isEqualTo(peer(1));
   }
 
@@ -362,7 +361,7 @@ class JobAttemptsTest {
   void cancellationAbandonsTheAttempt() {
     JobFixture fixture = JobFixture.running().cancel();
     assertThat(fixture.lines())
-        .containsExactly("ended #1 CANCELLED", "abandon #1", "conclude CANCELLED");
+        .containsExactly("ended #1 CANCELLED", "conclude CANCELLED", "abandon #1");
     assertThat(fixture.failure().detail()).isEqualTo("changed my mind");
   }
 
@@ -373,7 +372,7 @@ class JobAttemptsTest {
       fixture.heartbeat(1).after(Duration.ofSeconds(4));
     }
     assertThat(fixture.lines())
-        .containsExactly("ended #1 EXPIRED", "abandon #1", "conclude EXPIRED");
+        .containsExactly("ended #1 EXPIRED", "conclude EXPIRED", "abandon #1");
     assertThat(fixture.now).isEqualTo(START.plus(fixture.spec.timeout()));
     assertThat(fixture.failure().code()).isEqualTo(FailureCode.DEADLINE_EXCEEDED);
   }
@@ -445,7 +444,7 @@ class JobAttemptsTest {
     JobFixture fixture = JobFixture.of(3, Delivery.LIVE).award(1).confirmed(1).connectionLost(1);
     assertThat(fixture.award(2).outputBegun(1).lines())
         .containsExactly(
-            "record AttemptStarted", "ended #2 CANCELLED", "abandon #2", "conclude FAILED");
+            "record AttemptStarted", "ended #2 CANCELLED", "conclude FAILED", "abandon #2");
     assertThat(fixture.failure().detail()).contains("output is not complete");
   }
 

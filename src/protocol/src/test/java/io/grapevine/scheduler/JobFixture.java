@@ -54,6 +54,8 @@ final class JobFixture {
   private final Effects effects = new Effects(Integer.MAX_VALUE);
 
   private int shown;
+  private boolean isDiskSlow;
+  private long latestWrite;
   private @Nullable Outcome outcome;
   private @Nullable Content result;
 
@@ -73,6 +75,7 @@ final class JobFixture {
         config.self(),
         _ -> 0,
         queue,
+        new Backlog(queue, effects),
         new Matching(config.policy(), _ -> 0),
         effects,
         _ -> fail("tests make the awards"),
@@ -122,7 +125,7 @@ final class JobFixture {
         .isTrue();
     KnownWorker known = registry.worker(peer(worker));
     known.received(SchedulerFixture.bid(1, worker, 1), JobSamples.SLOT_ORIGIN, now);
-    return step(() -> attempts.award(known, List.of(), 0));
+    return step(() -> attempts.award(known, List.of(), 0, JobSamples.TOKEN));
   }
 
   JobFixture confirmed(int attempt) {
@@ -223,6 +226,16 @@ final class JobFixture {
     return after(Duration.between(now, attempts.nextDeadline().orElseThrow()));
   }
 
+  /** From now on, writes become durable only with {@link #committed}. */
+  JobFixture withSlowDisk() {
+    isDiskSlow = true;
+    return this;
+  }
+
+  JobFixture committed() {
+    return step(() -> attempts.writeAhead.stored(latestWrite));
+  }
+
   // Restart
 
   /** The requester stops, and is back after a while. */
@@ -234,6 +247,7 @@ final class JobFixture {
   JobFixture resumed(List<JobEvent> journalled, int by, Duration away) {
     JobFixture fixture = new JobFixture(spec, by, journalled);
     fixture.now = now.plus(away);
+    fixture.isDiskSlow = isDiskSlow;
     return fixture.step(() -> fixture.attempts.resume(journalled));
   }
 
@@ -315,7 +329,10 @@ final class JobFixture {
         } else {
           record(write.event());
         }
-        attempts.writeAhead.stored(write.write());
+        latestWrite = write.write();
+        if (!isDiskSlow) {
+ attempts.writeAhead.stored(latestWrite);
+}
       }
       case SchedulerEffect.Dial award -> dial(award);
       case SchedulerEffect.SendPayload(var id, var _) -> story.add("payload #" + id.number());

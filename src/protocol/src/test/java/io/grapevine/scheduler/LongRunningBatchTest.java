@@ -87,7 +87,7 @@ class LongRunningBatchTest {
     fixture.run(MINUTE);
 
     assertThat(fixture.awardsByWorker()).containsOnlyKeys(1);
-    assertThat(fixture.scheduler.waitReason(job(1), fixture.now)).isPresent();
+    assertThat(fixture.waitReason(1)).isPresent();
 
     fixture.worker(1, 1, WORK);
     fixture.run(WORK.plus(MINUTE));

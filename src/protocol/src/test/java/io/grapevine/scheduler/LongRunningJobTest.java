@@ -67,7 +67,7 @@ class LongRunningJobTest {
   void firstResultWinsAndTheOtherAttemptIsCancelled() {
     JobFixture fixture = overdue().award(2).result(1, 1);
 
-    assertThat(fixture.lines()).startsWith("ended #2 CANCELLED", "abandon #2");
+    assertThat(fixture.lines()).startsWith("ended #2 CANCELLED").contains("abandon #2");
     assertThat(fixture.outcome().worker()).isEqualTo(JobSamples.peer(1));
   }
 

@@ -1,5 +1,6 @@
 package io.grapevine.scheduler;
 
+import io.grapevine.job.JobEvent;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.job;
@@ -297,12 +298,10 @@ class MatchingTest {
   }
 
   private Attempt award(int worker) {
-    Attempt attempt =
-        new Attempt(
-            new AttemptId(job(++attempts), 1),
-            peer(worker),
-            registry.worker(peer(worker)).useSlot(),
-            content("x"));
+    AttemptId id = new AttemptId(job(++attempts), 1);
+    Slot slot = registry.worker(peer(worker)).useSlot();
+    var award = new JobEvent.Awarded(id.job(), now, id, peer(worker), slot.reservation(), JobSamples.TOKEN, slot.origin(), List.of());
+    Attempt attempt = new Attempt(award, SchedulerFixture.SELF, content("x"));
     registry.started(attempt, now);
     return attempt;
   }

@@ -132,6 +132,6 @@ class ReconnectTest {
   @Test
   void cancellationEndsTheSearch() {
     assertThat(JobFixture.running().connectionLost(1).cancel().lines())
-        .containsExactly("ended #1 CANCELLED", "abandon #1", "conclude CANCELLED");
+        .containsExactly("ended #1 CANCELLED", "conclude CANCELLED", "abandon #1");
   }
 }

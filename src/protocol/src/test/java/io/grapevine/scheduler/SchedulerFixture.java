@@ -1,5 +1,9 @@
 package io.grapevine.scheduler;
 
+import io.grapevine.scheduler.queue.Lanes;
+import io.grapevine.job.WaitReason;
+import io.grapevine.testing.Randomised;
+import io.grapevine.testing.StoredLanes;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.job;
@@ -61,7 +65,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A scheduler in virtual time, with a journal that stores at once, and workers that bid, run jobs
- * and keep each slot for the next one.
+ * and keep each slot for the next one. A claim takes a millisecond, and the lanes are shown once a
+ * second while jobs wait in the store.
  */
 final class SchedulerFixture {
   static final PeerId SELF = peer(100);
@@ -72,6 +77,7 @@ final class SchedulerFixture {
 
   final Scheduler scheduler;
   final Map<JobId, List<JobEvent>> journal = new LinkedHashMap<>();
+  final StoredLanes stored = new StoredLanes(job -> journal.getOrDefault(job, List.of()));
   final List<SchedulerEffect> effects = new ArrayList<>();
   final List<Offer> offers = new ArrayList<>();
 
@@ -84,6 +90,11 @@ final class SchedulerFixture {
   Instant now = START;
   String client = "client";
   BatchPlan plan = BatchPlan.FIXED;
+
+  /** So many of the next claims fail. */
+  int failingClaims;
+
+  private boolean isWatching;
   private final Map<PeerId, Machine> machines = new LinkedHashMap<>();
   private final Map<AttemptId, Machine> running = new LinkedHashMap<>();
   private final Map<AttemptId, JobSpec> specs = new LinkedHashMap<>();
@@ -101,6 +112,7 @@ final class SchedulerFixture {
     final Duration runTime;
     private int used;
     private @Nullable String refusedClient;
+    private @Nullable WorkType onlyType;
     private boolean isGone;
     private boolean isStalled;
     private Supplier<@Nullable Failure> failure = () -> null;
@@ -110,6 +122,11 @@ final class SchedulerFixture {
       this.slots = slots;
       this.runTime = runTime;
     }
+
+    /** The worker ignores the offers of other types. */
+    void only(WorkType type) {
+ onlyType = type;
+}
 
     /** The worker declines the awards of this client. */
     void refusing(String client) {
@@ -133,7 +150,7 @@ final class SchedulerFixture {
   }
 
   SchedulerFixture(SchedulerConfig config) {
-    scheduler = new Scheduler(config, () -> job(shares++), _ -> 0, _ -> 0, _ -> plan);
+    scheduler = new Scheduler(config, () -> job(shares++), Randomised.ofSeed(1), _ -> 0, _ -> 0, _ -> plan);
   }
 
   static Bid bid(long offer, int worker, int slots) {
@@ -211,6 +228,24 @@ final class SchedulerFixture {
     handle(new SchedulerEvent.Submitted(new JobEvent.Submitted(spec.id(), now, spec, SELF)));
   }
 
+  /** Puts a new job into the store, without a word to the scheduler. */
+  void store(JobSpec spec) {
+    JobEvent entry = new JobEvent.Submitted(spec.id(), now, spec, SELF);
+    journal.put(spec.id(), new ArrayList<>(List.of(entry)));
+    addToLane(spec.id(), Duration.ZERO);
+  }
+
+  /** Cancels a job, wherever it waits. */
+  void cancel(int number) {
+    var request = new SchedulerEvent.CancelRequested(job(number), "changed my mind");
+    if (stored.has(job(number))) {
+      stored.cancel(request);
+      handle(stored.claim(job(number), now));
+    } else {
+      handle(request);
+    }
+  }
+
   void submitBatch(int number, int items) {
     submitBatch(number, items, spec(number, 3, Delivery.AT_LEAST_ONCE).type(), null);
   }
@@ -281,6 +316,15 @@ final class SchedulerFixture {
         journal.computeIfAbsent(entry.job(), _ -> new ArrayList<>()).add(entry);
         events.add(new SchedulerEvent.Stored(entry.job(), write));
       }
+      case SchedulerEffect.Enqueue(JobEvent.Submitted entry) -> {
+        store(entry.spec());
+        events.add(new SchedulerEvent.Enqueued(entry.spec()));
+      }
+      case SchedulerEffect.GiveBack(long write, JobId job, Duration pause) -> {
+        addToLane(job, pause);
+        events.add(new SchedulerEvent.Stored(job, write));
+      }
+      case SchedulerEffect.Claim claim -> later(LATENCY, () -> handle(answer(claim)));
       case SchedulerEffect.PublishOffer(Offer offer) -> {
         offers.add(offer);
         int count = machines.size();
@@ -296,9 +340,43 @@ final class SchedulerFixture {
     }
   }
 
+  private void addToLane(JobId job, Duration pause) {
+    Instant expiresAt = stored.add(job, now.plus(pause));
+    later(
+        Duration.between(now, expiresAt),
+        () -> {
+          if (stored.has(job)) {
+            handle(stored.claim(job, now));
+          }
+        });
+    if (!isWatching) {
+      isWatching = true;
+      later(StoredLanes.LOOK_INTERVAL, () -> look(false));
+    }
+  }
+
+  /** The looks end when two in a row have found the store empty. */
+  private void look(boolean wasEmpty) {
+    handle(stored.look(now));
+    boolean isEmpty = stored.size() == 0;
+    isWatching = !(wasEmpty && isEmpty);
+    if (isWatching) {
+      later(StoredLanes.LOOK_INTERVAL, () -> look(isEmpty));
+    }
+  }
+
+  private SchedulerEvent answer(SchedulerEffect.Claim claim) {
+    if (failingClaims == 0) {
+      return stored.claim(claim, now);
+    }
+    failingClaims--;
+    return new SchedulerEvent.Claimed(claim.lane(), List.of(), SchedulerEvent.Claimed.Rest.UNKNOWN);
+  }
+
   private void answer(Machine machine, Offer offer) {
     boolean isMeant = offer.workers().isEmpty() || offer.workers().contains(peer(machine.number));
-    if (machine.isGone || !isMeant) {
+    boolean isAble = machine.onlyType == null || machine.onlyType.equals(offer.type());
+ if (machine.isGone || !isMeant || !isAble) {
       return;
     }
     int free = machine.slots - machine.used;
@@ -423,6 +501,15 @@ final class SchedulerFixture {
     return awards.stream()
         .map(award -> Integer.valueOf(award.substring(award.lastIndexOf(' ') + 1)))
         .collect(Collectors.groupingBy(worker -> worker, TreeMap::new, Collectors.counting()));
+  }
+
+  /** What a job waits for, in memory or in the store. */
+  Optional<WaitReason> waitReason(int number) {
+    if (!stored.has(job(number))) {
+      return scheduler.waitReason(job(number), now);
+    }
+    JobSpec spec = JobEvent.submission(journal.getOrDefault(job(number), List.of())).spec();
+    return scheduler.waitReason(Lanes.of(spec), now);
   }
 
   Optional<Outcome> outcome(int job) {

@@ -85,7 +85,7 @@ class SchedulerTest {
       fixture.handle(new SchedulerEvent.BidReceived(SchedulerFixture.bid(offer, 1, 16)));
       fixture.run(Duration.ofMillis(100));
     }
-    assertThat(fixture.scheduler.load().active()).isEqualTo(16);
+    assertThat(fixture.scheduler.load().unfinished()).as("with their batch").isEqualTo(16 + 1);
   }
 
   @Test
@@ -169,7 +169,7 @@ class SchedulerTest {
   void nextJobGetsAnOfferAtOnceAfterTheOnlyWaitingOneWasCancelled() {
     fixture.submit(1);
     fixture.run(SECOND.multipliedBy(10));
-    fixture.handle(new SchedulerEvent.CancelRequested(job(1), "changed my mind"));
+    fixture.cancel(1);
     fixture.offers.clear();
     fixture.submit(2);
     fixture.run(Duration.ofMillis(5));
@@ -244,25 +244,12 @@ class SchedulerTest {
 
   @Test
   void jobsAboveTheLimitWaitWithoutAnOffer() {
-    SchedulerConfig usual = Settings.scheduler(SchedulerFixture.SELF);
-    SchedulerFixture small =
-        new SchedulerFixture(
-            new SchedulerConfig(
-                usual.self(),
-                usual.policy(),
-                usual.dialTimeout(),
-                usual.lease(),
-                usual.longRunning(),
-                usual.reconnect(),
-                new JobQueueLimits(2, 10_000, 100, 10_000),
-                usual.clients(),
-                true,
-                10_000));
+    SchedulerFixture small = new SchedulerFixture(Settings.scheduler(SchedulerFixture.SELF, new JobQueueLimits(2, 10_000, 100, 10_000)));
     small.worker(1, 8, SECOND);
     small.submit(range(1, 6));
     small.run(Duration.ofMillis(500));
     assertThat(small.awards).hasSize(2);
-    assertThat(small.scheduler.waitReason(job(3), small.now).orElseThrow().cause())
+    assertThat(small.waitReason(3).orElseThrow().cause())
         .isEqualTo(WaitReason.Cause.REQUESTER_FULL);
     small.run(SECOND.multipliedBy(5));
     assertThat(small.succeeded()).isEqualTo(6);
@@ -382,7 +369,7 @@ class SchedulerTest {
     fixture.handle(new SchedulerEvent.OwnershipRegained());
     fixture.now = fixture.now.plusSeconds(6);
     fixture.submit(2);
-    assertThat(fixture.scheduler.waitReason(job(2), fixture.now).orElseThrow().cause())
+    assertThat(fixture.waitReason(2).orElseThrow().cause())
         .isEqualTo(WaitReason.Cause.NO_WORKER);
   }
 

@@ -114,7 +114,7 @@ class ThrottleTest {
 
     fixture.run(Duration.ofSeconds(10));
     for (int number : List.of(1, 5)) {
-      WaitReason reason = fixture.scheduler.waitReason(job(number), fixture.now).orElseThrow();
+      WaitReason reason = fixture.waitReason(number).orElseThrow();
       assertThat(reason.cause()).isEqualTo(WaitReason.Cause.THROTTLED);
       assertThat(reason.refusals().getFirst().detail()).isEqualTo("slow down");
     }
@@ -138,14 +138,14 @@ class ThrottleTest {
     fixture.worker(1, 1, CALL).answering(first::poll);
     submit(3, Duration.ofHours(3));
     fixture.run(Duration.ofMinutes(5));
-    assertThat(fixture.scheduler.waitReason(job(2), fixture.now).orElseThrow().pausedFor())
+    assertThat(fixture.waitReason(2).orElseThrow().pausedFor())
         .isBetween(Duration.ofMinutes(114), Duration.ofMinutes(130));
 
-    fixture.handle(new SchedulerEvent.CancelRequested(job(3), "was not refused"));
+    fixture.cancel(3);
     fixture.run(Duration.ofMinutes(5));
     assertThat(fixture.succeeded()).isZero();
 
-    fixture.handle(new SchedulerEvent.CancelRequested(job(1), "was refused"));
+    fixture.cancel(1);
     fixture.run(Duration.ofSeconds(10));
     assertThat(fixture.outcome(2).map(Outcome::status)).contains(JobStatus.SUCCEEDED);
   }

@@ -26,19 +26,19 @@ class WaitReasonTest {
   private final SchedulerFixture fixture = new SchedulerFixture();
 
   @Test
-  void waitingCountHasJobsAndItemsByTypeButNotThoseThatRun() {
+  void waitingCountHasItemsByTypeButNotThoseThatRun() {
     SchedulerFixture requester = new SchedulerFixture();
     WorkType other = new WorkType("other");
     requester.submit(1, 2);
     requester.submitBatch(3, 200, other, null);
     assertThat(requester.scheduler.waitingByType())
-        .isEqualTo(Map.of(JobSamples.ECHO, 2L, other, 200L));
+        .as("the store counts single jobs").isEqualTo(Map.of(other, 200L));
 
     requester.worker(1, 3, Duration.ofSeconds(30));
     requester.run(Duration.ofSeconds(10));
     assertThat(requester.started).hasSize(3);
-    assertThat(requester.scheduler.waitingByType().values().stream().reduce(Long::sum))
-        .contains(199L);
+    long waitingJobs = requester.stored.size();
+    assertThat(requester.scheduler.waitingByType()).isEqualTo(Map.of(other, 199L - waitingJobs));
   }
 
   @Test
@@ -98,6 +98,6 @@ class WaitReasonTest {
   }
 
   private WaitReason reason(int job) {
-    return fixture.scheduler.waitReason(job(job), fixture.now).orElseThrow();
+    return fixture.waitReason(job).orElseThrow();
   }
 }

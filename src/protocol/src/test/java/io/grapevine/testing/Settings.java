@@ -17,19 +17,27 @@ public final class Settings {
   /** The work type that is long-running with these settings. */
   public static final WorkType LONG_RUNNING = new WorkType("train");
 
+  /** The work type whose jobs may name files with these settings. */
+  public static final WorkType WITH_FILES = new WorkType("with-files");
+
   private Settings() {}
 
   /** A scheduler with a durable journal. */
   public static SchedulerConfig scheduler(PeerId self) {
+    return scheduler(self, queue());
+  }
+
+  /** The same with other limits for the jobs in memory. */
+  public static SchedulerConfig scheduler(PeerId self, JobQueueLimits queue) {
     return new SchedulerConfig(
         self,
         SelectionPolicy.SOONEST,
         Duration.ofSeconds(3),
         Duration.ofSeconds(5),
         Set.of(LONG_RUNNING),
-        Set.of(),
+        Set.of(WITH_FILES),
         ReconnectPolicy.defaults(),
-        queue(),
+        queue,
         true,
         10_000);
   }

@@ -207,7 +207,7 @@ class WorkerAwardTest {
   @Test
   void attemptThatIsOverNeverRunsAgain() {
     assertThat(WorkerFixture.running().failed(1).award(1).lines())
-        .containsExactly("decline #1 ALREADY_ENDED");
+        .containsExactly("confirm #1", "failure #1 WORK_FAILED");
     assertThat(WorkerFixture.running().cancelled(1).award(1).lines())
         .containsExactly("decline #1 ALREADY_ENDED");
     assertThat(WorkerFixture.withSlots(1).offer(1).award(1).cancelled(1).award(1).lines())
@@ -230,6 +230,49 @@ class WorkerAwardTest {
     assertThat(fixture.completed(1).lines()).contains("result #1 and keep the slot");
     fixture.send(WorkerFixture.award(stale, ECHO, 0, TIME_LEFT, LEASE));
     assertThat(fixture.lines()).as("no result of the other").containsExactly("confirm #1");
+  }
+
+  @Test
+  void successorAttachesToARunningAttemptAndGetsItsResult() {
+    WorkerFixture fixture = WorkerFixture.running().lost(1);
+    assertThat(successor(fixture, true).lines()).containsExactly("confirm #1");
+    assertThat(fixture.payload(1, 1).lines()).as("it does not start again").isEmpty();
+    assertThat(fixture.completed(1).only(WorkerEffect.SendResult.class).result()).isEqualTo(WorkerFixture.RESULT);
+  }
+
+  @Test
+  void successorGetsTheResultOrFailureThatItsPredecessorMissed() {
+    assertThat(successor(WorkerFixture.running().lost(1).completed(1), true).lines())
+        .containsExactly("confirm #1", "result #1");
+    assertThat(successor(WorkerFixture.running().lost(1).failed(1), true).lines())
+        .containsExactly("confirm #1", "failure #1 WORK_FAILED");
+  }
+
+  @Test
+  void successorWithoutTheTokenGetsNeitherAttemptNorResult() {
+    WorkerFixture fixture = WorkerFixture.running().lost(1);
+    assertThat(successor(fixture, false).lines()).containsExactly("decline #1 NO_BID");
+    assertThat(fixture.runs()).isOne();
+    assertThat(successor(fixture.completed(1), false).lines()).containsExactly("decline #1 NO_BID");
+  }
+
+  @Test
+  void successorNeverBeginsAnAttempt() {
+    for (boolean isEntitled : new boolean[] {true, false}) {
+      WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1);
+      fixture.assign(REQUESTER, 1, 1, ECHO);
+      assertThat(successor(fixture, isEntitled).lines()).containsExactly("decline #1 NO_CAPACITY");
+      assertThat(fixture.payload(1, 1).runs()).isZero();
+      assertThat(fixture.award(1).lines())
+          .as("the first requester cannot begin it either")
+          .containsExactly("decline #1 ALREADY_ENDED");
+    }
+  }
+
+  /** Another requester presents the award of job 1. */
+  private static WorkerFixture successor(WorkerFixture fixture, boolean isEntitled) {
+    var award = WorkerFixture.award(fixture.assignment(1, 1), ECHO, 0, TIME_LEFT, LEASE);
+    return fixture.send(new WorkerEvent.SuccessorArrived(award, isEntitled));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.grapevine.scheduler.queue;
 
+import io.grapevine.testing.Settings;
 import static io.grapevine.testing.JobSamples.ECHO;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
@@ -19,75 +20,85 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class JobQueueTest {
-  private static final Duration LEAST = Duration.ofSeconds(1);
 
-  /** Two active jobs with 100 bytes, and for each priority one that waits, with 40 bytes. */
-  private final JobQueue queue = new JobQueue(new JobQueueLimits(2, 100, 1, 40), Set.of());
+  /** Two active jobs with 100 bytes, and four that wait, with 200 bytes. */
+  private final JobQueue queue = new JobQueue(new JobQueueLimits(2, 100, 4, 200), Set.of(Settings.WITH_FILES));
 
   @Test
   void activeAndWaitingJobsAreLimited() {
-    assertThat(submit(1, Priority.NORMAL, 1)).isTrue();
-    assertThat(submit(2, Priority.NORMAL, 1)).isTrue();
-    assertThat(submit(3, Priority.NORMAL, 1)).as("waits").isTrue();
-    assertThat(submit(4, Priority.NORMAL, 1)).as("one above the limit").isFalse();
-    assertThat(submit(5, Priority.LOW, 1)).as("waits in its own priority").isTrue();
+    for (int number = 1; number <= 4; number++) {
+      assertThat(submit(number, 1)).isTrue();
+    }
+    assertThat(submit(5, 1)).as("one above the limit").isFalse();
     assertThat(startAll()).hasSize(2);
     assertThat(queue.active()).isEqualTo(2);
     assertThat(queue.size()).isEqualTo(4);
+    assertThat(submit(5, 1)).as("an active job does not wait").isTrue();
   }
 
   @Test
   void jobsCountFromTheirEntry() {
-    for (int number = 1; number <= 3; number++) {
-      assertThat(queue.enter(spec(number, Priority.NORMAL, 1), "c")).isTrue();
-    }
-    assertThat(queue.enter(spec(4, Priority.NORMAL, 1), "c")).isFalse();
+    queue.enter(spec(1, 1));
+    assertThat(queue.hasRoomToSpare(spec(3, 1))).isTrue();
+    queue.enter(spec(2, 1));
+    assertThat(queue.hasRoomToSpare(spec(3, 1))).as("half of the room is used").isFalse();
     assertThat(queue.fairQueue().next()).as("none is written yet").isEmpty();
-    assertThat(queue.over(job(3), START)).as("it could not be written").contains("c");
-    assertThat(queue.enter(spec(5, Priority.NORMAL, 1), "c")).isTrue();
+    queue.leave(job(2));
+    assertThat(queue.hasRoomToSpare(spec(3, 1))).isTrue();
+  }
+
+  @Test
+  void batchesAndJobsWithFilesHaveRoomsOfTheirOwn() {
+    submit(1, 200);
+    JobSpec plain = spec(2, 1);
+    JobSpec withFiles = new JobSpec(job(3), Settings.WITH_FILES, plain.payload(), plain.options(), null, "ada");
+    assertThat(List.of(plain, withFiles, batch(4))).filteredOn(queue::hasRoom).containsExactly(withFiles, batch(4));
+    assertThat(List.of(plain, withFiles, batch(4))).filteredOn(queue::mayReturn).containsExactly(plain);
   }
 
   @Test
   void endedJobMakesRoomForTheNext() {
     for (int number = 1; number <= 3; number++) {
-      submit(number, Priority.NORMAL, 1);
+      submit(number, 1);
     }
     startAll();
-    assertThat(queue.over(job(1), START)).contains("c");
-    assertThat(queue.over(job(1), START)).isEmpty();
+    queue.leave(job(1));
+    queue.leave(job(1));
     assertThat(startAll()).containsExactly(job(3));
   }
 
   @Test
   void bytesOfActiveAndWaitingJobsAreLimited() {
-    assertThat(submit(1, Priority.NORMAL, 90)).isTrue();
-    assertThat(submit(2, Priority.NORMAL, 41)).as("too large to wait").isFalse();
-    assertThat(submit(3, Priority.NORMAL, 40)).isTrue();
-    assertThat(startAll()).as("the second place is too small").containsExactly(job(1));
-    queue.over(job(1), START);
-    assertThat(startAll()).containsExactly(job(3));
+    assertThat(submit(1, 150)).isTrue();
+    assertThat(submit(2, 60)).as("the last one may exceed the limit").isTrue();
+    assertThat(submit(3, 1)).isFalse();
+    assertThat(startAll()).containsExactly(job(1));
+    queue.leave(job(1));
+    assertThat(startAll()).containsExactly(job(2));
   }
 
   @Test
-  void jobThatWasActiveMayStartAgain() {
-    submit(1, Priority.NORMAL, 1);
-    submit(2, Priority.NORMAL, 1);
+  void activeJobMayStartAgainUntilItHasLostItsWorker() {
+    for (int number = 1; number <= 3; number++) {
+      submit(number, 1);
+    }
     startAll();
-    await(1, 1);
     assertThat(queue.mayStart(job(1))).isTrue();
+    queue.stop(job(1));
+    assertThat(startAll()).containsExactly(job(3));
+    assertThat(queue.mayStart(job(1))).isFalse();
   }
 
   @Test
   void batchUsesNoRoomOfJobsButItsSharesDo() {
     JobSpec batch = batch(9);
-    assertThat(queue.enter(batch, "c")).isTrue();
+    queue.enter(batch);
     queue.await(batch.id(), KindQueue.of(batch, Set.of()), 1_000);
     assertThat(queue.active()).isZero();
     for (int share = 1; share <= 2; share++) {
       assertThat(queue.mayStart(batch.id())).isTrue();
       queue.start(batch.id());
-      queue.resume(spec(share, Priority.NORMAL, 1));
-      queue.start(job(share));
+      queue.addShare(spec(share, 1));
       queue.await(batch.id(), KindQueue.of(batch, Set.of()), 1_000);
     }
     assertThat(queue.mayStart(batch.id())).as("two jobs are active").isFalse();
@@ -97,11 +108,11 @@ class JobQueueTest {
   void batchTakesTurnsWithJobsOfOthers() {
     JobQueue large = new JobQueue(new JobQueueLimits(100, 10_000, 100, 10_000), Set.of());
     JobSpec batch = batch(9);
-    large.enter(batch, "batch");
+    large.enter(batch);
     large.await(batch.id(), KindQueue.of(batch, Set.of()), 1_000);
     for (int number = 1; number <= 3; number++) {
-      JobSpec job = spec(number, Priority.NORMAL, 1);
-      large.enter(job, "other");
+      JobSpec job = spec(number, 1);
+      large.enter(job);
       large.await(job.id(), KindQueue.of(job, Set.of()), 1);
     }
     List<JobId> turns = new ArrayList<>();
@@ -119,46 +130,30 @@ class JobQueueTest {
   @Test
   void resumedJobsAreAcceptedAboveTheLimits() {
     for (int number = 1; number <= 3; number++) {
-      queue.resume(spec(number, Priority.NORMAL, 90));
+      queue.enter(spec(number, 90));
       queue.start(job(number));
     }
-    queue.resume(spec(4, Priority.LOW, 90));
+    queue.enter(spec(4, 90));
     await(4, 90);
     assertThat(queue.active()).isEqualTo(3);
     assertThat(startAll()).isEmpty();
     for (int number = 1; number <= 3; number++) {
-      assertThat(queue.over(job(number), START)).as("its client is unknown").isEmpty();
+      queue.leave(job(number));
     }
     assertThat(startAll()).containsExactly(job(4));
   }
 
-  @Test
-  void retryAfterFollowsTheRateAtWhichJobsEnd() {
-    JobQueue large = new JobQueue(new JobQueueLimits(10, 100, 1_000, 1_000), Set.of());
-    assertThat(large.retryAfter(START)).as("nothing is known").isEqualTo(LEAST);
-    for (int number = 0; number < 110; number++) {
-      assertThat(large.enter(spec(number, Priority.NORMAL, 0), "c")).isTrue();
-    }
-    for (int number = 0; number < 12; number++) {
-      large.start(job(number));
-    }
-    large.over(job(0), START);
-    large.over(job(1), START.plusSeconds(2));
-    // 98 wait, of which a tenth is 9. With the one that asks that is 10, at one per second.
-    assertThat(large.retryAfter(START.plusSeconds(2))).isEqualTo(Duration.ofSeconds(10));
-    assertThat(large.retryAfter(START.plusSeconds(999))).isEqualTo(JobQueueLimits.RETRY_AFTER_MAX);
-  }
-
-  private boolean submit(int number, Priority priority, int size) {
-    boolean isEntered = queue.enter(spec(number, priority, size), "c");
-    if (isEntered) {
+  private boolean submit(int number, int size) {
+    boolean hasRoom = queue.hasRoom(spec(number, size));
+    if (hasRoom) {
+      queue.enter(spec(number, size));
       await(number, size);
     }
-    return isEntered;
+    return hasRoom;
   }
 
   private void await(int number, int size) {
-    queue.await(job(number), KindQueue.of(spec(number, Priority.NORMAL, size), Set.of()), 1);
+    queue.await(job(number), KindQueue.of(spec(number, size), Set.of()), 1);
   }
 
   /** Starts all jobs that may start. */
@@ -174,20 +169,20 @@ class JobQueueTest {
   }
 
   private static JobSpec batch(int number) {
-    return spec(number, Priority.NORMAL, 1, job(number));
+    return spec(number, 1, job(number), "bob");
   }
 
-  private static JobSpec spec(int number, Priority priority, int size) {
-    return spec(number, priority, size, null);
+  private static JobSpec spec(int number, int size) {
+    return spec(number, size, null, "ada");
   }
 
-  private static JobSpec spec(int number, Priority priority, int size, @Nullable JobId batch) {
+  private static JobSpec spec(int number, int size, @Nullable JobId batch, String client) {
     return new JobSpec(
         job(number),
         ECHO,
         Content.of("text/plain", new byte[size]),
-        JobSamples.OPTIONS.toBuilder().priority(priority).build(),
+        JobSamples.OPTIONS,
         batch,
-        "ada");
+        client);
   }
 }
