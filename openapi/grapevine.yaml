@@ -2207,7 +2207,7 @@ components:
     BatchPriority:
       name: priority
       in: query
-      description: Priority in the queue of the peer.
+      description: Priority in the queue of the store.
       schema: {type: string, enum: [HIGH, NORMAL, LOW]}
     BatchReader:
       name: reader
@@ -2289,7 +2289,8 @@ components:
       in: header
       description: >-
         The client's own name for this request, 1 to 255 printable ASCII characters: the same request with the same key
-        is submitted once to each store. Requesters that share a PostgreSQL database have one store.
+        is submitted once to each store. Requesters that share a PostgreSQL database have one store. A key is honoured
+        for at least 24 hours. If its job has been deleted by then, the answer has the job's id and status, but no result.
       schema: {type: string, maxLength: 255, minLength: 1, pattern: "^[!-~][ -~]*$"}
     LabelFilter:
       name: label
@@ -2608,7 +2609,7 @@ components:
             type: /problems/quota-exceeded
             title: Quota exceeded
             status: 429
-            detail: This client has too many jobs at this peer, or submits them too fast.
+            detail: This client has too many unfinished jobs, or submits them too fast.
     InternalError:
       description: "Internal error: `internal`, `data-damaged`."
       content:
@@ -2640,7 +2641,7 @@ components:
             type: /problems/queue-full
             title: Queue is full
             status: 503
-            detail: The queue for this priority is full.
+            detail: The queue is full. Retry later, or add workers.
     JobExpired:
       description: "Job took too long: `job-expired`."
       content:
@@ -3492,7 +3493,8 @@ components:
             confirmed, or may have begun. PAYLOAD_SENT (4). FAILED_OVER (5): a further attempt follows.
             RESULT_ACKNOWLEDGED, OUTCOME_BROADCAST (6): sent to the worker and to all peers when the outcome is stored;
             neither is confirmed. STOP_REQUESTED: long-running work was cancelled or has expired, and its worker is asked for
-            what it has. RELEASED: a SCHEDULED job has become due. DEFERRED: the job is SCHEDULED again, for a backoff.
+            what it has. RELEASED: a requester has claimed a job that was SCHEDULED, or that was last with another requester.
+            DEFERRED: the job is SCHEDULED again, for a backoff.
             CONCLUDED is always the last event.
           enum:
             [SUBMITTED, RELEASED, DEFERRED, RESUMED, OFFER_ANNOUNCED, BID_RECEIVED, BID_REFUSED, AWARDED, ATTEMPT_STARTED,
@@ -3680,7 +3682,7 @@ components:
               x-errorMessage: must be HIGH, NORMAL or LOW
             - type: "null"
           description: >-
-            Priority in the queue of the peer. While jobs of all priorities wait, six of ten that start are HIGH, three
+            Priority in the queue of the store. While jobs of all priorities wait, six of ten that start are HIGH, three
             NORMAL and one LOW. Default: NORMAL.
         attemptTimeout:
           type: [string, "null"]

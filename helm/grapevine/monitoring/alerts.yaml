@@ -31,11 +31,12 @@ groups:
           summary: "No worker accepts {{ $labels.type }} jobs of {{ $labels.instance }}"
           description: The failure and the refusals of such a job say why. /api/v1/workers lists the workers that this peer knows.
       - alert: GrapevineJobsWait
-        expr: sum by (instance, type) (grapevine_jobs_waiting) > 0
+        # All requesters on one store report the same jobs, so each store must count only once.
+        expr: sum by (type) (max by (store, type) (grapevine_jobs_waiting)) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} {{ $labels.type }} jobs wait at {{ $labels.instance }}"
+          summary: "{{ $value }} {{ $labels.type }} jobs wait"
           description: No worker does this type, or jobs arrive faster than workers finish them. The waitsFor of a job says which. Add workers, or raise grapevine.jobs.active-max if workers are idle.
       - alert: GrapevineDeadJobs
         expr: sum by (instance, type) (increase(grapevine_jobs_finished_total{kind!="share",outcome=~"failed|expired|refused"}[15m])) > 0

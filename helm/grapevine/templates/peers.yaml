@@ -115,10 +115,11 @@ spec:
       metadata:
         serverAddress: {{ .autoscaling.keda.prometheusUrl | quote }}
         threshold: {{ int .autoscaling.keda.jobsPerReplica | quote }}
+        # All requesters on one store report the same waiting jobs, so each store counts only once.
         # Running jobs count too, or the pool would be scaled to zero under its last jobs.
         # Either sum may have no series: the first before the first job of a type, the second while the pool is empty.
         query: >-
-          (sum(grapevine_jobs_waiting{ {{- $release }},type=~{{ $types | quote }}}) or vector(0))
+          (sum(max by (store, type) (grapevine_jobs_waiting{ {{- $release }},type=~{{ $types | quote }}})) or vector(0))
           + (sum(grapevine_worker_running{ {{- $release }},grapevine_pool={{ .pool | quote }}}) or vector(0))
 {{- else if $autoscaled }}
 {{- if not .autoscaling.minReplicas }}

@@ -346,7 +346,8 @@ class HelmChartTest {
     assertThat(scaled.at("/triggers/0/metadata/query").asString())
         .isEqualTo(
             """
-            (sum(grapevine_jobs_waiting{%1$s,type=~"echo|pdf[.]v2"}) or vector(0)) \
+            (sum(max by (store, type) (grapevine_jobs_waiting{%1$s,type=~"echo|pdf[.]v2"})) \
+            or vector(0)) \
             + (sum(grapevine_worker_running{%1$s,grapevine_pool="default"}) or vector(0))\
             """
                 .formatted("namespace=\"shop\",service=\"demo-grapevine-peers\""));
