@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.coordination.JournalReader;
+import io.grapevine.job.AwardToken;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
@@ -26,6 +28,7 @@ import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,16 +36,21 @@ import java.time.InstantSource;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -219,29 +227,97 @@ class PostgresReplicasIT {
   }
 
   @Test
-  void jobsOfARequesterThatStopsContinueAtOnceAndCanBeCancelledAnywhere() {
+  @ExtendWith(OutputCaptureExtension.class)
+  void runningJobOfARequesterThatStopsRunsOnceAndItsTokenStaysSecret(CapturedOutput log)
+      throws IOException {
     start("c", "--grapevine.roles=requester");
-    List<String> waiting = List.of("jobs/" + submit("c", STUCK), "jobs/" + submit("c", STUCK));
     endpoint.answer(WebhookReceiver.HANG);
-    String running =
-        "jobs/" + submit("c", "{\"type\":\"remote\",\"payload\":1,\"timeout\":\"1h\"}");
+    String id =
+        submit(
+            "c",
+            "{\"type\":\"remote\",\"payload\":1,\"timeout\":\"1h\",\"delivery\":\"AT_MOST_ONCE\"}");
+    String job = "jobs/" + id;
     await().atMost(PATIENCE).until(() -> endpoint.requests().size() == 1);
-    endpoint.answer(200);
 
     peers.stop("c");
 
-    awaitStatus("a", running, "SUCCEEDED");
-    assertThat(endpoint.requests()).hasSize(2);
-    for (String job : waiting) {
-      String owner =
-          await()
-              .atMost(PATIENCE)
-              .until(
-                  () -> peers.get("a", job, ANN).path("requesterName").asString(""),
-                  Set.of("a", "b")::contains);
-      cancel(owner.equals("a") ? "b" : "a", job);
-      awaitStatus(owner, job, "CANCELLED");
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () -> peers.get("a", job, ANN).path("requesterName").asString(""),
+            Set.of("a", "b")::contains);
+    endpoint.answerHanging(200);
+    awaitStatus("a", job, "SUCCEEDED");
+    assertThat(peers.get("a", job, ANN).path("attempts")).hasSize(1);
+    assertThat(endpoint.requests()).hasSize(1);
+    List<String> shown = new ArrayList<>(List.of(endpoint.requests().toString()));
+    for (String path : List.of(job, "jobs")) {
+      shown.add(peers.get("b", path, ANN).toString());
     }
+    try (Events stream = peers.follow("b", job + "/events", ANN)) {
+      await().atMost(PATIENCE).until(() -> kinds(stream).contains("CONCLUDED"));
+      assertThat(kinds(stream)).contains("AWARDED", "RESUMED");
+      shown.add(stream.all().toString());
+    }
+    assertThat(log.getAll()).contains("jobs over from");
+    assertThat(shown + log.getAll()).doesNotContain(spellingsOfToken(id));
+  }
+
+  /** The token of a job's award as a number, in hexadecimal and in Base64. */
+  private String[] spellingsOfToken(String job) {
+    AwardToken token =
+        peers.bean("a", JournalReader.class).history(new JobId(UUID.fromString(job))).stream()
+            .filter(JobEvent.Awarded.class::isInstance)
+            .map(event -> ((JobEvent.Awarded) event).token())
+            .findFirst()
+            .orElseThrow();
+    byte[] bytes = ByteBuffer.allocate(16).putLong(token.high()).putLong(token.low()).array();
+    return new String[] {
+      Long.toString(token.high()),
+      Long.toHexString(token.high()),
+      Base64.getEncoder().withoutPadding().encodeToString(bytes),
+      Base64.getUrlEncoder().withoutPadding().encodeToString(bytes)
+    };
+  }
+
+  @Test
+  void waitingJobsOfARequesterThatStopsCanBeCancelledAnywhere() {
+    start("c", "--grapevine.roles=requester");
+    String first = "jobs/" + submit("c", STUCK);
+    String second = "jobs/" + submit("c", STUCK);
+
+    peers.stop("c");
+
+    cancel("a", first);
+    cancel("b", second);
+    awaitStatus("b", first, "CANCELLED");
+    awaitStatus("a", second, "CANCELLED");
+  }
+
+  @Test
+  void everyRequesterSaysWhatAJobWaitsFor() {
+    String id = submit("b", "{\"type\":\"missing\",\"payload\":1,\"timeout\":\"1h\"}");
+    String job = "jobs/" + id;
+    JobId key = new JobId(UUID.fromString(id));
+
+    // The job first waits in the memory of "b", and after a few seconds in the store.
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () -> {
+              boolean isInStore =
+                  peers.bean("a", JournalReader.class).queue().hold(key).isPresent();
+              for (String peer : List.of("a", "b")) {
+                JsonNode answer = peers.get(peer, job, ANN);
+                assertThat(answer.path("waitsFor").asString("")).as("%s", answer).isNotBlank();
+              }
+              return isInStore;
+            });
+
+    await()
+        .atMost(PATIENCE)
+        .until(() -> peers.get("a", job, ANN).path("waitsFor").asString("").contains("missing"));
+    cancel("a", job);
   }
 
   @Test

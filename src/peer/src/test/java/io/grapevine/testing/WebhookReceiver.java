@@ -14,6 +14,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import tools.jackson.databind.JsonNode;
@@ -21,11 +23,12 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** A server on loopback that records the callbacks that it gets, and answers as a test says. */
 public final class WebhookReceiver implements AutoCloseable {
-  /** The status with which the receiver never answers. */
+  /** The status with which the receiver does not answer, until {@link #answerHanging}. */
   public static final int HANG = 0;
 
   private final HttpServer server;
   private final List<Request> requests = new CopyOnWriteArrayList<>();
+  private final Queue<HttpExchange> hanging = new ConcurrentLinkedQueue<>();
   private volatile Answer answer = new Answer(204, Map.of());
 
   private record Answer(int status, Map<String, String> headers) {}
@@ -67,7 +70,12 @@ public final class WebhookReceiver implements AutoCloseable {
     exchange
         .getRequestHeaders()
         .forEach((name, values) -> headers.put(name.toLowerCase(Locale.ROOT), values));
-    requests.add(new Request(headers, new String(exchange.getRequestBody().readAllBytes(), UTF_8)));
+    Request request =
+        new Request(headers, new String(exchange.getRequestBody().readAllBytes(), UTF_8));
+    if (now.status() == HANG) {
+      hanging.add(exchange);
+    }
+    requests.add(request);
     if (now.status() != HANG) {
       now.headers().forEach(exchange.getResponseHeaders()::set);
       exchange.sendResponseHeaders(now.status(), -1);
@@ -82,6 +90,14 @@ public final class WebhookReceiver implements AutoCloseable {
 
   public void answer(int status) {
     answer(status, Map.of());
+  }
+
+  /** Answers the requests that hang. */
+  public void answerHanging(int status) throws IOException {
+    for (HttpExchange next = hanging.poll(); next != null; next = hanging.poll()) {
+      next.sendResponseHeaders(status, -1);
+      next.close();
+    }
   }
 
   public String url() {

@@ -1,0 +1,295 @@
+package io.grapevine.network;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Submission;
+import io.grapevine.job.AwardCredential;
+import io.grapevine.job.AwardToken;
+import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.message.DeclineReason;
+import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.storage.jobs.JournalConfig;
+import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.Settings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * An attempt outlives its requester. Another requester opens the same store, attaches to the
+ * attempt at its worker, and collects its end. All jobs here are {@code AT_MOST_ONCE}, so one that
+ * lost its attempt would fail.
+ */
+@Tag("slow")
+class SuccessorTest {
+  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Content PAYLOAD = Content.of("text/plain", "hello".getBytes(UTF_8));
+  private static final JournalConfig SHORT_LEASE =
+      new JournalConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(1));
+
+  private final KeyPair firstKey = KeyPair.generate(new SecureRandom());
+  private final KeyPair successorKey = KeyPair.generate(new SecureRandom());
+  private final RawPeer allowed = new RawPeer();
+  private final RawPeer excluded = new RawPeer();
+  private final List<AutoCloseable> open = new ArrayList<>(List.of(allowed, excluded));
+  private final AtomicInteger starts = new AtomicInteger();
+  private final CountDownLatch gate = new CountDownLatch(1);
+  private final TestPeer worker = worker(firstKey.peerId(), successorKey.peerId(), allowed.id());
+  private volatile boolean workFails;
+  @TempDir private Path directory;
+
+  private enum Exit {
+    STOP,
+    CRASH
+  }
+
+  private record Requester(TestPeer peer, SqlJobJournal journal, Database database) {
+    void leave(Exit exit) {
+      if (exit == Exit.CRASH) {
+        // Nothing can be written any more from here on, and nothing can be sent.
+        database.close();
+        peer.kill();
+      }
+      peer.close();
+      journal.close();
+      database.close();
+    }
+  }
+
+  SuccessorTest() throws IOException {}
+
+  @AfterEach
+  void stop() throws Exception {
+    gate.countDown();
+    for (AutoCloseable one : open.reversed()) {
+      one.close();
+    }
+    worker.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void successorFollowsARunningAttempt(Exit exit) throws Exception {
+    Requester first = requester(firstKey);
+    JobId id = running(first);
+    first.leave(exit);
+
+    Requester successor = requester(successorKey);
+    await()
+        .atMost(LIMIT)
+        .until(
+            () ->
+                successor.journal.history(id).stream()
+                    .anyMatch(JobEvent.Resumed.class::isInstance));
+    gate.countDown();
+
+    assertSucceededOnce(successor, id);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void successorGetsAResultThatWasFinishedMeanwhile(Exit exit) throws Exception {
+    JobId id = finishWithoutARequester(exit);
+
+    assertSucceededOnce(requester(successorKey), id);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void successorGetsAFailureThatHappenedMeanwhile(Exit exit) throws Exception {
+    workFails = true;
+    JobId id = finishWithoutARequester(exit);
+
+    Job job = requester(successorKey).peer.finished(id);
+
+    assertThat(job.status()).isEqualTo(JobStatus.FAILED);
+    assertThat(job.outcome()).extracting("failure.code").isEqualTo(FailureCode.WORK_FAILED);
+    assertThat(starts).hasValue(1);
+  }
+
+  @Test
+  void wrongTokenNeitherAttachesToAnAttemptNorCancelsIt() throws Exception {
+    Requester first = requester(firstKey);
+    JobId id = running(first);
+    JobEvent.Awarded award = awardOf(first, id);
+    AwardToken wrong = new AwardToken(award.token().high(), award.token().low() ^ 1);
+
+    assertDeclined(presentAndCancel(allowed, award, wrong, 99), DeclineReason.NO_BID);
+
+    gate.countDown();
+    assertSucceededOnce(first, id);
+  }
+
+  @Test
+  void excludedRequesterNeitherAttachesToAnAttemptNorCancelsItDespiteTheToken() throws Exception {
+    Requester first = requester(firstKey);
+    JobId id = running(first);
+    JobEvent.Awarded award = awardOf(first, id);
+
+    assertDeclined(presentAndCancel(excluded, award, award.token(), 99), DeclineReason.NOT_ALLOWED);
+
+    gate.countDown();
+    assertSucceededOnce(first, id);
+  }
+
+  @Test
+  void tokenWithoutAHigherTakeOverNumberIsDeclined() throws Exception {
+    Requester first = requester(firstKey);
+    JobId id = running(first);
+    JobEvent.Awarded award = awardOf(first, id);
+
+    assertDeclined(presentAndCancel(allowed, award, award.token(), 0), DeclineReason.NO_BID);
+
+    gate.countDown();
+    assertSucceededOnce(first, id);
+  }
+
+  @Test
+  void wrongTokenNeitherFetchesNorDeletesAKeptResult() throws Exception {
+    JobId id = finishWithoutARequester(Exit.STOP);
+    JobEvent.Awarded award;
+    try (Database database = database();
+        SqlJobJournal journal = journal(database, firstKey)) {
+      award = awardIn(journal.history(id));
+    }
+
+    assertDeclined(
+        presentAndCancel(allowed, award, new AwardToken(0, 0), 99), DeclineReason.NO_BID);
+
+    assertSucceededOnce(requester(successorKey), id);
+  }
+
+  private JobId finishWithoutARequester(Exit exit) throws IOException {
+    Requester first = requester(firstKey);
+    JobId id = running(first);
+    first.leave(exit);
+    gate.countDown();
+    await().atMost(LIMIT).until(() -> worker.coordination.snapshot().running() == 0);
+    return id;
+  }
+
+  private JobId running(Requester requester) {
+    JobOptions options =
+        JobOptions.builder().delivery(Delivery.AT_MOST_ONCE).timeout(Duration.ofMinutes(5)).build();
+    Submission answer =
+        requester.peer.coordination.submit(
+            new JobRequest(ScriptedRunner.ECHO, PAYLOAD, options, "", null));
+    JobId id = ((Submission.Accepted) answer).job().id();
+    await().atMost(LIMIT).until(() -> starts.get() == 1);
+    return id;
+  }
+
+  private static JobEvent.Awarded awardOf(Requester requester, JobId id) {
+    return awardIn(requester.journal.history(id));
+  }
+
+  private static JobEvent.Awarded awardIn(List<JobEvent> history) {
+    return (JobEvent.Awarded)
+        history.stream().filter(JobEvent.Awarded.class::isInstance).toList().getLast();
+  }
+
+  /** Poses as a successor, sends a cancellation right behind the award, and reads the answer. */
+  private WorkMessage presentAndCancel(
+      RawPeer peer, JobEvent.Awarded award, AwardToken token, int takeOver) throws IOException {
+    try (Stream stream = peer.open(worker.network, Topics.WORK_PROTOCOL)) {
+      RawPeer.send(
+          stream,
+          new WorkMessage.Award(
+              award.attempt(),
+              award.reservation(),
+              new AwardCredential(firstKey.peerId(), token, takeOver),
+              ScriptedRunner.ECHO,
+              PAYLOAD.size(),
+              PAYLOAD.digest(),
+              Bytes.wrap(new byte[Digest.SIZE_BYTES]),
+              LIMIT,
+              LIMIT,
+              false,
+              0,
+              null,
+              false));
+      try {
+        RawPeer.send(stream, new WorkMessage.Cancel("stolen"));
+      } catch (IOException ended) {
+        // The worker was faster, and has closed the stream behind its answer.
+      }
+      return RawPeer.read(stream);
+    }
+  }
+
+  private static void assertDeclined(WorkMessage answer, DeclineReason reason) {
+    assertThat(answer)
+        .isInstanceOfSatisfying(
+            WorkMessage.Decline.class, it -> assertThat(it.reason()).isEqualTo(reason));
+  }
+
+  private void assertSucceededOnce(Requester requester, JobId id) throws InterruptedException {
+    Job job = requester.peer.finished(id);
+    assertThat(job.status()).as("%s", requester.journal.history(id)).isEqualTo(JobStatus.SUCCEEDED);
+    assertThat(job.attempts()).hasSize(1);
+    assertThat(starts).hasValue(1);
+    assertThat(requester.journal.result(id)).contains(PAYLOAD);
+  }
+
+  private Requester requester(KeyPair identity) throws IOException {
+    Database database = database();
+    SqlJobJournal journal = journal(database, identity);
+    Requester requester = new Requester(TestPeer.requester(identity, journal), journal, database);
+    open.add(() -> requester.leave(Exit.STOP));
+    worker.connect(requester.peer);
+    return requester;
+  }
+
+  private Database database() {
+    return Database.open(DatabaseConfig.of("jdbc:sqlite:" + directory.resolve("jobs.db")));
+  }
+
+  private static SqlJobJournal journal(Database database, KeyPair identity) {
+    return SqlJobJournal.open(database, identity.peerId(), SHORT_LEASE, InstantSource.system());
+  }
+
+  private TestPeer worker(PeerId... requesters) throws IOException {
+    ScriptedRunner runner = new ScriptedRunner(this::work);
+    var config = Settings.worker(runner.concurrency()).requesters(Set.of(requesters)).config();
+    return TestPeer.of(Networks.OWN, setup -> setup.worker(config, runner));
+  }
+
+  private Content work(Content payload) throws InterruptedException {
+    starts.incrementAndGet();
+    if (!gate.await(1, TimeUnit.MINUTES) || workFails) {
+      throw new IllegalStateException("the work has failed");
+    }
+    return payload;
+  }
+}
