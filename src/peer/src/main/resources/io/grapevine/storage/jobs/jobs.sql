@@ -98,10 +98,12 @@ FROM jobs head WHERE waits_for = 'WORKER' AND lane > ? ORDER BY lane, due_at, id
 SELECT id, content_size FROM jobs WHERE waits_for = 'WORKER' AND wake_at <= ? ORDER BY wake_at LIMIT ?
 
 -- name: cancelled_jobs
-SELECT id, content_size FROM job_cancellations CROSS JOIN jobs WHERE id = job AND owner IS NULL LIMIT ?
+-- With a join, PostgreSQL would scan the jobs as long as it has no statistics of them.
+SELECT job, (SELECT content_size FROM jobs WHERE id = job) FROM job_cancellations
+WHERE (SELECT owner IS NULL FROM jobs WHERE id = job) LIMIT ?
 
 -- name: spent_cancellations
-SELECT job FROM job_cancellations CROSS JOIN jobs WHERE id = job AND outcome IS NOT NULL LIMIT ?
+SELECT job FROM job_cancellations WHERE (SELECT outcome FROM jobs WHERE id = job) IS NOT NULL LIMIT ?
 
 -- Promotion ------------------------------------------------------------------------------------------------------------
 
@@ -111,8 +113,9 @@ UPDATE jobs SET awaited = NULL WHERE id IN (SELECT id FROM ended)
 RETURNING id, outcome, concurrency_key
 
 -- name: free_successors
+-- Here and below, coalesce makes the planner find the jobs by their ids, and not among all that wait for the same reason.
 UPDATE jobs SET waits_for = 'TIME', due_at = ${greatest}(due_at, ?)
-WHERE id IN (SELECT job FROM job_predecessors WHERE predecessor = ?) AND waits_for = 'PREDECESSOR'
+WHERE id IN (SELECT job FROM job_predecessors WHERE predecessor = ?) AND coalesce(waits_for, '') = 'PREDECESSOR'
   AND NOT EXISTS (SELECT 1 FROM job_predecessors WHERE job = jobs.id AND predecessor <> ?)
 
 -- name: cancel_successors
@@ -124,13 +127,13 @@ SELECT id, CASE WHEN holds_key = 0 THEN concurrency_key END FROM jobs
 WHERE waits_for = 'TIME' AND wake_at <= ? ORDER BY wake_at LIMIT ?
 
 -- name: await_key
-UPDATE jobs SET waits_for = 'KEY' WHERE id ${anyOf} AND waits_for = 'TIME'
+UPDATE jobs SET waits_for = 'KEY' WHERE id ${anyOf} AND coalesce(waits_for, '') = 'TIME'
 
 -- name: await_worker
 -- The timeout begins when a job gets here for the first time.
 UPDATE jobs SET waits_for = 'WORKER', status = CASE WHEN status = 'SCHEDULED' THEN 'QUEUED' ELSE status END,
   expires_at = coalesce(expires_at, ? + timeout), wake_at = coalesce(expires_at, ? + timeout)
-WHERE id ${anyOf} AND waits_for IN ('TIME', 'KEY')
+WHERE id ${anyOf} AND coalesce(waits_for, '') IN ('TIME', 'KEY')
 
 -- name: count_key_holders
 SELECT count(*) FROM jobs WHERE concurrency_key = ? AND holds_key = 1 AND outcome IS NULL
