@@ -78,6 +78,8 @@ final class Postgres {
     source.setLoginTimeout(CONNECT_SECONDS);
     source.setSocketTimeout(ANSWER_SECONDS);
     source.setTcpKeepAlive(true);
+    // An error would otherwise quote the row, with its payload and the tokens of its awards.
+    source.setLogServerErrorDetail(false);
 
     return source;
   }
