@@ -239,8 +239,12 @@ final class Claims implements AutoCloseable {
         owner()::report);
   }
 
-  /** Takes over some jobs of a requester that was fenced, and returns how many. */
-  int takeOver(String peer) {
+  /**
+   * Takes over some jobs of a requester that was fenced, and returns how many.
+   *
+   * @param keepLease runs before each job, since a busy scheduler may accept them slowly
+   */
+  int takeOver(String peer, Runnable keepLease) {
     return adopt(
         false,
         (batch, rows) -> {
@@ -254,7 +258,10 @@ final class Claims implements AutoCloseable {
                     self.toString()));
           }
         },
-        owner()::takenOver);
+        job -> {
+          keepLease.run();
+          owner().takenOver(job);
+        });
   }
 
   // The store is right
@@ -363,20 +370,24 @@ final class Claims implements AutoCloseable {
    * @param isFromQueue whether the jobs waited in the store until now
    */
   private synchronized int adopt(boolean isFromQueue, Source source, Consumer<Recovered> receiver) {
+    JobId undelivered = null;
     try {
       Found found = JournalFailures.join(database.writer().call(batch -> read(batch, source)));
       for (JobTables.Claimed row : found.rows()) {
         List<JobEvent> history = JournalFailures.read(() -> remember(row));
         if (!history.isEmpty()) {
+          undelivered = row.id();
           receiver.accept(
               new Recovered(
                   history,
                   found.cancellations().get(row.id()),
                   isFromQueue ? timeLeft(row, history) : null));
+          undelivered = null;
         }
       }
       return found.rows().size();
     } catch (RuntimeException | VirtualMachineError failed) {
+      Optional.ofNullable(undelivered).ifPresent(jobs::remove);
       compareAt = System.nanoTime() + RETRY_PAUSE.toNanos();
       task.wake();
       throw failed;

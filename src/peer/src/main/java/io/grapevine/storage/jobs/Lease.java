@@ -91,6 +91,9 @@ final class Lease implements AutoCloseable {
 
   private long ticks;
 
+  /** When the latest renewal began, by {@link System#nanoTime}. Only the task uses it. */
+  private long renewedAt = System.nanoTime();
+
   Lease(PeerId self, Database database, JournalConfig config) {
     this.self = self;
     this.database = database;
@@ -199,7 +202,14 @@ final class Lease implements AutoCloseable {
         : tick;
   }
 
+  private void renewIfDue() {
+    if (System.nanoTime() - renewedAt >= tick.toNanos()) {
+      renew();
+    }
+  }
+
   private void renew() {
+    renewedAt = System.nanoTime();
     try {
       long current = epoch;
       write(
@@ -247,7 +257,7 @@ final class Lease implements AutoCloseable {
             other.peer());
         write(batch -> owners.fence(batch, other));
       }
-      int taken = claims.takeOver(other.peer());
+      int taken = claims.takeOver(other.peer(), this::renewIfDue);
       if (taken > 0) {
         LOG.info("Peer {} took {} jobs over from {}", self.toShortString(), taken, other.peer());
         more = true;
