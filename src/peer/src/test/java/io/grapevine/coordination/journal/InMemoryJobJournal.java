@@ -14,6 +14,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.LanesSeen;
 import io.grapevine.scheduler.queue.Lanes;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -222,6 +224,18 @@ public final class InMemoryJobJournal implements JobJournal {
   @Override
   public void own(Ownership owner) {
     ownership = owner;
+    Map<Long, List<JobSpec>> lanes =
+        waiting.stream()
+            .flatMap(id -> find(id).stream())
+            .filter(job -> job.status() != JobStatus.SCHEDULED)
+            .map(Job::spec)
+            .collect(Collectors.groupingBy(Lanes::of));
+    List<LanesSeen.Count> counts = new ArrayList<>();
+    lanes.forEach(
+        (lane, jobs) -> counts.add(new LanesSeen.Count(lane, jobs.getFirst(), jobs.size())));
+    if (!counts.isEmpty()) {
+      owner.report(new LanesSeen(counts));
+    }
   }
 
   @Override

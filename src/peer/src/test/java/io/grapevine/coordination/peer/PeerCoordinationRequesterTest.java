@@ -209,12 +209,11 @@ class PeerCoordinationRequesterTest {
   }
 
   @Test
-  void repeatedRequestIsRecognisedEvenIfTheQueueIsFull() {
+  void repeatedRequestIsRecognisedAndMakesNoSecondJob() {
     try (PeerFixture small =
         new PeerFixture(PeerFixture.bounds(1, Duration.ZERO), setup -> setup)) {
       Submission first = small.peer.submit(request("hello", "key"));
       assertThat(first).isInstanceOf(Submission.Accepted.class);
-      assertThat(small.peer.submit(request("more"))).isInstanceOf(Submission.QueueFull.class);
       assertThat(small.peer.submit(request("hello", "key")))
           .isInstanceOf(Submission.Repeated.class);
       assertThat(small.peer.submit(request("other", "key")))

@@ -25,6 +25,11 @@ class PostgresScheduledJobsTest extends ScheduledJobsContract {
     return Database.open(DatabaseConfig.of(url));
   }
 
+  @Override
+  Requester startAnother() {
+    return start(2);
+  }
+
   @Test
   void tickMakesOneJobWithTwoRequesters() {
     Requester other = start(2);

@@ -30,6 +30,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.selection.Attributes;
@@ -41,6 +42,7 @@ import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEffect.Dial;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.scheduler.queue.JobQueueLimits;
 import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.jobs.StoredJobs;
@@ -55,9 +57,11 @@ import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
@@ -77,10 +81,14 @@ abstract class ScheduledJobsContract {
   private static final Duration MINUTE = Duration.ofMinutes(1);
   private static final Duration YEAR = Duration.ofDays(365);
   private static final String SCHEDULE = "report";
+  private static final StoreLimits LIMITS = PeerSettings.coordination().limits();
+
+  /** The worker does not bid for this type. */
+  private static final WorkType UNSERVED = new WorkType("unserved");
 
   final JumpingClock clock = new JumpingClock();
   private final List<Requester> started = new ArrayList<>();
-  private CoordinationConfig bounds = bounds(PeerSettings.coordination().limits());
+  private CoordinationConfig bounds = bounds(Settings.queue(), LIMITS);
   Requester requester;
 
   /** A new connection to the one database of this test. */
@@ -245,6 +253,98 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
+  void backlogWithoutAWorkerBlocksNoOtherTypeAndNoOtherClient() {
+    bounds = bounds(new JobQueueLimits(1_000, 1 << 20, 10, 1 << 20), LIMITS);
+    restart();
+    JobId first = requester.submit(JobOptions.builder());
+    for (int i = 0; i < 20; i++) {
+      for (JobOptions.Builder options :
+          List.of(JobOptions.builder(), at(MINUTE), key("k" + i, 1), after(first))) {
+        requester.submit(unserved(options));
+        requester.submit(options.workers(Set.of(peer(77))));
+      }
+    }
+    requester.succeed(first);
+    clock.jump(MINUTE);
+
+    for (String client : List.of("ada", "bob")) {
+      JobId plain = requester.submit(request(client, JobOptions.builder()));
+      List<JobId> others =
+          Stream.of(at(MINUTE), key("free", 1), after(plain))
+              .map(options -> requester.submit(request(client, options)))
+              .toList();
+      requester.succeed(plain);
+      clock.jump(MINUTE);
+      others.forEach(requester::succeed);
+    }
+  }
+
+  @Test
+  void clientsTakeTurnsHoweverManyJobsOneOfThemHasInTheStore() {
+    bounds = bounds(new JobQueueLimits(1, 1 << 20, 10, 1 << 20), LIMITS);
+    restart();
+    for (int i = 0; i < 40; i++) {
+      requester.submit(JobOptions.builder());
+    }
+    JobId late = requester.submit(request("bob", JobOptions.builder()));
+
+    Set<JobId> done = new HashSet<>();
+    while (!done.contains(late)) {
+      Dial next =
+          requester.fixture.network.sent(Dial.class, dial -> !done.contains(dial.job().id()));
+      requester.finish(next, content("done"));
+      done.add(next.job().id());
+    }
+    assertThat(done).hasSizeLessThanOrEqualTo(3);
+  }
+
+  @Test
+  void jobWithoutAWorkerIsGivenBackAndAnotherRequesterRunsIt() {
+    requester.reachesWorker = false;
+    JobId job = requester.submit(JobOptions.builder());
+    awaitLane(job);
+    assertThat(requester.journal.isClaimed(job)).isFalse();
+
+    requester = startAnother();
+    requester.succeed(job);
+    assertThat(job(job).requester()).isEqualTo(requester.id);
+  }
+
+  /** Starts a second requester. The first one stops, unless the store can have both. */
+  Requester startAnother() {
+    requester.stop();
+    return start(2);
+  }
+
+  @Test
+  void jobThatWasNeverClaimedCanBeCancelledAndEndsAtItsTimeout() {
+    JobId cancelled = requester.submit(unserved(at(MINUTE)));
+    JobId expiring = requester.submit(unserved(at(MINUTE).timeout(HOUR)));
+    clock.jump(MINUTE);
+    awaitLane(cancelled);
+    awaitLane(expiring);
+
+    clock.jump(HOUR.minus(MINUTE));
+    requester.peer.cancel(cancelled, "no need");
+    assertCancelledUnrun(cancelled, "no need");
+    assertThat(job(expiring).status()).isEqualTo(JobStatus.QUEUED);
+    await(() -> requester.peer.waitReason(expiring).isPresent());
+
+    clock.jump(MINUTE);
+    Job over = awaitEnd(expiring, JobStatus.REFUSED);
+    assertThat(requireNonNull(requireNonNull(over.outcome()).failure()).code())
+        .isEqualTo(FailureCode.NO_WORKERS);
+  }
+
+  private void awaitLane(JobId job) {
+    await(() -> hold(job).filter(hold -> hold.reason() == Reason.WORKER).isPresent());
+  }
+
+  private static JobRequest unserved(JobOptions.Builder options) {
+    return new JobRequest(UNSERVED, content("x"), options.build(), "ada", null);
+  }
+
+  @Test
   void quotaAndLimitCountDelayedAndKeyedJobsAlsoAfterARestart() {
     restartWith(new StoreLimits(new Size(4, 1_000), new Size(3, 1_000), 1_000));
     JobId delayed = requester.submit(at(HOUR));
@@ -296,13 +396,17 @@ abstract class ScheduledJobsContract {
     restartWith(new StoreLimits(new Size(1, 1_000), new Size(1, 1_000), 1));
     JobRequest request = new JobRequest(ECHO, content("x"), at(HOUR).build(), "ada", "once");
     requester.submit(request);
+    awaitCount(1);
+    assertEveryKindIsRefused("bob", Submission.QueueFull.class);
     for (int i = 0; i < 10; i++) {
       assertThat(requester.peer.submit(request)).isInstanceOf(Submission.Repeated.class);
     }
+    JobRequest other = new JobRequest(ECHO, content("y"), request.options(), "ada", "once");
+    assertThat(requester.peer.submit(other)).isInstanceOf(Submission.KeyConflict.class);
   }
 
   private void restartWith(StoreLimits limits) {
-    bounds = bounds(limits);
+    bounds = bounds(Settings.queue(), limits);
     restart();
   }
 
@@ -504,7 +608,7 @@ abstract class ScheduledJobsContract {
   }
 
   /** The limits of time are so long that no jump of the clock ends an attempt. */
-  private static CoordinationConfig bounds(StoreLimits limits) {
+  private static CoordinationConfig bounds(JobQueueLimits memory, StoreLimits limits) {
     return new CoordinationConfig(
         Duration.ofDays(1),
         YEAR,
@@ -512,7 +616,7 @@ abstract class ScheduledJobsContract {
         SelectionPolicy.SOONEST,
         YEAR,
         YEAR,
-        Settings.queue(),
+        memory,
         limits,
         1_000,
         Duration.ZERO);
@@ -551,6 +655,7 @@ abstract class ScheduledJobsContract {
     final PeerCoordination peer;
     final Schedules schedules;
     private final PeerFixture fixture;
+    volatile boolean reachesWorker = true;
 
     private Requester(PeerId id, Duration lease) {
       this.id = id;
@@ -568,8 +673,10 @@ abstract class ScheduledJobsContract {
       schedules = new Schedules(journal.schedules(), peer, clock);
     }
 
-    private static List<SchedulerEvent> answers(Object sent) {
+    private List<SchedulerEvent> answers(Object sent) {
       return switch (sent) {
+        case Offer offer when !reachesWorker || offer.type().equals(UNSERVED) ->
+            List.of(new SchedulerEvent.OfferPublished(offer.id(), 1, 1));
         case Offer offer ->
             List.of(
                 new SchedulerEvent.OfferPublished(offer.id(), 1, 1),
@@ -625,6 +732,12 @@ abstract class ScheduledJobsContract {
     private void succeed(JobId job, Content result) {
       fixture.deliver(dial(job, 1), result);
       awaitEnd(job, JobStatus.SUCCEEDED);
+    }
+
+    private void finish(Dial award, Content result) {
+      fixture.network.sent(
+          SchedulerEffect.SendPayload.class, sent -> sent.attempt().equals(award.attempt()));
+      fixture.deliver(award, result);
     }
 
     void succeedBatch(JobId batch) {

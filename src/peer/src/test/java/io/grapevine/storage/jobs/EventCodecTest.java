@@ -10,12 +10,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.AwardCredential;
+import io.grapevine.job.AwardToken;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
@@ -68,6 +71,28 @@ class EventCodecTest {
       stored = new String(file.readAllBytes(), UTF_8).lines().toList();
     }
     assertThat(stored.stream().map(EventCodec::decode)).containsExactlyElementsOf(samples());
+  }
+
+  @Test
+  void tokenIsStoredButIsInNoTextForALog() {
+    AwardToken token = new AwardToken(1_234_567_890_123L, 9_876_543_210_987L);
+    var award =
+        new JobEvent.Awarded(
+            job(7),
+            START,
+            new AttemptId(job(7), 1),
+            peer(2),
+            ReservationId.NONE,
+            token,
+            JobSamples.SLOT_ORIGIN,
+            List.of());
+    Job job = Job.of(List.of(StoredJobs.submitted(7), award));
+
+    assertThat(EventCodec.decode(EventCodec.encode(award))).isEqualTo(award);
+    String texts = List.of(token, award, job, new AwardCredential(peer(1), token, 0)).toString();
+    for (long half : List.of(token.high(), token.low())) {
+      assertThat(texts).doesNotContain(Long.toString(half), Long.toHexString(half));
+    }
   }
 
   @Test

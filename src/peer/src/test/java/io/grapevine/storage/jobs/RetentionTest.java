@@ -5,14 +5,24 @@ import static io.grapevine.storage.jobs.StoredJobs.submitted;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.CallbackStore;
+import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoredQueue;
+import io.grapevine.coordination.Submission;
+import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.data.Digest;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.JobSamples;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -31,6 +41,10 @@ import org.junit.jupiter.api.io.TempDir;
 class RetentionTest {
   private static final Duration LONG = Duration.ofDays(99);
   private static final Duration LEASE = Duration.ofSeconds(30);
+  private static final Duration DAY = Duration.ofDays(1);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final JournalConfig KEEP_NONE =
+      new JournalConfig(Duration.ZERO, 20, 1 << 20, LEASE);
 
   @TempDir Path directory;
   private Database database;
@@ -103,6 +117,88 @@ class RetentionTest {
 
     assertThat(journal.find(job(1))).isPresent();
     assertThat(journal.find(job(2))).isPresent();
+  }
+
+  @Test
+  void deadJobsOutliveSuccessesAndAreNotPushedOutByThem() {
+    finish(1, 2);
+    for (int i = 3; i <= 7; i++) {
+      journal.admit(submitted(i), null, null).join();
+      succeed(i);
+    }
+    JournalConfig config = new JournalConfig(DAY, DAY.multipliedBy(30), 2, 1 << 20, LEASE, true);
+
+    assertThat(apply(config)).containsExactly(job(3), job(4), job(5));
+    assertThat(apply(config, after(DAY.multipliedBy(29)))).containsExactly(job(6), job(7));
+    assertThat(apply(config, after(DAY.multipliedBy(31)))).containsExactly(job(1), job(2));
+  }
+
+  @Test
+  void idempotencyKeyOutlivesItsJobForADayAndCountsAgainstTheQuota() {
+    JobJournal.Key key = new JobJournal.Key("k", Digest.of(new byte[] {1}));
+    journal.admit(submitted(1), key, null).join();
+    succeed(1);
+    assertThat(apply(KEEP_NONE, after(DAY.minusSeconds(1)))).containsExactly(job(1));
+
+    assertThat(journal.admit(submitted(2), key, null).join())
+        .isInstanceOfSatisfying(
+            Submission.Repeated.class,
+            again -> {
+              assertThat(again.job().id()).isEqualTo(job(1));
+              assertThat(again.job().status()).isEqualTo(JobStatus.SUCCEEDED);
+            });
+    JobJournal.Key other = new JobJournal.Key("k", Digest.of(new byte[] {2}));
+    assertThat(journal.enqueue(submitted(2), other).join())
+        .isEqualTo(new Submission.KeyConflict(job(1)));
+    journal.own(new RecordingOwner());
+    await().atMost(PATIENCE).until(() -> journal.queue().size("ada").jobs() == 1);
+
+    apply(KEEP_NONE, after(DAY.plusSeconds(1)));
+    await().atMost(PATIENCE).until(() -> journal.queue().size("ada").jobs() == 0);
+    assertThat(journal.admit(submitted(2), key, null).join())
+        .isInstanceOf(Submission.Accepted.class);
+  }
+
+  @Test
+  void predecessorStaysUntilItsSuccessorHasHeardOfItsEnd() {
+    journal.admit(submitted(1), null, null).join();
+    journal.enqueue(successor(2, 1), null).join();
+    succeed(1);
+    assertThat(apply(KEEP_NONE, after(DAY))).isEmpty();
+    database.writer().submit(batch -> tables().delete(batch, List.of(job(1)))).join();
+    assertThat(count("jobs")).as("also if it was chosen before the successor came").isEqualTo(2);
+
+    journal.own(new RecordingOwner());
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () -> journal.queue().hold(job(2)).orElseThrow().reason() == StoredQueue.Reason.WORKER);
+    assertThat(apply(KEEP_NONE, after(DAY))).containsExactly(job(1));
+  }
+
+  @Test
+  void successorOfAJobThatHasJustBeenDeletedIsNotStored() {
+    finish(1, 1);
+    apply(KEEP_NONE, after(DAY));
+
+    assertThatThrownBy(journal.enqueue(successor(2, 1), null)::join)
+        .hasCauseInstanceOf(JournalException.class);
+    assertThat(count("jobs") + count("job_predecessors")).isZero();
+  }
+
+  private static JobEvent.Submitted successor(int number, int predecessor) {
+    return StoredJobs.submitted(number, "ada", options -> options.after(List.of(job(predecessor))));
+  }
+
+  private static InstantSource after(Duration time) {
+    return InstantSource.fixed(START.plus(time));
+  }
+
+  private void succeed(int number) {
+    Content result = JobSamples.content("done");
+    for (JobEvent event : StoredJobs.success(number, result)) {
+      journal.append(event, event instanceof JobEvent.Concluded ? result : null).join();
+    }
   }
 
   @Test

@@ -29,6 +29,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Jobs and events for tests of the store. */
@@ -44,14 +45,19 @@ public final class StoredJobs {
   }
 
   public static JobEvent.Submitted submitted(int number, Map<String, String> labels) {
+    return submitted(number, "ada", options -> options.labels(labels));
+  }
+
+  static JobEvent.Submitted submitted(
+      int number, String client, UnaryOperator<JobOptions.Builder> options) {
     JobSpec spec =
         new JobSpec(
             job(number),
             ECHO,
             JobSamples.content("payload " + number),
-            JobSamples.OPTIONS.toBuilder().labels(labels).build(),
+            options.apply(JobSamples.OPTIONS.toBuilder()).build(),
             null,
-            "ada");
+            client);
     return new JobEvent.Submitted(job(number), START.plusNanos(number), spec, SELF);
   }
 

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.jobs.SqlPeerNames;
+import io.grapevine.storage.sql.UnreliableConnections.Fault;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** What every database promises to those who write. */
 abstract class DatabaseContract {
   private static final String INSERT =
-      "INSERT INTO job_keys (name, fingerprint, job) VALUES (?, ?, ?)";
+      "INSERT INTO job_keys (name, fingerprint, job, client, submitted_at) VALUES (?, ?, ?, '', 0)";
   private static final String RENAME = "UPDATE job_keys SET name = ? WHERE name = ?";
   private static final String DELETE = "DELETE FROM job_keys WHERE name = ?";
 
@@ -164,6 +166,33 @@ abstract class DatabaseContract {
             })
         .join();
     assertThat(names()).containsExactly("other");
+  }
+
+  @Test
+  void guardedWriteIsAppliedOnceThoughItsCommitIsRepeated() {
+    UnreliableConnections unreliable = new UnreliableConnections();
+    try (Database store = Database.open(DatabaseConfig.of(url()), unreliable::around)) {
+      store.writer().submit(key("sum")).join();
+      Write add = rows -> rows.add("UPDATE job_keys SET submitted_at = submitted_at + 1");
+      for (Fault fault : Fault.values()) {
+        unreliable.breakNext(fault, 2);
+        store.writer().submit(Write.once(store.clock(), add)).join();
+      }
+
+      assertThat(store.reads().sql("SELECT submitted_at FROM job_keys").query(Long.class).single())
+          .isEqualTo(Fault.values().length);
+    }
+  }
+
+  @Test
+  void markOfAGuardedWriteIsDeletedAfterAnHour() {
+    for (int minutes : List.of(0, 2, 61)) {
+      InstantSource clock = InstantSource.fixed(Instant.EPOCH.plus(Duration.ofMinutes(minutes)));
+      database.writer().submit(Write.once(clock, key("k" + minutes))).join();
+    }
+
+    assertThat(database.reads().sql("SELECT at FROM applied_writes").query(Long.class).list())
+        .containsExactlyInAnyOrder(120_000L, 3_660_000L);
   }
 
   @Test

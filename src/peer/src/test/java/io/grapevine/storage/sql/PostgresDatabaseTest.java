@@ -1,9 +1,20 @@
 package io.grapevine.storage.sql;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+import static org.awaitility.Awaitility.await;
+
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import org.assertj.core.util.Throwables;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -12,6 +23,81 @@ class PostgresDatabaseTest extends DatabaseContract {
   @Override
   String url() {
     return TestPostgres.freshUrl();
+  }
+
+  @Test
+  void storesInDifferentSchemasShareNoRows() {
+    String url = url();
+    try (Database plain = Database.open(DatabaseConfig.of(url));
+        Database named =
+            Database.open(DatabaseConfig.of(url + "&currentSchema=of_url").inSchema("user"));
+        Database ofUrl = Database.open(DatabaseConfig.of(url + "&currentSchema=of_url"))) {
+      Map<String, Database> stores = Map.of(Database.SCHEMA, plain, "user", named, "of_url", ofUrl);
+      stores.forEach(
+          (schema, store) ->
+              store
+                  .writer()
+                  .submit(rows -> rows.add("INSERT INTO store_facts VALUES ('mine', ?)", schema))
+                  .join());
+
+      stores.forEach(
+          (schema, store) -> {
+            String query = "SELECT value FROM %sstore_facts WHERE name = 'mine'";
+            assertThat(texts(store, query.formatted(""))).containsExactly(schema);
+            assertThat(texts(plain, query.formatted('"' + schema + "\"."))).containsExactly(schema);
+          });
+      assertThat(texts(ofUrl, "SHOW search_path"))
+          .as("state of the session")
+          .noneMatch(path -> path.contains("of_url"));
+    }
+  }
+
+  private static List<String> texts(Database store, String query) {
+    return store.reads().sql(query).query((row, _) -> String.valueOf(row.getString(1))).list();
+  }
+
+  @Test
+  void schemaWithAnUnusualNameIsRefused() {
+    assertThatThrownBy(() -> Database.open(DatabaseConfig.of(url()).inSchema("a\"; DROP")))
+        .isInstanceOf(StoreException.class)
+        .hasMessageContaining("grapevine.storage.schema");
+  }
+
+  @Test
+  void refusedWriteDoesNotRevealItsValues() {
+    try (Database store = Database.open(DatabaseConfig.of(url()))) {
+      Write write = rows -> rows.add("INSERT INTO store_facts VALUES (?, NULL)", "the token");
+
+      assertThatThrownBy(store.writer().submit(write)::join)
+          .hasCauseInstanceOf(StoreException.class)
+          .satisfies(
+              failure ->
+                  assertThat(Throwables.getStackTrace(failure))
+                      .contains("not-null")
+                      .doesNotContain("the token"));
+    }
+  }
+
+  @Test
+  void clockIsThatOfTheServer() throws SQLException {
+    String url = url();
+    try (Connection connection = DriverManager.getConnection(url);
+        Statement statement = connection.createStatement()) {
+      statement.execute(
+          """
+          CREATE SCHEMA ahead;
+          CREATE FUNCTION ahead.clock_timestamp() RETURNS timestamptz LANGUAGE sql
+            AS $$ SELECT pg_catalog.clock_timestamp() + interval '8 hours' $$
+          """);
+    }
+    String ahead = url + "&options=-c%20search_path=ahead,pg_catalog";
+    try (Database store = Database.open(DatabaseConfig.of(ahead))) {
+      Instant first = store.clock().instant();
+
+      assertThat(first)
+          .isCloseTo(Instant.now().plus(Duration.ofHours(8)), within(1, ChronoUnit.MINUTES));
+      await().until(() -> store.clock().instant().isAfter(first));
+    }
   }
 
   @Test

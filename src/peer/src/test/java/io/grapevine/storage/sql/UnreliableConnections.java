@@ -64,6 +64,6 @@ public final class UnreliableConnections {
   }
 
   private static SQLException broken() {
-    return new SQLException("the line is cut", "", SQLiteErrorCode.SQLITE_IOERR.code);
+    return new SQLException("the line is cut", "08006", SQLiteErrorCode.SQLITE_IOERR.code);
   }
 }

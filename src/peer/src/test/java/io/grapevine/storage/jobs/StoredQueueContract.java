@@ -1,0 +1,185 @@
+package io.grapevine.storage.jobs;
+
+import static io.grapevine.storage.jobs.StoredJobs.SELF;
+import static io.grapevine.storage.jobs.StoredJobs.refused;
+import static io.grapevine.storage.jobs.StoredJobs.submitted;
+import static io.grapevine.testing.JobSamples.job;
+import static io.grapevine.testing.JobSamples.peer;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.coordination.CallbackStore;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobStatus;
+import io.grapevine.scheduler.SchedulerEvent.Claimed;
+import io.grapevine.scheduler.SchedulerEvent.Claimed.Rest;
+import io.grapevine.scheduler.SchedulerEvent.Disowned;
+import io.grapevine.scheduler.SchedulerEvent.LanesSeen;
+import io.grapevine.scheduler.SchedulerEvent.Recovered;
+import io.grapevine.scheduler.queue.Lanes;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.storage.sql.UnreliableConnections;
+import io.grapevine.storage.sql.UnreliableConnections.Fault;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Lanes and claims, also when the writer loses its connection or the store forgets commits. */
+abstract class StoredQueueContract {
+  private final UnreliableConnections unreliable = new UnreliableConnections();
+  private final RecordingOwner owner = new RecordingOwner();
+  private Database database;
+  private SqlJobJournal journal;
+
+  /** The address of a database that is empty. */
+  abstract String url();
+
+  @BeforeEach
+  void open() {
+    database = Database.open(DatabaseConfig.of(url()), unreliable::around);
+    journal = SqlJobJournal.open(database, SELF, StoredJobs.CONFIG, InstantSource.system());
+  }
+
+  @AfterEach
+  void close() {
+    // Nothing is open if the test was skipped for lack of PostgreSQL.
+    if (database != null) {
+      journal.close();
+      database.close();
+    }
+  }
+
+  @Test
+  void claimGetsTheFirstJobsOfItsLaneAndAJobThatReturnsKeepsItsPlace() {
+    journal.own(owner);
+    for (int number = 1; number <= 3; number++) {
+      journal.enqueue(submitted(number), null).join();
+    }
+    journal.enqueue(submitted(4, "bob", options -> options), null).join();
+
+    journal.claim(Lanes.of(submitted(1).spec()), 2);
+    assertThat(ids(owner.await(Claimed.class, it -> it.rest() == Rest.MORE)))
+        .containsExactly(job(1), job(2));
+
+    journal.giveBack(job(1), Duration.ZERO).join();
+    journal.claim(Lanes.of(submitted(1).spec()), 9);
+    assertThat(ids(owner.await(Claimed.class, it -> it.rest() == Rest.NONE)))
+        .containsExactly(job(1), job(3));
+  }
+
+  private static List<JobId> ids(Claimed answer) {
+    return answer.jobs().stream().map(job -> job.history().getFirst().job()).toList();
+  }
+
+  @Test
+  void claimWhoseCommitIsRepeatedLeavesNoJobBehind() {
+    journal.enqueue(submitted(1), null).join();
+    journal.own(owner);
+    owner.await(LanesSeen.class, _ -> true);
+
+    unreliable.breakNext(Fault.AFTER, 1);
+    journal.claim(Lanes.of(submitted(1).spec()), 1);
+
+    await().atMost(Duration.ofSeconds(30)).until(() -> journal.isClaimed(job(1)));
+  }
+
+  @Test
+  void rowThatTheMemoryLacksContinuesAfterALostConnection() {
+    journal.own(owner);
+    journal.admit(submitted(1), null, null).join();
+    String history = database.reads().sql("SELECT history FROM jobs").query(String.class).single();
+    journal.append(refused(1), null).join();
+
+    failOver(
+        "UPDATE jobs SET status = 'QUEUED', outcome = NULL, finished_at = NULL, history = ?",
+        history);
+
+    assertThat(owner.await(Recovered.class, _ -> true).history()).containsExactly(submitted(1));
+    assertThat(journal.find(job(1)).orElseThrow().status()).isEqualTo(JobStatus.QUEUED);
+    journal.append(refused(1), null).join();
+  }
+
+  @Test
+  void jobsThatTheStoreLacksAreGoneAfterALostConnection() {
+    journal.own(owner);
+    for (int number = 1; number <= 3; number++) {
+      journal.admit(submitted(number), null, null).join();
+    }
+    journal.append(refused(3), null).join();
+
+    failOver("DELETE FROM jobs WHERE id > ?", Columns.id(job(1)));
+
+    assertThat(owner.await(Disowned.class, _ -> true).jobs()).containsExactly(job(2));
+    // The scheduler reads the histories of the jobs that it has suspended.
+    assertThat(journal.unfinished(job(2)::equals)).isEmpty();
+    assertThat(journal.find(job(2))).isEmpty();
+    assertThat(journal.find(job(3))).isEmpty();
+    journal.append(refused(1), null).join();
+  }
+
+  /** Takes commits back, as a standby that has missed them does, and breaks the connection. */
+  private void failOver(String change, Object value) {
+    database.writer().submit(rows -> rows.add(change, value)).join();
+    unreliable.breakNext(Fault.BEFORE, 1);
+    database.writer().submit(_ -> {}).join();
+  }
+
+  @Test
+  void clientWithVeryManyLanesHidesNoLaneOfAnotherClient() {
+    List<JobEvent.Submitted> crowd =
+        IntStream.rangeClosed(1, 450)
+            .mapToObj(i -> submitted(i, "mallory", options -> options.workers(Set.of(peer(i)))))
+            .toList();
+    List<JobEvent.Submitted> others =
+        IntStream.rangeClosed(501, 520)
+            .mapToObj(i -> submitted(i, "client " + i, options -> options))
+            .toList();
+    Stream.concat(crowd.stream(), others.stream())
+        .map(job -> journal.enqueue(job, null))
+        .toList()
+        .forEach(CompletableFuture::join);
+    LaneScan scan =
+        new LaneScan(new JobTables(SELF, database, InstantSource.system()), database.reads());
+
+    Set<Long> seen = new HashSet<>();
+    for (int round = 1; round <= 3; round++) {
+      List<Long> lanes = scan.run(_ -> {}).stream().map(LanesSeen.Count::lane).toList();
+      assertThat(lanes).containsAll(lanes(others)).hasSizeLessThanOrEqualTo(200 + others.size());
+      seen.addAll(lanes);
+    }
+    assertThat(seen).hasSize(crowd.size() + others.size()).containsAll(lanes(crowd));
+  }
+
+  private static List<Long> lanes(List<JobEvent.Submitted> jobs) {
+    return jobs.stream().map(job -> Lanes.of(job.spec())).toList();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void callbackWhoseClaimIsCommittedAgainSpendsOneAttempt(Fault fault) {
+    journal.admit(StoredJobs.withCallback(submitted(1), "https://a.example"), null, null).join();
+    journal.append(refused(1), null).join();
+    CallbackStore callbacks = journal.callbacks();
+    CallbackStore.Entry due = callbacks.pending(Set.of(), Set.of(), 1).getFirst();
+    var attempt = due.with(due.status().attempted(Instant.EPOCH, Instant.EPOCH.plusSeconds(30)));
+
+    unreliable.breakNext(fault, 1);
+
+    assertThat(callbacks.claim(List.of(attempt))).containsExactly(attempt);
+    assertThat(callbacks.pending(Set.of(), Set.of(), 1)).containsExactly(attempt);
+  }
+}

@@ -1,0 +1,26 @@
+package io.grapevine.storage.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SchemaDataSourceTest {
+  /** Each # stands for the place where the schema belongs. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SELECT id FROM #jobs CROSS JOIN #job_keys WHERE id IN (SELECT job FROM\n  #job_labels)",
+        "INSERT INTO #jobs (id) VALUES (?) ON CONFLICT (id) DO UPDATE SET version = jobs.version",
+        "DELETE FROM #jobs",
+        "WITH next AS (SELECT id FROM #jobs FOR UPDATE SKIP LOCKED) UPDATE #jobs SET owner = ?"
+            + " WHERE id IN (SELECT id FROM next)",
+        "SELECT extract(epoch FROM clock_timestamp())",
+        "SELECT 1 FROM pg_stat_activity JOIN other.jobs ON true",
+        "SELECT count(*) FROM (SELECT 1 FROM #jobs head) counted"
+      })
+  void tablesGetTheSchemaAndNothingElseDoes(String marked) {
+    assertThat(SchemaDataSource.qualify(marked.replace("#", ""), "mine"))
+        .isEqualTo(marked.replace("#", "\"mine\"."));
+  }
+}
