@@ -84,18 +84,18 @@ class PostgresLateCommitTest {
   private ConnectionFactory cut(ConnectionFactory real) {
     return () -> {
       Connection connection = real.connect();
-      try (Statement statement = connection.createStatement()) {
-        // A slow machine ends neither the late transaction nor the wait for it.
-        statement.execute("SET idle_in_transaction_session_timeout = 0");
-        statement.execute("SET lock_timeout = 0");
-      }
       return (Connection)
           Proxy.newProxyInstance(
               PostgresLateCommitTest.class.getClassLoader(),
               new Class<?>[] {Connection.class},
               (proxy, method, arguments) -> {
-                if (connection.equals(late.get())) {
+                if (connection == late.get()) {
                   throw lost();
+                }
+                if (method.getName().equals("prepareStatement")) {
+                  // A slow machine ends neither the late transaction nor the wait for it.
+                  arguments[0] =
+                      ((String) arguments[0]).replaceAll("_timeout', '\\w+'", "_timeout', '0'");
                 }
                 if (cuts && method.getName().equals("commit")) {
                   cuts = false;

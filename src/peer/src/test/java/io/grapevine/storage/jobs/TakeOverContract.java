@@ -225,7 +225,7 @@ abstract class TakeOverContract {
     requester(3).own(witness);
     await().atMost(PATIENCE).until(() -> slow.jobs().size() + witness.jobs().size() >= 40);
     assertThat(slow.lost).as("leases lost").hasValue(0);
-    assertThat(slow.jobs()).doesNotContainAnyElementsOf(witness.jobs());
+    assertThat(slow.jobs()).noneMatch(witness.jobs()::contains);
   }
 
   /** Remembers what befell. */
