@@ -45,7 +45,7 @@ final class SchemaDataSource extends DelegatingDataSource {
   }
 
   private static boolean isDefinedIn(String sql, MatchResult table) {
-    return sql.contains("WITH " + table.group(3) + " AS");
+    return Pattern.compile("\\b" + table.group(3) + " AS (MATERIALIZED )?\\(").matcher(sql).find();
   }
 
   @Override

@@ -13,6 +13,8 @@ class SchemaDataSourceTest {
         "SELECT id FROM #jobs CROSS JOIN #job_keys WHERE id IN (SELECT job FROM\n  #job_labels)",
         "INSERT INTO #jobs (id) VALUES (?) ON CONFLICT (id) DO UPDATE SET version = jobs.version",
         "DELETE FROM #jobs",
+        "WITH few AS MATERIALIZED (SELECT 1 FROM #jobs), sums AS (SELECT 1 FROM few) SELECT 1 FROM"
+            + " sums",
         "WITH next AS (SELECT id FROM #jobs FOR UPDATE SKIP LOCKED) UPDATE #jobs SET owner = ?"
             + " WHERE id IN (SELECT id FROM next)",
         "SELECT extract(epoch FROM clock_timestamp())",
