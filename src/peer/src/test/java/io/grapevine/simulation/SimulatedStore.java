@@ -133,6 +133,11 @@ final class SimulatedStore {
   void write(
       SimulatedPeer writer, SchedulerEffect effect, SchedulerEffect.@Nullable Write award) {
     unwritten.add(new Write(writer, epochs.getOrDefault(writer, 0), effect, award));
+    // Looks only slow the simulation down until a scheduler can know of a lane.
+    if (!isWatching && !(effect instanceof SchedulerEffect.Write)) {
+      isWatching = true;
+      look();
+    }
     if (!committing) {
       committing = true;
       afterFreeze(world.upTo(world.faults().commitMillis()), this::commit);
@@ -355,10 +360,6 @@ final class SimulatedStore {
     owners.remove(job);
     Instant expiresAt = lanes.add(job, clock().plus(pause));
     world.after(Comparables.max(Duration.ZERO, Duration.between(clock(), expiresAt)), this::claimToEnd);
-    if (!isWatching) {
-      isWatching = true;
-      look();
-    }
   }
 
   private void look() {
