@@ -141,7 +141,7 @@ final class MessageSizes {
               new WorkMessage.Award(
                   dial.attempt(),
                   dial.reservation(),
- dial.credential(),
+                  dial.credential(),
                   dial.job().type(),
                   dial.job().payload().size(),
                   content.digest(),

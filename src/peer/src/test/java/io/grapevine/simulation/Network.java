@@ -87,7 +87,8 @@ final class Network {
 
   /** A message to the worker on the stream of its attempt. */
   void toWorker(WorkStream stream, WorkerEvent event) {
-    deliver(stream, stream.requester, stream.worker, () -> stream.worker.peer.received(stream, event));
+    deliver(
+        stream, stream.requester, stream.worker, () -> stream.worker.peer.received(stream, event));
   }
 
   /** A message to the requester on the stream of its attempt. */

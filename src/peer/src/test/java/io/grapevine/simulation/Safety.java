@@ -44,6 +44,9 @@ final class Safety {
   private final Set<Class<?>> seen = new LinkedHashSet<>();
   private long recovered;
 
+  /** The runs that met a rate limit, which a worker may report more than once. */
+  private final Set<Assignment> limited = new LinkedHashSet<>();
+
   void submitted(SimulatedPeer requester, JobSpec spec) {
     jobs.put(spec.id(), new ObservedJob(requester, spec));
   }
@@ -66,8 +69,8 @@ final class Safety {
       watched.awardsWritten.add(awarded.attempt());
     }
     if (event instanceof JobEvent.AttemptEnded ended) {
- watched.endsWritten.add(ended.attempt());
-}
+      watched.endsWritten.add(ended.attempt());
+    }
     if (event instanceof JobEvent.AttemptStarted attempt) {
       watched.startsWritten.add(attempt.attempt());
     }
@@ -101,8 +104,8 @@ final class Safety {
     watched.config = requester.requester().config();
     watched.confirmed.clear();
     if (!isClaim) {
- watched.resumedAt = requester.clock();
-}
+      watched.resumedAt = requester.clock();
+    }
     watched.concluded = false;
     watched.job = Job.submitted((JobEvent.Submitted) history.getFirst());
     for (JobEvent event : history.subList(1, history.size())) {
@@ -222,7 +225,7 @@ final class Safety {
       // This entry is in the history that comes with the effect Resumed.
       case SchedulerEffect.Write(long _, JobEvent.Released _, var _) -> {}
       case SchedulerEffect.GiveBack(long _, JobId job, Duration _) ->
- require(observed(job).live.isEmpty(), "only a job without a worker is given back", job);
+          require(observed(job).live.isEmpty(), "only a job without a worker is given back", job);
       case SchedulerEffect.Write(long _, JobEvent event, var result) -> {
         ObservedJob watched = observed(event.job());
         require(
@@ -249,7 +252,8 @@ final class Safety {
             job);
         watched.discarded = true;
       }
-      case SchedulerEffect.Resumed(var history, boolean isClaim) -> resumed(requester, history, isClaim);
+      case SchedulerEffect.Resumed(var history, boolean isClaim) ->
+          resumed(requester, history, isClaim);
       default -> {}
     }
   }
@@ -322,9 +326,9 @@ final class Safety {
             awarded,
             watched.live);
         watched.live.add(awarded.attempt());
-        long limited =
+        long limits =
             watched.job.attempts().stream().filter(one -> one.detail().equals("slow down")).count();
-        long most = 16L * watched.job.spec().maxAttempts() + limited + unanswered(watched.job);
+        long most = 16L * watched.job.spec().maxAttempts() + limits + unanswered(watched.job);
         require(watched.job.attempts().size() <= most, "dials are within their budget", awarded);
       }
       case JobEvent.AttemptStarted attempt -> {
@@ -395,7 +399,8 @@ final class Safety {
       if (effect instanceof WorkerEffect.StartRun start) {
         runStarted(worker, start.assignment());
       } else if (effect instanceof WorkerEffect.SendFailure sent
-          && sent.failure().code().isLimit()) {
+          && sent.failure().code().isLimit()
+          && limited.add(sent.assignment())) {
         observed(sent.assignment().attempt().job()).runs--;
       }
     }

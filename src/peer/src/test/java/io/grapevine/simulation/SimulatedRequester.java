@@ -57,7 +57,12 @@ final class SimulatedRequester {
 
   private Scheduler newScheduler() {
     return new Scheduler(
-        config, world::nextJob, world.random(), _ -> 0, _ -> network.peers().size(), _ -> BatchPlan.FIXED);
+        config,
+        world::nextJob,
+        world.random(),
+        _ -> 0,
+        _ -> network.peers().size(),
+        _ -> BatchPlan.FIXED);
   }
 
   SchedulerConfig config() {

@@ -1,18 +1,15 @@
 package io.grapevine.simulation;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import java.util.Optional;
-import io.grapevine.scheduler.SchedulerEvent.Claimed;
-import io.grapevine.limits.Comparables;
-import io.grapevine.testing.StoredLanes;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.Claimed;
+import io.grapevine.testing.StoredLanes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,8 +17,11 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +64,10 @@ final class SimulatedStore {
    * submission.
    */
   private record Write(
-      SimulatedPeer writer, int epoch, SchedulerEffect effect, SchedulerEffect.@Nullable Write award) {
+      SimulatedPeer writer,
+      int epoch,
+      SchedulerEffect effect,
+      SchedulerEffect.@Nullable Write award) {
     JobId job() {
       return switch (effect) {
         case SchedulerEffect.Write write -> write.event().job();
@@ -75,25 +78,40 @@ final class SimulatedStore {
 
     boolean isNew() {
       return effect instanceof SchedulerEffect.Enqueue
-          || (effect instanceof SchedulerEffect.Write write && write.event() instanceof JobEvent.Submitted);
+          || (effect instanceof SchedulerEffect.Write write
+              && write.event() instanceof JobEvent.Submitted);
     }
 
     /** What the scheduler hears. Of a job that it has not claimed, it hears only a success. */
     List<SchedulerEvent> answers(Verdict verdict) {
       if (effect instanceof SchedulerEffect.Enqueue(var entry)) {
-        return verdict == Verdict.STORED ? List.of(new SchedulerEvent.Enqueued(entry.spec())) : List.of();
+        return verdict == Verdict.STORED
+            ? List.of(new SchedulerEvent.Enqueued(entry.spec()))
+            : List.of();
       }
-      long number = effect instanceof SchedulerEffect.Write write ? write.write() : ((SchedulerEffect.GiveBack) effect).write();
-      SchedulerEvent first = verdict == Verdict.DUPLICATE ? new SchedulerEvent.Duplicate(job()) : answer(verdict, number);
+      long number =
+          effect instanceof SchedulerEffect.Write write
+              ? write.write()
+              : ((SchedulerEffect.GiveBack) effect).write();
+      SchedulerEvent first =
+          verdict == Verdict.DUPLICATE
+              ? new SchedulerEvent.Duplicate(job())
+              : answer(verdict, number);
       return award == null ? List.of(first) : List.of(first, answer(verdict, award.write()));
     }
 
     private SchedulerEvent answer(Verdict verdict, long number) {
-      return verdict == Verdict.STORED ? new SchedulerEvent.Stored(job(), number) : new SchedulerEvent.StoreFailed(job(), number);
+      return verdict == Verdict.STORED
+          ? new SchedulerEvent.Stored(job(), number)
+          : new SchedulerEvent.StoreFailed(job(), number);
     }
   }
 
-  private enum Verdict { STORED, FAILED, DUPLICATE }
+  private enum Verdict {
+    STORED,
+    FAILED,
+    DUPLICATE
+  }
 
   SimulatedStore(World world, Safety safety) {
     this.world = world;
@@ -130,8 +148,7 @@ final class SimulatedStore {
     frozenUntil = Instant.MIN;
   }
 
-  void write(
-      SimulatedPeer writer, SchedulerEffect effect, SchedulerEffect.@Nullable Write award) {
+  void write(SimulatedPeer writer, SchedulerEffect effect, SchedulerEffect.@Nullable Write award) {
     unwritten.add(new Write(writer, epochs.getOrDefault(writer, 0), effect, award));
     // Looks only slow the simulation down until a scheduler can know of a lane.
     if (!isWatching && !(effect instanceof SchedulerEffect.Write)) {
@@ -186,7 +203,12 @@ final class SimulatedStore {
     histories.forEach(history -> owners.put(history.getFirst().job(), heir));
     if (world.random().nextBoolean()) {
       // A comparison with the store may find the loss before the lease does.
-      from.requester().handle(new SchedulerEvent.Disowned(histories.stream().map(history -> history.getFirst().job()).collect(Collectors.toSet())));
+      from.requester()
+          .handle(
+              new SchedulerEvent.Disowned(
+                  histories.stream()
+                      .map(history -> history.getFirst().job())
+                      .collect(Collectors.toSet())));
     }
     from.requester().handle(new SchedulerEvent.OwnershipLost());
     histories.forEach(history -> heir.requester().handle(new SchedulerEvent.Recovered(history)));
@@ -359,7 +381,8 @@ final class SimulatedStore {
   private void addToLane(JobId job, Duration pause) {
     owners.remove(job);
     Instant expiresAt = lanes.add(job, clock().plus(pause));
-    world.after(Comparables.max(Duration.ZERO, Duration.between(clock(), expiresAt)), this::claimToEnd);
+    world.after(
+        Comparables.max(Duration.ZERO, Duration.between(clock(), expiresAt)), this::claimToEnd);
   }
 
   private void look() {
@@ -394,7 +417,10 @@ final class SimulatedStore {
             return;
           }
           boolean fails = fenced.contains(requester) || world.chance(world.faults().storeFailure());
-          Claimed answer = fails ? new Claimed(claim.lane(), List.of(), Claimed.Rest.UNKNOWN) : lanes.claim(claim, clock());
+          Claimed answer =
+              fails
+                  ? new Claimed(claim.lane(), List.of(), Claimed.Rest.UNKNOWN)
+                  : lanes.claim(claim, clock());
           answer.jobs().forEach(job -> own(requester, job.history().getFirst().job()));
           requester.requester().handle(answer);
         });
@@ -409,7 +435,9 @@ final class SimulatedStore {
         world.upTo(world.faults().commitMillis()),
         () -> {
           Optional<SimulatedPeer> claimant =
-              requesters.stream().filter(peer -> peer.isAlive() && !fenced.contains(peer)).findFirst();
+              requesters.stream()
+                  .filter(peer -> peer.isAlive() && !fenced.contains(peer))
+                  .findFirst();
           for (JobId job : lanes.toEnd(clock())) {
             if (claimant.isPresent()) {
               own(claimant.get(), job);
@@ -421,7 +449,11 @@ final class SimulatedStore {
 
   /** A requester lives again. Jobs that expired while none was alive could not end earlier. */
   void restarted() {
-    lanes.toEnd(clock()).forEach(job -> safety.observed(job).resumedAt = clock().plusMillis(world.faults().commitMillis()));
+    lanes
+        .toEnd(clock())
+        .forEach(
+            job ->
+                safety.observed(job).resumedAt = clock().plusMillis(world.faults().commitMillis()));
     claimToEnd();
   }
 

@@ -1,7 +1,5 @@
 package io.grapevine.simulation;
 
-import io.grapevine.job.message.DeclineReason;
-import io.grapevine.worker.AttemptHolders;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
@@ -15,6 +13,7 @@ import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.job.batch.ItemResult;
 import io.grapevine.job.message.Bid;
+import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
@@ -22,6 +21,7 @@ import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.AttemptHolders;
 import io.grapevine.worker.StoredAttempt;
 import io.grapevine.worker.StoredResult;
 import io.grapevine.worker.WorkerEffect;
@@ -70,7 +70,8 @@ final class SimulatedWorker {
     var verdict = holders.present(stream.assignment, requester.id(), stream.credential);
     if (verdict == AttemptHolders.Verdict.REFUSED) {
       network.closeWith(
-          stream, new AttemptEvent.AwardDeclined(stream.assignment.attempt(), DeclineReason.NO_BID, ""));
+          stream,
+          new AttemptEvent.AwardDeclined(stream.assignment.attempt(), DeclineReason.NO_BID, ""));
       return false;
     }
     stream.isEntitled = verdict == AttemptHolders.Verdict.HOLDER;

@@ -1,6 +1,5 @@
 package io.grapevine.simulation;
 
-import java.util.Map;
 import static io.grapevine.simulation.Safety.require;
 import static io.grapevine.testing.JobSamples.ECHO;
 import static java.nio.charset.StandardCharsets.US_ASCII;
@@ -43,6 +42,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -118,7 +118,8 @@ final class Simulation {
     try {
       return new Simulation(seed, transcript).failRequesters();
     } catch (AssertionError failure) {
-      throw new AssertionError("%s%n%s".formatted(failure.getMessage(), transcript.tail(150)), failure);
+      throw new AssertionError(
+          "%s%n%s".formatted(failure.getMessage(), transcript.tail(150)), failure);
     }
   }
 
@@ -169,7 +170,7 @@ final class Simulation {
               usual.dialTimeout(),
               PROBE_TIME,
               Set.of(),
- Set.of(),
+              Set.of(),
               usual.reconnect(),
               usual.queue(),
               true,
@@ -207,9 +208,12 @@ final class Simulation {
     for (int number = 1; number <= 5; number++) {
       boolean isRequester = number > 2;
       SimulatedStore store = isRequester ? shared : new SimulatedStore(world, safety);
-      WorkerConfig worker = Settings.worker(isRequester ? Map.of(RARE, 1) : Map.of(ECHO, 2)).config();
+      WorkerConfig worker =
+          Settings.worker(isRequester ? Map.of(RARE, 1) : Map.of(ECHO, 2)).config();
       SchedulerConfig config = Settings.scheduler(JobSamples.peer(number));
-      SimulatedPeer peer = new SimulatedPeer(number, Behaviour.HONEST, worker, config, store, world, network, safety);
+      SimulatedPeer peer =
+          new SimulatedPeer(
+              number, Behaviour.HONEST, worker, config, store, world, network, safety);
       store.share(peer);
       network.add(peer);
       if (isRequester) {
@@ -230,7 +234,9 @@ final class Simulation {
     for (ObservedJob watched : safety.jobs().values()) {
       require(
           !watched.stored
-              || (watched.runs == 1 && watched.outcome != null && watched.outcome.status() == JobStatus.SUCCEEDED),
+              || (watched.runs == 1
+                  && watched.outcome != null
+                  && watched.outcome.status() == JobStatus.SUCCEEDED),
           "a fault of a requester alone repeats no attempt and fails no job",
           watched.runs,
           watched.job);
@@ -433,21 +439,24 @@ final class Simulation {
     if (peer.isAlive() && world.chance(world.faults().leaseLoss() / 10)) {
       store.takeOver(peer);
     }
+    if (world.chance(world.faults().crash() / 30)) {
+      peer.requester().handle(new SchedulerEvent.StoodStill(world.between(2_000, 4_000)));
+    }
     if (peer.isAlive() && world.chance(world.faults().crash() / 30)) {
       drain(peer);
     }
   }
 
   private void drain(SimulatedPeer peer) {
-      peer.requester().handle(new SchedulerEvent.Drain());
-      int life = peer.life();
-      world.after(
-          world.upTo(1_000),
-          () -> {
-            if (peer.isAlive() && peer.life() == life) {
-              die(peer, world.upTo(1_000), true);
-            }
-          });
+    peer.requester().handle(new SchedulerEvent.Drain());
+    int life = peer.life();
+    world.after(
+        world.upTo(1_000),
+        () -> {
+          if (peer.isAlive() && peer.life() == life) {
+            die(peer, world.upTo(1_000), true);
+          }
+        });
   }
 
   private void dieSoon(SimulatedPeer peer) {

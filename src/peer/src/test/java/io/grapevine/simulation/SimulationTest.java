@@ -39,7 +39,8 @@ class SimulationTest {
   @Test
   @Tag("quick")
   void faultOfARequesterAloneRepeatsNoAttempt() {
-    Randomised.runs(WORLDS / 10).check(random -> Simulation.runWithFailingRequesters(random.nextLong()));
+    Randomised.runs(WORLDS / 10)
+        .check(random -> Simulation.runWithFailingRequesters(random.nextLong()));
   }
 
   @Test

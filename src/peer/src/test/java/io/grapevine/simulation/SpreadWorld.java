@@ -1,6 +1,5 @@
 package io.grapevine.simulation;
 
-import io.grapevine.testing.StoredLanes;
 import static io.grapevine.testing.JobSamples.START;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
@@ -32,6 +31,7 @@ import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
+import io.grapevine.testing.StoredLanes;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.Worker;
 import io.grapevine.worker.WorkerConfig;
@@ -195,7 +195,7 @@ final class SpreadWorld {
           new Scheduler(
               Settings.scheduler(id),
               SpreadWorld.this::nextJob,
- Randomised.ofSeed(0),
+              Randomised.ofSeed(0),
               _ -> 0,
               _ -> living,
               _ -> BatchPlan.FIXED);

@@ -36,7 +36,11 @@ final class WorkStream {
     }
   }
 
-  WorkStream(Assignment assignment, AwardCredential credential, SimulatedPeer requester, SimulatedPeer worker) {
+  WorkStream(
+      Assignment assignment,
+      AwardCredential credential,
+      SimulatedPeer requester,
+      SimulatedPeer worker) {
     this.assignment = assignment;
     this.credential = credential;
     this.requester = new End(requester);

@@ -1,14 +1,12 @@
 package io.grapevine.scheduler;
 
-import java.util.ArrayList;
-import io.grapevine.testing.Settings;
-import io.grapevine.job.AwardCredential;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.peer;
 import static io.grapevine.testing.JobSamples.reservation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.AwardCredential;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -18,6 +16,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.Settings;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -116,7 +115,9 @@ class AttemptRecoveryTest {
     assertThat(Duration.between(START, fixture.now)).isEqualTo(fixture.spec.timeout());
   }
 
-  /** A job with files stays in memory. For one that returns to the store, the store's time counts. */
+  /**
+   * A job with files stays in memory. For one that returns to the store, the store's time counts.
+   */
   @Test
   void clockThatWasSetBackAddsNoTime() {
     SchedulerFixture fixture = new SchedulerFixture();
@@ -137,7 +138,9 @@ class AttemptRecoveryTest {
   @EnumSource(DeclineReason.class)
   void jobWaitsForAnotherSlotIfTheWorkerDoesNotKnowIt(DeclineReason reason) {
     JobFixture fixture = JobFixture.running().restarted(SOON).declined(1, reason);
-    assertThat(fixture.lines()).containsExactly(reason == DeclineReason.NO_CAPACITY ? "ended #1 NOT_BEGUN" : "ended #1 DECLINED");
+    assertThat(fixture.lines())
+        .containsExactly(
+            reason == DeclineReason.NO_CAPACITY ? "ended #1 NOT_BEGUN" : "ended #1 DECLINED");
     assertThat(fixture.isWaiting()).isTrue();
     assertThat(fixture.attempts.hasTried(peer(1))).as("it comes last").isTrue();
   }
@@ -245,7 +248,8 @@ class AttemptRecoveryTest {
   @Test
   void laterAwardOfASuccessorIsItsOwn() {
     JobFixture first = JobFixture.running();
-    JobFixture second = first.resumed(first.history(), OTHER, SOON).declined(1, DeclineReason.NO_BID).award(2);
+    JobFixture second =
+        first.resumed(first.history(), OTHER, SOON).declined(1, DeclineReason.NO_BID).award(2);
     JobFixture back = second.resumed(second.history(), JobFixture.REQUESTER, SOON);
     assertThat(back.lines()).containsExactly("record Resumed", "dial #2 worker 2");
     assertThat(back.dial().credential().awardedBy()).isEqualTo(peer(OTHER));
@@ -274,9 +278,11 @@ class AttemptRecoveryTest {
   void atMostOnceJobWhosePayloadNeverLeftStartsElsewhere() {
     JobFixture first = JobFixture.of(1, Delivery.AT_MOST_ONCE).award(1).confirmed(1);
     JobFixture fixture = first.resumed(first.history(), OTHER, SOON);
-    assertThat(fixture.declined(1, DeclineReason.NO_CAPACITY).lines()).containsExactly("ended #1 NOT_BEGUN");
+    assertThat(fixture.declined(1, DeclineReason.NO_CAPACITY).lines())
+        .containsExactly("ended #1 NOT_BEGUN");
     assertThat(fixture.restarted(SOON).isWaiting()).as("also after a restart").isTrue();
-    assertThat(fixture.award(2).confirmed(2).result(2, 2).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
+    assertThat(fixture.award(2).confirmed(2).result(2, 2).outcome().status())
+        .isEqualTo(JobStatus.SUCCEEDED);
   }
 
   @Test
@@ -302,7 +308,9 @@ class AttemptRecoveryTest {
 
   private static JobFixture withFiles(Delivery delivery) {
     JobSpec plain = JobSamples.spec(1, 3, delivery);
-    return JobFixture.of(new JobSpec(plain.id(), Settings.WITH_FILES, plain.payload(), plain.options(), null, "ada"));
+    return JobFixture.of(
+        new JobSpec(
+            plain.id(), Settings.WITH_FILES, plain.payload(), plain.options(), null, "ada"));
   }
 
   // The end was decided before the restart

@@ -61,7 +61,8 @@ class BacklogTest {
     assertThat(claims()).isEmpty();
     assertThat(fixture.succeeded()).isEqualTo(50);
     for (int number = 0; number < 50; number++) {
-      assertThat(history(fixture, number).getLast().at()).isEqualTo(history(unburdened, number).getLast().at());
+      assertThat(history(fixture, number).getLast().at())
+          .isEqualTo(history(unburdened, number).getLast().at());
     }
     assertThat(fixture.scheduler.waitReason(Lanes.of(report), fixture.now).orElseThrow().cause())
         .isEqualTo(WaitReason.Cause.NO_WORKER);
@@ -145,7 +146,9 @@ class BacklogTest {
     store(1, 100, BacklogTest::plain);
     fixture.run(SECOND.multipliedBy(2));
     assertThat(fixture.offers.getFirst().jobs()).isEqualTo(100);
-    assertThat(effects(SchedulerEffect.Dial.class)).extracting(SchedulerEffect.Dial::waiting).containsExactly(99);
+    assertThat(effects(SchedulerEffect.Dial.class))
+        .extracting(SchedulerEffect.Dial::waiting)
+        .containsExactly(99);
   }
 
   // Order
@@ -213,7 +216,9 @@ class BacklogTest {
 
   /** The numbers of the jobs in the order of their awards. */
   private List<Integer> started() {
-    return fixture.awards.stream().map(award -> Integer.valueOf(award.substring(0, award.indexOf(' ')))).toList();
+    return fixture.awards.stream()
+        .map(award -> Integer.valueOf(award.substring(0, award.indexOf(' '))))
+        .toList();
   }
 
   private <T> List<T> effects(Class<T> type) {
@@ -229,6 +234,12 @@ class BacklogTest {
   }
 
   private static JobSpec spec(int number, WorkType type, String client, Priority priority) {
-    return new JobSpec(job(number), type, content("x"), JobSamples.OPTIONS.toBuilder().priority(priority).build(), null, client);
+    return new JobSpec(
+        job(number),
+        type,
+        content("x"),
+        JobSamples.OPTIONS.toBuilder().priority(priority).build(),
+        null,
+        client);
   }
 }

@@ -55,7 +55,8 @@ class JobAttemptsTest {
         .containsExactly(
             "ended #2 CANCELLED",
             "ended #1 SUCCEEDED",
-            "conclude SUCCEEDED", "abandon #2",
+            "conclude SUCCEEDED",
+            "abandon #2",
             "acknowledge #1");
     assertThat(fixture.outcome().worker()).isEqualTo(peer(1));
   }

@@ -331,8 +331,8 @@ final class JobFixture {
         }
         latestWrite = write.write();
         if (!isDiskSlow) {
- attempts.writeAhead.stored(latestWrite);
-}
+          attempts.writeAhead.stored(latestWrite);
+        }
       }
       case SchedulerEffect.Dial award -> dial(award);
       case SchedulerEffect.SendPayload(var id, var _) -> story.add("payload #" + id.number());

@@ -1,6 +1,5 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.job.JobEvent;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.job;
@@ -10,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.selection.Attributes;
@@ -300,7 +300,16 @@ class MatchingTest {
   private Attempt award(int worker) {
     AttemptId id = new AttemptId(job(++attempts), 1);
     Slot slot = registry.worker(peer(worker)).useSlot();
-    var award = new JobEvent.Awarded(id.job(), now, id, peer(worker), slot.reservation(), JobSamples.TOKEN, slot.origin(), List.of());
+    var award =
+        new JobEvent.Awarded(
+            id.job(),
+            now,
+            id,
+            peer(worker),
+            slot.reservation(),
+            JobSamples.TOKEN,
+            slot.origin(),
+            List.of());
     Attempt attempt = new Attempt(award, SchedulerFixture.SELF, content("x"));
     registry.started(attempt, now);
     return attempt;

@@ -68,8 +68,7 @@ class RetryTest {
   void pausingJobSaysSo() {
     failing(1, new Failure(FailureCode.WORK_FAILED, "busy", true, Duration.ofSeconds(50)));
     triesOf(10, Duration.ofSeconds(1));
-    assertThat(fixture.waitReason(1).orElseThrow().cause())
-        .isEqualTo(WaitReason.Cause.RETRY);
+    assertThat(fixture.waitReason(1).orElseThrow().cause()).isEqualTo(WaitReason.Cause.RETRY);
   }
 
   @Test

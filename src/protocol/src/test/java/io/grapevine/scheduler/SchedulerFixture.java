@@ -1,9 +1,5 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.scheduler.queue.Lanes;
-import io.grapevine.job.WaitReason;
-import io.grapevine.testing.Randomised;
-import io.grapevine.testing.StoredLanes;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.job;
@@ -28,6 +24,7 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.batch.ItemResult;
@@ -41,7 +38,10 @@ import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.batch.FoundItems;
 import io.grapevine.scheduler.batch.ShareResult;
+import io.grapevine.scheduler.queue.Lanes;
+import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
+import io.grapevine.testing.StoredLanes;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -125,8 +125,8 @@ final class SchedulerFixture {
 
     /** The worker ignores the offers of other types. */
     void only(WorkType type) {
- onlyType = type;
-}
+      onlyType = type;
+    }
 
     /** The worker declines the awards of this client. */
     void refusing(String client) {
@@ -150,7 +150,8 @@ final class SchedulerFixture {
   }
 
   SchedulerFixture(SchedulerConfig config) {
-    scheduler = new Scheduler(config, () -> job(shares++), Randomised.ofSeed(1), _ -> 0, _ -> 0, _ -> plan);
+    scheduler =
+        new Scheduler(config, () -> job(shares++), Randomised.ofSeed(1), _ -> 0, _ -> 0, _ -> plan);
   }
 
   static Bid bid(long offer, int worker, int slots) {
@@ -376,7 +377,7 @@ final class SchedulerFixture {
   private void answer(Machine machine, Offer offer) {
     boolean isMeant = offer.workers().isEmpty() || offer.workers().contains(peer(machine.number));
     boolean isAble = machine.onlyType == null || machine.onlyType.equals(offer.type());
- if (machine.isGone || !isMeant || !isAble) {
+    if (machine.isGone || !isMeant || !isAble) {
       return;
     }
     int free = machine.slots - machine.used;

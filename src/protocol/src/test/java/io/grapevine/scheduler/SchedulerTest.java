@@ -244,7 +244,9 @@ class SchedulerTest {
 
   @Test
   void jobsAboveTheLimitWaitWithoutAnOffer() {
-    SchedulerFixture small = new SchedulerFixture(Settings.scheduler(SchedulerFixture.SELF, new JobQueueLimits(2, 10_000, 100, 10_000)));
+    SchedulerFixture small =
+        new SchedulerFixture(
+            Settings.scheduler(SchedulerFixture.SELF, new JobQueueLimits(2, 10_000, 100, 10_000)));
     small.worker(1, 8, SECOND);
     small.submit(range(1, 6));
     small.run(Duration.ofMillis(500));
@@ -369,8 +371,7 @@ class SchedulerTest {
     fixture.handle(new SchedulerEvent.OwnershipRegained());
     fixture.now = fixture.now.plusSeconds(6);
     fixture.submit(2);
-    assertThat(fixture.waitReason(2).orElseThrow().cause())
-        .isEqualTo(WaitReason.Cause.NO_WORKER);
+    assertThat(fixture.waitReason(2).orElseThrow().cause()).isEqualTo(WaitReason.Cause.NO_WORKER);
   }
 
   @Test

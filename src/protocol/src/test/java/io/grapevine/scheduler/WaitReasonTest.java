@@ -14,7 +14,6 @@ import io.grapevine.job.WaitReason;
 import io.grapevine.job.WaitReason.AwaitedWorker;
 import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.job.WorkType;
-import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -32,7 +31,8 @@ class WaitReasonTest {
     requester.submit(1, 2);
     requester.submitBatch(3, 200, other, null);
     assertThat(requester.scheduler.waitingByType())
-        .as("the store counts single jobs").isEqualTo(Map.of(other, 200L));
+        .as("the store counts single jobs")
+        .isEqualTo(Map.of(other, 200L));
 
     requester.worker(1, 3, Duration.ofSeconds(30));
     requester.run(Duration.ofSeconds(10));

@@ -237,7 +237,8 @@ class WorkerAwardTest {
     WorkerFixture fixture = WorkerFixture.running().lost(1);
     assertThat(successor(fixture, true).lines()).containsExactly("confirm #1");
     assertThat(fixture.payload(1, 1).lines()).as("it does not start again").isEmpty();
-    assertThat(fixture.completed(1).only(WorkerEffect.SendResult.class).result()).isEqualTo(WorkerFixture.RESULT);
+    assertThat(fixture.completed(1).only(WorkerEffect.SendResult.class).result())
+        .isEqualTo(WorkerFixture.RESULT);
   }
 
   @Test

@@ -1,17 +1,14 @@
 package io.grapevine.scheduler.queue;
 
-import io.grapevine.testing.Settings;
 import static io.grapevine.testing.JobSamples.ECHO;
-import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.Priority;
 import io.grapevine.testing.JobSamples;
-import java.time.Duration;
+import io.grapevine.testing.Settings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +19,8 @@ import org.junit.jupiter.api.Test;
 class JobQueueTest {
 
   /** Two active jobs with 100 bytes, and four that wait, with 200 bytes. */
-  private final JobQueue queue = new JobQueue(new JobQueueLimits(2, 100, 4, 200), Set.of(Settings.WITH_FILES));
+  private final JobQueue queue =
+      new JobQueue(new JobQueueLimits(2, 100, 4, 200), Set.of(Settings.WITH_FILES));
 
   @Test
   void activeAndWaitingJobsAreLimited() {
@@ -51,9 +49,14 @@ class JobQueueTest {
   void batchesAndJobsWithFilesHaveRoomsOfTheirOwn() {
     submit(1, 200);
     JobSpec plain = spec(2, 1);
-    JobSpec withFiles = new JobSpec(job(3), Settings.WITH_FILES, plain.payload(), plain.options(), null, "ada");
-    assertThat(List.of(plain, withFiles, batch(4))).filteredOn(queue::hasRoom).containsExactly(withFiles, batch(4));
-    assertThat(List.of(plain, withFiles, batch(4))).filteredOn(queue::mayReturn).containsExactly(plain);
+    JobSpec withFiles =
+        new JobSpec(job(3), Settings.WITH_FILES, plain.payload(), plain.options(), null, "ada");
+    assertThat(List.of(plain, withFiles, batch(4)))
+        .filteredOn(queue::hasRoom)
+        .containsExactly(withFiles, batch(4));
+    assertThat(List.of(plain, withFiles, batch(4)))
+        .filteredOn(queue::mayReturn)
+        .containsExactly(plain);
   }
 
   @Test
