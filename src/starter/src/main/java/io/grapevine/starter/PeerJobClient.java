@@ -143,7 +143,10 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
           throw new JobRejectedException(Reason.INVALID, field + " " + detail, null);
       case Submission.QueueFull(Duration pause) ->
           throw new JobRejectedException(
-              Reason.OVERLOADED, "The queue for this priority is full. Retry later.", pause);
+              Reason.OVERLOADED,
+              "The queue is full. Retry later, add workers, or raise grapevine.jobs.waiting-max and"
+                  + " waiting-size-max.",
+              pause);
       case Submission.OverQuota(String detail, Duration pause) ->
           throw new JobRejectedException(Reason.OVERLOADED, detail, pause);
       case Submission.StorageUnavailable(var trouble, Duration pause) ->

@@ -123,8 +123,8 @@ public enum ProblemType {
   QUEUE_FULL(
       503,
       "Queue is full",
-      "The queue for this priority is full. Retry after the time in Retry-After, or use another"
-          + " peer."),
+      "The store has as many unfinished jobs as its limits allow. Retry after the time in"
+          + " Retry-After."),
   REQUESTER_UNREACHABLE(
       503,
       "Requester cannot be reached",
