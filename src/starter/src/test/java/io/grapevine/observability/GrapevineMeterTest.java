@@ -46,7 +46,8 @@ class GrapevineMeterTest {
             "topic",
             "priority",
             "state",
-            "owner");
+            "owner",
+            "store");
   }
 
   @Test
@@ -118,7 +119,9 @@ class GrapevineMeterTest {
                 + " 1",
             "grapevine_jobs_active 1.0",
             "grapevine_network_bytes_total{direction=\"inbound\"} 5.0")
-        .doesNotContain(job.id().toString(), "12D3KooW");
+        .doesNotContain(job.id().toString());
+    // A peer's own id is one value of a tag, whereas the ids of other peers would be without bound.
+    assertThat(text.replace("store=\"" + Peers.SELF + "\"", "")).doesNotContain("12D3KooW");
     assertThat(text.lines().filter(line -> !line.startsWith("#")))
         .allMatch(line -> line.startsWith("grapevine_"));
   }

@@ -4,6 +4,7 @@ import static io.grapevine.starter.TestApplications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobRejectedException;
@@ -11,6 +12,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
@@ -47,7 +49,7 @@ class H2OutboxTest extends OutboxContract {
   }
 
   @Test
-  void jobWaitsInTheOutboxWhileTheQueueIsFull() throws Exception {
+  void jobInATransactionIsRefusedWhileTheQueueIsFull() throws Exception {
     var other = start("grapevine.jobs.waiting-max=4");
     JobClient client = other.getBean(JobClient.class);
     var transaction = new TransactionTemplate(other.getBean(PlatformTransactionManager.class));
@@ -56,10 +58,16 @@ class H2OutboxTest extends OutboxContract {
         .isThrownBy(
             () -> IntStream.range(0, 5).forEach(n -> blockers.add(client.submit("unserved", n))));
 
-    JobId id = transaction.execute(_ -> client.submit("echo", 7));
+    assertThatExceptionOfType(JobRejectedException.class)
+        .isThrownBy(() -> transaction.execute(_ -> client.submit("echo", 7)))
+        .withMessageContaining("The queue is full");
 
-    assertThat(client.find(id)).isEmpty();
     blockers.forEach(client::cancel);
+    JobId id =
+        await()
+            .atMost(PATIENCE)
+            .ignoreException(JobRejectedException.class)
+            .until(() -> transaction.execute(_ -> client.submit("echo", 7)), Objects::nonNull);
     assertThat(client.await(id, PATIENCE).as(Integer.class)).isEqualTo(7);
   }
 
