@@ -207,6 +207,44 @@ paths:
                       description: The shortest pause before the next attempt; at most a day is granted.
                       schema: {type: string}
 
+  /api/v1/jobs/bulk:
+    post:
+      operationId: submitJobs
+      tags: [jobs]
+      summary: Submit several jobs at once
+      description: >-
+        Stores all jobs in one commit, or none of them. They may differ in everything, and each then is an ordinary job.
+        If one is wrong, the pointers of the problem begin with its index, as in /jobs/17/timeout. An Idempotency-Key
+        covers the whole call. The body has at most 32 MiB, and no payload may name files.
+      security: [{key: [submit]}]
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/BulkSubmission"}
+            examples:
+              echo:
+                summary: One job for now, and one for later
+                value: {jobs: [{type: echo, payload: now}, {type: echo, payload: later, delay: 2s, priority: LOW}]}
+        required: true
+      responses:
+        "202":
+          description: All jobs are accepted and stored.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Bulk"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/IdempotencyConflict"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/QuotaExceeded"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/jobs/events:
     get:
       operationId: followJobs
@@ -3598,6 +3636,38 @@ components:
           type: [string, "null"]
           description: The cursor for the next page; null on the last one.
       required: [items, nextCursor]
+
+    BulkSubmission:
+      type: object
+      additionalProperties: false
+      description: Jobs that are stored together.
+      properties:
+        jobs:
+          type: array
+          description: The jobs, each as for submitJob.
+          minItems: 1
+          maxItems: 1000
+          items: {$ref: "#/components/schemas/JobSubmission"}
+      required: [jobs]
+
+    Bulk:
+      type: object
+      description: The jobs of a bulk submission.
+      properties:
+        items:
+          type: array
+          description: One for each job, in the order of the submission.
+          items:
+            type: object
+            properties:
+              id: {type: string, format: uuid, description: "The id of the job."}
+              type: {type: string, description: "Its work type."}
+              status:
+                type: string
+                description: QUEUED or SCHEDULED for a new job; the present status if the call is a repetition.
+                enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+            required: [id, type, status]
+      required: [items]
 
     JobSubmission:
       type: object

@@ -23,6 +23,14 @@ public interface CoordinationService {
   Submission submit(JobRequest request);
 
   /**
+   * Submits jobs in one commit, and waits until they are in the journal.
+   *
+   * @param requests 1 to {@value BulkSubmission#JOBS_MAX} jobs of one client, which are not live.
+   *     The idempotency key of the first one covers them all
+   */
+  BulkSubmission submitAll(List<JobRequest> requests);
+
+  /**
    * The client's end of a job that was just submitted with {@link io.grapevine.job.Delivery#LIVE}.
    * The caller must read and close it, or else the job fails.
    */

@@ -62,6 +62,14 @@ public interface JobJournal extends JournalReader, AutoCloseable {
   CompletableFuture<Submission> enqueue(JobEvent.Submitted event, @Nullable Key key);
 
   /**
+   * Like {@link #enqueue}, for several jobs that are stored all or not at all.
+   *
+   * @param keys one for each job, or none
+   * @return false if one of the keys was used before, so that nothing is stored
+   */
+  CompletableFuture<Boolean> enqueueAll(List<JobEvent.Submitted> events, List<Key> keys);
+
+  /**
    * Claims the first jobs of a lane. Never waits. The {@link Ownership} gets exactly one {@link
    * SchedulerEvent.Claimed} in answer, before which the lane must not be claimed again.
    */

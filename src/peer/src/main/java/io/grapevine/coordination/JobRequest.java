@@ -75,7 +75,7 @@ public record JobRequest(
    * Hashes everything that the client has specified, to distinguish a repeated request from a
    * different request that reuses the key.
    */
-  private Digest fingerprint() {
+  public Digest fingerprint() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
       out.writeUTF(type.name());

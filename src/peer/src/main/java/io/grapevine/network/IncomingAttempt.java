@@ -19,7 +19,6 @@ import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.ReceiptCodec;
-import io.grapevine.network.wire.SignedSubmitter;
 import io.grapevine.network.wire.WireFields;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
@@ -90,7 +89,7 @@ final class IncomingAttempt {
   private final PeerId requester;
   private final Assignment assignment;
   private final WorkMessage.Award award;
-  private final AttemptExchange channel;
+  private final AttemptChannel channel;
   private final KeyedDigest digest;
   private final boolean takesBlocks;
 
@@ -128,7 +127,7 @@ final class IncomingAttempt {
       NetworkContext context,
       Assignment assignment,
       WorkMessage.Award award,
-      AttemptExchange channel,
+      AttemptChannel channel,
       boolean isEntitled) {
     this.isEntitled = isEntitled;
     this.context = context;
@@ -144,11 +143,13 @@ final class IncomingAttempt {
   /**
    * Passes the award to the worker, and then every message of the requester until its last.
    *
+   * @param stream the channel of this attempt
    * @return the next award on this channel; absent if the channel is over
    */
-  WorkMessage.@Nullable Award serve() throws IOException {
+  WorkMessage.@Nullable Award serve(AttemptExchange stream) throws IOException {
     try {
-      return serveAward();
+      begin();
+      return serveAward(stream);
     } finally {
       ended.countDown();
       if (fetcher != null) {
@@ -159,11 +160,8 @@ final class IncomingAttempt {
     }
   }
 
-  private WorkMessage.@Nullable Award serveAward() throws IOException {
-    SignedSubmitter submitter = award.submitter();
-    if (submitter != null && !requester.equals(context.host().peerId())) {
-      submitter.check(requester, award);
-    }
+  /** Passes the award to the worker. */
+  void begin() throws IOException {
     var received =
         new WorkerEvent.AwardReceived(
             assignment,
@@ -173,23 +171,27 @@ final class IncomingAttempt {
             award.payloadDigest(),
             award.timeLeft(),
             award.lease(),
-            submitter == null ? null : submitter.name());
+            award.submitter(),
+            award.mayWait());
     post(
         requester.equals(assignment.requester())
             ? received
             : new WorkerEvent.SuccessorArrived(received, isEntitled));
+  }
+
+  private WorkMessage.@Nullable Award serveAward(AttemptExchange stream) throws IOException {
     try {
       Duration silenceMax = award.timeLeft().plus(GRACE);
-      WorkMessage message = channel.read(silenceMax);
+      WorkMessage message = stream.read(silenceMax);
       while (receive(message)) {
-        message = channel.read(silenceMax);
+        message = stream.read(silenceMax);
       }
       ended.countDown();
       if (message instanceof WorkMessage.Award next) {
         return next;
       }
       return message instanceof WorkMessage.Acknowledgement && slotFor.isPositive()
-          ? awaitAward()
+          ? awaitAward(stream)
           : end();
     } catch (IOException lost) {
       if (channel.isFinishing()) {
@@ -210,12 +212,10 @@ final class IncomingAttempt {
    * Waits for the next award. A requester without another job closes the channel, which is no
    * error.
    */
-  private WorkMessage.@Nullable Award awaitAward() throws IOException {
+  private WorkMessage.@Nullable Award awaitAward(AttemptExchange stream) throws IOException {
 
     try {
-      return channel.read(slotFor.plus(SLOT_GRACE)) instanceof WorkMessage.Award next
-          ? next
-          : end();
+      return stream.read(slotFor.plus(SLOT_GRACE)) instanceof WorkMessage.Award next ? next : end();
     } catch (MalformedException malformed) {
       throw malformed;
     } catch (IOException _) {
@@ -227,7 +227,7 @@ final class IncomingAttempt {
    * Handles one message. Returns false after the requester's last message, or when the next attempt
    * begins.
    */
-  private boolean receive(WorkMessage message) throws IOException {
+  boolean receive(WorkMessage message) throws IOException {
     return switch (message) {
       case WorkMessage.Payload payload when mayCome(payload) -> {
         payloadReceived = true;
@@ -347,7 +347,7 @@ final class IncomingAttempt {
    * Tells the core that the channel broke, unless another one has replaced it. The requester may
    * present the award again, but never that of a live job, so a live job is cancelled.
    */
-  private synchronized void reportRequesterLost() {
+  synchronized void reportRequesterLost() {
     if (isEntitled && !replaced && !failed) {
       context
           .events()
@@ -364,13 +364,17 @@ final class IncomingAttempt {
     channel.send(new WorkMessage.Confirmation(takesBlocks));
   }
 
+  Assignment assignment() {
+    return assignment;
+  }
+
   boolean isSettled() {
     return isSettled;
   }
 
   void decline(DeclineReason reason, String detail) {
     isSettled = true;
-    channel.send(new AttemptExchange.Outbound(new WorkMessage.Decline(reason, detail), null, true));
+    channel.send(new AttemptChannel.Outbound(new WorkMessage.Decline(reason, detail), null, true));
   }
 
   /** Skips the heartbeat if other messages wait to be sent, since these are signs of life, too. */
@@ -436,7 +440,7 @@ final class IncomingAttempt {
       slotFor = slot;
       failed = true;
       WorkMessage message = new WorkMessage.WorkFailure(failure, begun, slot);
-      channel.send(new AttemptExchange.Outbound(message, null, slot.isZero()));
+      channel.send(new AttemptChannel.Outbound(message, null, slot.isZero()));
     }
   }
 
@@ -452,12 +456,12 @@ final class IncomingAttempt {
     Content whole = done.result();
     Content result =
         whole.from(whole.bytes().slice(Math.min(digest.size(), whole.size()), whole.size()));
-    if (result.bytes().source() == null && !NetworkContext.fitsBlocks(result.size())) {
-      channel.sendLater(
-          () -> {
-            digest.add(result.bytes());
-            return withReceipt(result, done, null);
-          });
+    if (!channel.takes(result.bytes())) {
+      // The requester presents the award again, on a stream that can carry the result.
+      reportRequesterLost();
+      channel.reset();
+    } else if (result.bytes().source() == null && !NetworkContext.fitsBlocks(result.size())) {
+      send(result, done, null, () -> digest.add(result.bytes()));
     } else {
       Thread.ofVirtual().name("grapevine-receipt").start(() -> sendInTurn(result, done));
     }
@@ -499,26 +503,34 @@ final class IncomingAttempt {
           takesBlocks && award.takesBlocks() && NetworkContext.fitsBlocks(result.size())
               ? files.shareContent(this, result, requester, until(this::isOver, heartbeat))
               : null;
-      channel.send(withReceipt(result, done, reference));
+      send(result, done, reference, () -> {});
     } catch (IOException unreadable) {
       String detail = "the worker cannot read the result: " + unreadable.getMessage();
       sendFailure(Failure.transientFailure(FailureCode.WORK_FAILED, detail), true, done.slotFor());
     }
   }
 
-  private AttemptExchange.Outbound withReceipt(
-      Content result, WorkerEffect.SendResult done, @Nullable Bytes reference) {
-    Receipt receipt = sign(digest.finish(), done.usage());
-    return new AttemptExchange.Outbound(
+  /**
+   * @param reference goes in place of the bytes if they are sent as blocks
+   * @param hashing completes the digest, on the thread that signs
+   */
+  private void send(
+      Content result, WorkerEffect.SendResult done, @Nullable Bytes reference, Runnable hashing) {
+    Bytes unsigned = Bytes.wrap(new byte[0]);
+    channel.sendResult(
         new WorkMessage.Result(
             result.mediaType(),
             result.size(),
-            receipt.envelope(),
+            unsigned,
             done.slotFor(),
             reference != null,
             done.failure()),
         reference == null ? result.bytes() : reference,
-        false);
+        () -> {
+          hashing.run();
+          return new ReceiptCodec.Statement(assignment.attempt(), digest.finish(), done.usage());
+        },
+        context.host().keyPair());
   }
 
   /** Resets this channel without notifying the worker core, because another channel replaces it. */

@@ -4,6 +4,7 @@ import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.network.wire.WireFields;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.AttemptHolders;
@@ -26,7 +27,11 @@ final class IncomingAttempts {
   /** Longest wait for the award on a new stream. */
   private static final Duration AWARD_LIMIT = Duration.ofSeconds(10);
 
+  /** A requester closes an idle stream for groups long before this. */
+  private static final Duration GROUP_SILENCE_MAX = Duration.ofMinutes(10);
+
   private final NetworkContext context;
+  private final Map<PeerId, GroupStream> groups = new ConcurrentHashMap<>();
   private final Map<Assignment, IncomingAttempt> attempts = new ConcurrentHashMap<>();
 
   /** Guarded by itself, together with the changes of {@link #attempts}. */
@@ -68,13 +73,12 @@ final class IncomingAttempts {
   /** Serves the attempts of one stream. */
   void serve(AttemptExchange channel) throws IOException {
     try {
-      if (closed || attempts.size() >= ATTEMPTS_MAX) {
-        throw new IOException("this worker has too many attempts, or stops");
-      }
-      if (!(channel.read(AWARD_LIMIT) instanceof WorkMessage.Award award)) {
+      requireRoom();
+      WorkMessage first = channel.read(AWARD_LIMIT);
+      if (!(first instanceof WorkMessage.Award || first instanceof WorkMessage.Group)) {
         throw new MalformedException("a work stream begins with the award");
       }
-      serve(channel, award);
+      serve(channel, first);
     } catch (MalformedException malformed) {
       context.observer().streamMalformed(Topics.WORK_PROTOCOL);
       throw malformed;
@@ -85,13 +89,22 @@ final class IncomingAttempts {
     }
   }
 
-  private void serve(AttemptExchange channel, WorkMessage.Award first) throws IOException {
+  private void requireRoom() throws IOException {
+    if (closed || attempts.size() >= ATTEMPTS_MAX) {
+      throw new IOException("this worker has too many attempts, or stops");
+    }
+  }
+
+  private void serve(AttemptExchange channel, WorkMessage first) throws IOException {
     // Tag the protection by thread, because one attempt may get a second stream before the first
     // ends.
     String purpose = "work " + Thread.currentThread().threadId();
     context.host().protect(channel.remotePeer(), purpose);
     try {
-      WorkMessage.Award award = first;
+      if (first instanceof WorkMessage.Group) {
+        serveGroups(channel);
+      }
+      WorkMessage.Award award = first instanceof WorkMessage.Award it ? it : null;
       while (award != null) {
         award = serveOne(channel, award);
         channel.renew();
@@ -104,35 +117,93 @@ final class IncomingAttempts {
   /** Serves one attempt; returns the award of the next one, if there is one. */
   private WorkMessage.@Nullable Award serveOne(AttemptExchange channel, WorkMessage.Award award)
       throws IOException {
+    IncomingAttempt attempt = admit(channel, award);
+    if (attempt == null) {
+      return null;
+    }
+    try {
+      return attempt.serve(channel);
+    } finally {
+      forget(attempt);
+    }
+  }
+
+  private void serveGroups(AttemptExchange channel) throws IOException {
+    GroupStream stream = new GroupStream(channel, context);
+    GroupStream earlier = groups.put(channel.remotePeer(), stream);
+    if (earlier != null) {
+      earlier.reset();
+    }
+    try {
+      stream.serve(GROUP_SILENCE_MAX, this::accept);
+    } finally {
+      groups.remove(channel.remotePeer(), stream);
+    }
+  }
+
+  /** Begins an attempt whose award has come in a group. */
+  private void accept(GroupStream.Channel channel, WorkMessage.Award award) throws IOException {
+    requireRoom();
+    WireFields.require(
+        !award.live() && award.payloadSize() <= GroupStream.CONTENT_MAX,
+        "the job is not a short one");
+    IncomingAttempt attempt = admit(channel, award);
+    if (attempt == null) {
+      return;
+    }
+    channel.deliverTo(
+        new GroupStream.Receiver() {
+          @Override
+          public void receive(WorkMessage message) throws IOException {
+            if (!attempt.receive(message)) {
+              channel.close();
+            }
+          }
+
+          @Override
+          public void broke(IOException failure) {
+            attempt.reportRequesterLost();
+          }
+
+          @Override
+          public void ended() {
+            forget(attempt);
+          }
+        });
+    attempt.begin();
+  }
+
+  /** Checks who presents an award, and returns its attempt; null if the award was declined. */
+  private @Nullable IncomingAttempt admit(AttemptChannel channel, WorkMessage.Award award) {
     PeerId requester = channel.remotePeer();
     Assignment assignment =
         new Assignment(award.credential().awardedBy(), award.attempt(), award.reservation());
-    String submitter = award.submitter() == null ? null : award.submitter().name();
     if (!requester.equals(assignment.requester())
-        && !context.events().allows(requester, submitter)) {
-      return refuse(
+        && !context.events().allows(requester, award.submitter())) {
+      refuse(
           channel,
           DeclineReason.NOT_ALLOWED,
           "this requester is not allowed to take over work here");
+      return null;
     }
-    IncomingAttempt attempt = admit(channel, assignment, award);
+    IncomingAttempt attempt = attach(channel, assignment, award);
     if (attempt == null) {
-      return refuse(channel, DeclineReason.NO_BID, "another requester has this attempt");
+      refuse(channel, DeclineReason.NO_BID, "another requester has this attempt");
     }
-    try {
-      return attempt.serve();
-    } finally {
-      synchronized (holders) {
-        if (attempts.remove(assignment, attempt)) {
-          holders.left(assignment, attempt.isSettled());
-        }
+    return attempt;
+  }
+
+  private void forget(IncomingAttempt attempt) {
+    synchronized (holders) {
+      if (attempts.remove(attempt.assignment(), attempt)) {
+        holders.left(attempt.assignment(), attempt.isSettled());
       }
     }
   }
 
   /** Gives an attempt to a channel, in place of its earlier one; null if that one keeps it. */
-  private @Nullable IncomingAttempt admit(
-      AttemptExchange channel, Assignment assignment, WorkMessage.Award award) {
+  private @Nullable IncomingAttempt attach(
+      AttemptChannel channel, Assignment assignment, WorkMessage.Award award) {
     IncomingAttempt attempt;
     IncomingAttempt earlier;
     synchronized (holders) {
@@ -152,11 +223,9 @@ final class IncomingAttempts {
     return attempt;
   }
 
-  private static WorkMessage.@Nullable Award refuse(
-      AttemptExchange channel, DeclineReason reason, String detail) {
-    channel.send(new AttemptExchange.Outbound(new WorkMessage.Decline(reason, detail), null, true));
+  private static void refuse(AttemptChannel channel, DeclineReason reason, String detail) {
+    channel.send(new AttemptChannel.Outbound(new WorkMessage.Decline(reason, detail), null, true));
     channel.awaitEnd(AttemptExchange.END_LIMIT);
-    return null;
   }
 
   /** The requester that this worker obeys for an attempt. */
@@ -185,5 +254,6 @@ final class IncomingAttempts {
     attempts
         .values()
         .forEach(attempt -> attempt.close(Duration.ofNanos(deadline - System.nanoTime())));
+    groups.values().forEach(stream -> stream.close(Duration.ofNanos(deadline - System.nanoTime())));
   }
 }

@@ -1,9 +1,13 @@
 package io.grapevine.network;
 
 import io.grapevine.coordination.machine.Spool;
+import io.grapevine.job.JobId;
+import io.grapevine.job.Receipt;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.transport.Sockets;
+import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkCodec;
 import io.grapevine.network.wire.WorkMessage;
 import java.io.EOFException;
@@ -11,6 +15,7 @@ import java.io.IOException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -107,7 +112,7 @@ final class LocalAttemptExchange implements AttemptExchange {
   }
 
   @Override
-  public WorkMessage read(Duration limit) throws IOException {
+  public WorkMessage read(Duration limit, int frameMax) throws IOException {
     Entry next;
     try {
       next = reset.get() || finishing ? END : incoming.poll(limit.toNanos(), TimeUnit.NANOSECONDS);
@@ -134,6 +139,12 @@ final class LocalAttemptExchange implements AttemptExchange {
   @Override
   public Bytes readContent(long size, Spool.Scope spool, Runnable onArrival) {
     return Objects.requireNonNull(content);
+  }
+
+  /** This peer need not check its own signature. */
+  @Override
+  public Map<JobId, Receipt> receipts(WorkMessage.Result result) throws MalformedException {
+    return ReceiptCodec.read(result.receipt().array());
   }
 
   @Override

@@ -39,7 +39,7 @@ record NetworkContext(
   }
 
   /** Reads the reference to a blob that follows a message, if the content may come in blocks. */
-  Bytes readReference(AttemptExchange channel, long size, boolean isAllowed, Spool.Scope spool)
+  Bytes readReference(AttemptChannel channel, long size, boolean isAllowed, Spool.Scope spool)
       throws IOException {
     WireFields.require(isAllowed && fitsBlocks(size), "blocks are not allowed here");
     return channel.readContent(JobFiles.REFERENCE_SIZE, spool, () -> {});

@@ -14,6 +14,11 @@ public interface NetworkObserver extends HostObserver, PubSubObserver {
   /** A malformed message ended a stream of this protocol. */
   default void streamMalformed(String protocol) {}
 
+  /**
+   * So many messages of short attempts left in one group, with so many receipts in one envelope.
+   */
+  default void groupSent(int messages, int receipts) {}
+
   /** Outcomes were read from the ledger of another peer, known ones included. */
   default void outcomesFetched(int outcomes) {}
 

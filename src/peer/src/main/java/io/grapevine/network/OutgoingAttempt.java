@@ -22,7 +22,6 @@ import io.grapevine.job.data.KeyedDigest;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.transport.Sockets;
 import io.grapevine.network.wire.ReceiptCodec;
-import io.grapevine.network.wire.SignedSubmitter;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
@@ -108,8 +107,8 @@ final class OutgoingAttempt {
   private long fetched;
 
   // Guarded by this: one thread opens the channel while another may end the attempt.
-  private @Nullable AttemptExchange channel;
-  private AttemptExchange.@Nullable Outbound payload;
+  private @Nullable AttemptChannel channel;
+  private AttemptChannel.@Nullable Outbound payload;
   private boolean delivered;
   private final CountDownLatch over = new CountDownLatch(1);
 
@@ -134,40 +133,38 @@ final class OutgoingAttempt {
   // From the loop thread
 
   /**
-   * Sends the award on an open channel. The channel's writer thread signs it, not the event loop.
+   * Sends the award on an open channel.
    *
    * @return false if the attempt has ended meanwhile
    */
-  synchronized boolean present(AttemptExchange open) {
+  synchronized boolean present(AttemptChannel open) {
     if (isOver()) {
       return false;
     }
     channel = open;
-    open.sendLater(() -> new AttemptExchange.Outbound(signedAward(), null, false));
+    open.send(message());
     send(payload);
     return true;
   }
 
-  private WorkMessage.Award signedAward() {
+  private WorkMessage.Award message() {
     String client = job.client();
-    Digest payloadDigest = job.payload().digest();
+
     return new WorkMessage.Award(
         award.attempt(),
         award.reservation(),
         award.credential(),
         job.type(),
         job.payload().size(),
-        payloadDigest,
+        job.payload().digest(),
         digestKey,
         award.timeLeft(),
         award.lease(),
         job.isLive(),
         award.waiting(),
-        !Client.isName(client)
-            ? null
-            : SignedSubmitter.sign(
-                context.host().keyPair(), job.id(), job.type(), payloadDigest, client),
-        takesBlocks);
+        Client.isName(client) ? client : null,
+        takesBlocks,
+        award.mayWait());
   }
 
   /** Sends the payload after the award. */
@@ -176,7 +173,7 @@ final class OutgoingAttempt {
       Thread.ofVirtual().name("grapevine-payload").start(() -> share(content, trace));
     } else {
       var message = new WorkMessage.Payload(content.mediaType(), content.size(), trace, false);
-      payload = new AttemptExchange.Outbound(message, content.bytes(), false);
+      payload = new AttemptChannel.Outbound(message, content.bytes(), false);
       send(payload);
     }
   }
@@ -191,7 +188,7 @@ final class OutgoingAttempt {
           files.shareContent(
               this, content, award.worker(), until(this::isOver, this::sendHeartbeat));
       var message = new WorkMessage.Payload(content.mediaType(), content.size(), trace, true);
-      send(new AttemptExchange.Outbound(message, reference, false));
+      send(new AttemptChannel.Outbound(message, reference, false));
       over.await();
     } catch (IOException | InterruptedException failed) {
       fail(new IOException("the payload cannot be read: " + failed.getMessage(), failed));
@@ -206,11 +203,11 @@ final class OutgoingAttempt {
    */
   private synchronized void sendHeartbeat() {
     if (channel != null && !channel.isBusy()) {
-      send(new AttemptExchange.Outbound(new WorkMessage.Heartbeat(null), null, false));
+      send(new AttemptChannel.Outbound(new WorkMessage.Heartbeat(null), null, false));
     }
   }
 
-  private synchronized void send(AttemptExchange.@Nullable Outbound outbound) {
+  private synchronized void send(AttemptChannel.@Nullable Outbound outbound) {
     if (!isOver() && channel != null && outbound != null) {
       channel.send(outbound);
     }
@@ -222,18 +219,18 @@ final class OutgoingAttempt {
    * @param isLast whether the stream ends
    */
   synchronized void acknowledge(boolean isLast) {
-    send(new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, isLast));
+    send(new AttemptChannel.Outbound(new WorkMessage.Acknowledgement(), null, isLast));
     over.countDown();
   }
 
   /** Asks the worker to end the work, and to deliver what it has. */
   void signal(StopSignal signal) {
-    send(new AttemptExchange.Outbound(new WorkMessage.Signal(signal), null, false));
+    send(new AttemptChannel.Outbound(new WorkMessage.Signal(signal), null, false));
   }
 
   /** Tells the worker to stop. The stream ends. */
   synchronized void abandon(AttemptEnd reason) {
-    send(new AttemptExchange.Outbound(new WorkMessage.Cancel(reason.name()), null, true));
+    send(new AttemptChannel.Outbound(new WorkMessage.Cancel(reason.name()), null, true));
     over.countDown();
   }
 
@@ -259,7 +256,7 @@ final class OutgoingAttempt {
    * @param onLast runs on the worker's last message, before the scheduler is notified. It receives
    *     how long the worker holds the slot for the next award, or zero if it does not
    */
-  void receive(AttemptExchange open, WorkMessage message, Consumer<Duration> onLast)
+  void receive(AttemptChannel open, WorkMessage message, Consumer<Duration> onLast)
       throws IOException {
     if (lastReceived) {
       throw outOfTurn(message);
@@ -319,7 +316,7 @@ final class OutgoingAttempt {
     }
   }
 
-  private void receiveOutput(AttemptExchange open, WorkMessage.Output output) throws IOException {
+  private void receiveOutput(AttemptChannel open, WorkMessage.Output output) throws IOException {
     digest.add(output.piece());
     var piece = new LiveJob.Step.Output(award.worker(), output.mediaType(), output.piece());
     try {
@@ -375,9 +372,9 @@ final class OutgoingAttempt {
    * Verifies the receipt for a share's lines so far. Returns empty if it is forged or does not
    * match.
    */
-  private static Optional<Receipt> open(Bytes signed, Digest lines, long size) {
+  private Optional<Receipt> open(Bytes signed, Digest lines, long size) {
     try {
-      return Optional.of(ReceiptCodec.open(signed.array()))
+      return Optional.ofNullable(ReceiptCodec.open(signed.array()).get(job.id()))
           .filter(one -> one.result().equals(lines) && one.usage().resultSize() == size);
     } catch (MalformedException _) {
       return Optional.empty();
@@ -385,7 +382,7 @@ final class OutgoingAttempt {
   }
 
   private void receiveResult(
-      AttemptExchange open, WorkMessage.Result result, Consumer<Duration> onLast)
+      AttemptChannel open, WorkMessage.Result result, Consumer<Duration> onLast)
       throws IOException {
     lastReceived = true;
     try {
@@ -403,17 +400,7 @@ final class OutgoingAttempt {
       Bytes bytes = read(open, result, onProgress);
       Bytes whole = lines == null ? bytes : lines.finish().followedBy(bytes);
       Content content = Content.of(result.mediaType(), whole, this::digesting);
-      // Skip verifying this peer's own signature, which would cost a tenth of a short job's time.
-      byte[] envelope = result.receipt().array();
-      Receipt receipt =
-          award.worker().equals(context.host().peerId())
-              ? ReceiptCodec.read(envelope)
-              : ReceiptCodec.open(envelope);
-      require(
-          receipt.worker().equals(award.worker())
-              && receipt.requester().equals(context.host().peerId())
-              && receipt.attempt().equals(award.attempt()),
-          "the receipt is for another attempt, requester or worker");
+      Receipt receipt = receipt(open, result);
       digest.add(bytes, this::digesting);
       require(
           receipt.usage().resultSize() == digest.size() && receipt.result().equals(digest.finish()),
@@ -444,6 +431,18 @@ final class OutgoingAttempt {
     }
   }
 
+  private Receipt receipt(AttemptChannel open, WorkMessage.Result result)
+      throws MalformedException {
+    Receipt receipt = open.receipts(result).get(job.id());
+    if (receipt == null
+        || !receipt.worker().equals(award.worker())
+        || !receipt.requester().equals(context.host().peerId())
+        || !receipt.attempt().equals(award.attempt())) {
+      throw new MalformedException("the receipt is for another attempt, requester or worker");
+    }
+    return receipt;
+  }
+
   /**
    * Renews the lease while a result is hashed. By repeating one block, a worker can cheaply send a
    * result that takes minutes to hash, so the hashing stops when the attempt is over.
@@ -455,7 +454,7 @@ final class OutgoingAttempt {
     renewLease(leasePart(), null);
   }
 
-  private Bytes read(AttemptExchange open, WorkMessage.Result result, Runnable onProgress)
+  private Bytes read(AttemptChannel open, WorkMessage.Result result, Runnable onProgress)
       throws IOException, InterruptedException {
     if (!result.inBlocks()) {
       return open.readContent(result.size(), spool(), onProgress);
@@ -524,7 +523,7 @@ final class OutgoingAttempt {
   private void pass(AttemptEvent event) {
     if (!context.events().schedulerEvent(event)) {
       LOG.warn("Attempt {} ends because this peer is overloaded", award.attempt());
-      AttemptExchange open;
+      AttemptChannel open;
       synchronized (this) {
         over.countDown();
         open = channel;

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class OutgoingAttempts {
   private final NetworkContext context;
   private final ChannelOpener opener;
+  private final OutgoingGroups groups;
   private final Map<AttemptId, Placed> attempts = new ConcurrentHashMap<>();
 
   /** The pool of idle streams on which a worker waits for another award. Some may have closed. */
@@ -33,11 +34,12 @@ final class OutgoingAttempts {
     AttemptExchange open(PeerId worker, Duration limit) throws IOException;
   }
 
-  private record Placed(OutgoingAttempt attempt, SlotStream stream) {}
+  private record Placed(OutgoingAttempt attempt, AttemptCarrier stream) {}
 
   OutgoingAttempts(NetworkContext context, ChannelOpener opener) {
     this.context = context;
     this.opener = opener;
+    this.groups = new OutgoingGroups(context, opener, this);
   }
 
   /** Begins an attempt, and resets an earlier stream of the same one. */
@@ -46,6 +48,9 @@ final class OutgoingAttempts {
     Placed earlier = attempts.remove(award.attempt());
     if (earlier != null) {
       earlier.stream().detach(earlier.attempt());
+    }
+    if (award.isShort() && groups.present(attempt)) {
+      return;
     }
     SlotStream stream = earlier == null ? poll(award.worker()) : null;
     while (stream != null) {
@@ -92,6 +97,15 @@ final class OutgoingAttempts {
     if (placed != null && placed.stream() == opened) {
       start(attempt.award().worker(), opened);
     }
+  }
+
+  void placed(OutgoingAttempt attempt, OutgoingGroups.Member member) {
+    attempts.put(attempt.award().attempt(), new Placed(attempt, member));
+  }
+
+  /** Forgets an attempt whose channel in a group is over, unless it has moved to a stream. */
+  void left(OutgoingAttempt attempt, OutgoingGroups.Member member) {
+    attempts.remove(attempt.award().attempt(), new Placed(attempt, member));
   }
 
   private void start(PeerId worker, SlotStream stream) {
@@ -163,8 +177,15 @@ final class OutgoingAttempts {
    * @param deadline until which last messages may be written, by {@link System#nanoTime}
    */
   void close(long deadline) {
+    attempts.values().stream()
+        .filter(placed -> placed.stream() instanceof OutgoingGroups.Member)
+        .forEach(placed -> placed.attempt().end());
+    groups.close(deadline);
     Stream.concat(
-            attempts.values().stream().map(Placed::stream),
+            attempts.values().stream()
+                .map(Placed::stream)
+                .filter(SlotStream.class::isInstance)
+                .map(SlotStream.class::cast),
             free.values().stream().flatMap(Deque::stream))
         .forEach(stream -> stream.close(Duration.ofNanos(deadline - System.nanoTime())));
   }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * another: after a result, the next award goes out together with the acknowledgement. {@link #run}
  * reads on a thread of its own. The other methods never block.
  */
-final class SlotStream {
+final class SlotStream implements AttemptCarrier {
   /**
    * The stream's idle timeout, in lease periods. The scheduler ends an attempt after one silent
    * period, so this only closes streams that it has forgotten or has no job for.
@@ -119,7 +119,8 @@ final class SlotStream {
   }
 
   /** Acknowledges the stored result of an attempt, and starts the next attempt if one is queued. */
-  synchronized void acknowledge(OutgoingAttempt attempt) {
+  @Override
+  public synchronized void acknowledge(OutgoingAttempt attempt) {
     attempt.acknowledge(!isReusable);
     isClosed |= !isReusable;
     if (attempt == current) {
@@ -128,7 +129,8 @@ final class SlotStream {
   }
 
   /** Cancels an attempt. Cancelling the current one also ends the stream. */
-  synchronized void abandon(OutgoingAttempt attempt, AttemptEnd reason) {
+  @Override
+  public synchronized void abandon(OutgoingAttempt attempt, AttemptEnd reason) {
     attempt.abandon(reason);
     if (attempt == current) {
       isClosed = true;
@@ -143,7 +145,8 @@ final class SlotStream {
   }
 
   /** Ends an attempt locally without cancelling it, so that its worker keeps running. */
-  synchronized void detach(OutgoingAttempt attempt) {
+  @Override
+  public synchronized void detach(OutgoingAttempt attempt) {
     attempt.end();
     if (attempt == next) {
       releaseNext();

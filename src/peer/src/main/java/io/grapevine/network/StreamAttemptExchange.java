@@ -184,9 +184,9 @@ final class StreamAttemptExchange implements AttemptExchange {
 
   /** Reads a message. The timeout applies to each read, and not to the message as a whole. */
   @Override
-  public WorkMessage read(Duration limit) throws IOException {
+  public WorkMessage read(Duration limit, int frameMax) throws IOException {
     stream.readTimeout(limit);
-    return WorkCodec.decode(LengthPrefixed.read(stream.input(), WorkCodec.FRAME_MAX));
+    return WorkCodec.decode(LengthPrefixed.read(stream.input(), frameMax));
   }
 
   /** Memory grows with the bytes that arrive, not with the size that was announced. */

@@ -88,6 +88,7 @@ public sealed interface JobEvent {
    * @param token lets a successor of this requester continue the attempt
    * @param slot the offer and the bid that won the slot
    * @param bids the workers that were considered, this one first; at most {@value Job#BIDS_MAX}
+   * @param held whether the job is short, and may wait at the worker for that slot
    */
   record Awarded(
       JobId job,
@@ -97,7 +98,8 @@ public sealed interface JobEvent {
       ReservationId reservation,
       AwardToken token,
       SlotOrigin slot,
-      List<ScoredBid> bids)
+      List<ScoredBid> bids,
+      boolean held)
       implements JobEvent {
     public Awarded {
       bids = List.copyOf(bids);

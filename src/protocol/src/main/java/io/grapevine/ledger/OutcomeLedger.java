@@ -1,6 +1,7 @@
 package io.grapevine.ledger;
 
 import io.grapevine.job.JobId;
+import io.grapevine.job.Outcome;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.libp2p.peer.PeerId;
@@ -23,6 +24,11 @@ public interface OutcomeLedger extends AutoCloseable {
    * that arrive faster than they can be written are dropped and counted.
    */
   void append(OutcomeEnvelope envelope, Instant receivedAt);
+
+  /** Whether such an outcome is stored. The ledger of a mere worker keeps only its own. */
+  default boolean keeps(Outcome outcome) {
+    return true;
+  }
 
   /** Whether this very envelope was appended lately, so that it need not be checked again. */
   boolean hasSeen(Bytes envelope);

@@ -31,10 +31,15 @@ public final class RateLimit {
 
   /** Counts an event, if it is allowed now. */
   public boolean tryUse(Instant now) {
+    return tryUse(1, now);
+  }
+
+  /** Uses several events if there is room for one. Later events then have to wait for the rest. */
+  public boolean tryUse(int events, Instant now) {
     if (untilNext(now).isPositive()) {
       return false;
     }
-    usedUntil = max(usedUntil, now.minus(pause)).plus(interval);
+    usedUntil = max(usedUntil, now.minus(pause)).plus(interval.multipliedBy(events));
     return true;
   }
 

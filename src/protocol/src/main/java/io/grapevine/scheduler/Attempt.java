@@ -27,6 +27,11 @@ final class Attempt {
   final PeerId awardedBy;
 
   final AwardToken token;
+  final Instant awardedAt;
+
+  /** Whether the job may wait at the worker, so that nobody else knows whether it has begun. */
+  final boolean isHeld;
+
   final ProgressThrottle progress = new ProgressThrottle();
   Phase phase = Phase.DIALING;
 
@@ -96,6 +101,8 @@ final class Attempt {
     this.slot = new Slot(award.reservation(), award.slot());
     this.awardedBy = awardedBy;
     this.token = award.token();
+    this.awardedAt = award.at();
+    this.isHeld = award.held();
     this.payload = payload;
   }
 
@@ -105,6 +112,15 @@ final class Attempt {
 
   boolean isLost() {
     return phase == Phase.LOST || phase == Phase.REDIALING;
+  }
+
+  /** Whether it counts towards {@code maxAttempts}. A held job that is lost may never have run. */
+  boolean isCharged() {
+    boolean isGone =
+        end == AttemptEnd.CONNECTION_LOST
+            || end == AttemptEnd.HEARTBEATS_MISSED
+            || end == AttemptEnd.DECLINED;
+    return startedAt != null && !(isHeld && isGone);
   }
 
   /** Whether the worker may have the payload. */

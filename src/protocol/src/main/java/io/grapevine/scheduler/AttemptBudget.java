@@ -59,7 +59,7 @@ final class AttemptBudget {
   }
 
   int starts() {
-    return (int) attempts.stream().filter(one -> one.startedAt != null).count();
+    return (int) attempts.stream().filter(Attempt::isCharged).count();
   }
 
   boolean isUsedUp() {

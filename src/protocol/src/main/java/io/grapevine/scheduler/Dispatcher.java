@@ -261,7 +261,7 @@ final class Dispatcher {
     for (JobId job : List.copyOf(replacing)) {
       Kind kind = Kind.of(jobs.apply(job).spec());
       boolean isRejoining = now.isBefore(registry(kind).offers().unheardAt().plus(REJOIN_GRACE));
-      if (fairQueue.size(kind) == 0 && (isRejoining || !award(job, kind, 1, now))) {
+      if (fairQueue.size(kind) == 0 && (isRejoining || !award(job, kind, 1, false, now))) {
         unserved.putIfAbsent(kind, job);
       }
     }
@@ -284,11 +284,13 @@ final class Dispatcher {
       KindQueue kindQueue = fairQueue.queueOf(id).orElseThrow();
       Kind kind = kindQueue.kind();
       int ahead = claims.getOrDefault(kind, 0);
+      // Held jobs take each slot that becomes free, so they would starve a job that needs one.
+      boolean mayBeHeld = !unserved.containsKey(kind);
       if (!queue.mayStart(id)) {
         fairQueue.hold(kindQueue);
       } else if (job instanceof Lane lane) {
         fairQueue.hold(kindQueue);
-        if (lane.isMoving() || claim(lane, kind, ahead, now)) {
+        if (lane.isMoving() || claim(lane, kind, ahead, mayBeHeld, now)) {
           claims.put(kind, ahead + 1);
         } else {
           unserved.putIfAbsent(kind, id);
@@ -296,7 +298,7 @@ final class Dispatcher {
       } else if (ahead > 0 && !job.spec().isLive()) {
         // A live job is exempt, because it must not depend on the store.
         fairQueue.hold(kindQueue);
-      } else if (!award(id, kind, fairQueue.size(kind), now)) {
+      } else if (!award(id, kind, fairQueue.size(kind), mayBeHeld, now)) {
         fairQueue.hold(kindQueue);
         unserved.putIfAbsent(kind, id);
       }
@@ -309,14 +311,13 @@ final class Dispatcher {
    *
    * @param ahead the lanes of this kind whose claims are under way, each of which needs a slot
    */
-  private boolean claim(Lane lane, Kind kind, int ahead, Instant now) {
+  private boolean claim(Lane lane, Kind kind, int ahead, boolean mayBeHeld, Instant now) {
     WorkerRegistry registry = registry(kind);
-    int free = registry.workers().stream().mapToInt(worker -> worker.free(now)).sum();
+    int free =
+        registry.workers().stream().mapToInt(worker -> worker.free(now) + worker.holds()).sum();
     if (free <= ahead
         || !backlog.mayClaim(lane)
-        || matching
-            .choose(lane, registry, fairQueue.size(kind), registry.offers().openSince(), now)
-            .isEmpty()) {
+        || choose(lane, registry, fairQueue.size(kind), mayBeHeld, now).isEmpty()) {
       return false;
     }
     backlog.claim(lane, Math.ceilDiv(free, fairQueue.queuesOf(kind).size()));
@@ -328,13 +329,19 @@ final class Dispatcher {
     registry(kind).offers().satisfied();
   }
 
-  private boolean award(JobId id, Kind kind, int waiting, Instant now) {
+  private Optional<KnownWorker> choose(
+      WaitingJob job, WorkerRegistry registry, int waiting, boolean mayBeHeld, Instant now) {
+    return matching
+        .choose(job, registry, waiting, registry.offers().openSince(), now)
+        .or(() -> mayBeHeld ? matching.chooseHolder(job, registry, now) : Optional.empty());
+  }
+
+  private boolean award(JobId id, Kind kind, int waiting, boolean mayBeHeld, Instant now) {
     WorkerRegistry registry = registry(kind);
     if (registry.offers().isRefreshDue(now)) {
       publish(kind, waiting, id, now);
     }
-    Optional<KnownWorker> chosen =
-        matching.choose(jobs.apply(id), registry, waiting, registry.offers().openSince(), now);
+    Optional<KnownWorker> chosen = choose(jobs.apply(id), registry, waiting, mayBeHeld, now);
     chosen.ifPresent(
         worker -> awarder.award(id, worker, bids(id, registry, worker, now), waiting - 1));
     return chosen.isPresent();

@@ -107,6 +107,12 @@ final class FailureDetector {
     // The worker stops by itself after this time, even if no message reaches it.
     Duration workTime =
         limit == null ? timeLeft() : min(limit.plus(config.dialTimeout()), timeLeft());
+    boolean isFirst = attempt.phase == Phase.DIALING;
+    boolean isShort =
+        isFirst
+            && registry.worker(attempt.worker).pipeline().isShort()
+            && config.isPlain(spec)
+            && spec.payload().size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
     writeAhead.dial(
         attempt,
         new SchedulerEffect.Dial(
@@ -118,7 +124,9 @@ final class FailureDetector {
             waiting,
             Duration.between(now(), attempt.dueAt),
             workTime,
-            config.lease()));
+            config.lease(),
+            isShort,
+            isFirst && attempt.isHeld));
   }
 
   /** The worker has confirmed the award, which starts its lease. */

@@ -2,6 +2,7 @@ package io.grapevine.scheduler;
 
 import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
+import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
@@ -13,6 +14,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Outcome;
@@ -61,6 +63,9 @@ import org.jspecify.annotations.Nullable;
 sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAttempts {
   /** How long a job waits for new bidders when all known workers pause until after its deadline. */
   static final Duration LAST_CHANCE = Duration.ofSeconds(1);
+
+  /** The time that a job is held counts towards its attempt's timeout, which must leave room. */
+  private static final Duration HELD_TIMEOUT_MIN = Duration.ofSeconds(5);
 
   final SchedulerConfig config;
   final WorkerRegistry registry;
@@ -140,7 +145,26 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
     return job.options().delivery() != Delivery.AT_MOST_ONCE && job.maxAttempts() > 1;
   }
 
+  /** Whether such a job may wait at a worker, as far as its submission says. */
+  static boolean mayBeHeld(JobSpec job) {
+    JobOptions options = job.options();
+    return mayRunTwice(job)
+        && job.batch() == null
+        && !job.isLive()
+        && job.payload().size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX
+        && options.concurrency() == null
+        && options.preferredWorker() == null
+        && requireNonNullElse(options.attemptTimeout(), job.timeout()).compareTo(HELD_TIMEOUT_MIN)
+            >= 0;
+  }
+
   // State
+
+  /** A job is held at most once, so it can lose only one attempt without being charged. */
+  @Override
+  public boolean mayBeHeld() {
+    return attempts.all().isEmpty() && mayBeHeld(spec);
+  }
 
   @Override
   boolean hasWorker() {
@@ -376,7 +400,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
   // Award
 
   /**
-   * Awards the job to a worker with a free slot.
+   * Awards the job to a worker that has a free slot, or may hold the job until it has one.
    *
    * @param bids the workers that were considered, this one first
    * @param waiting other jobs for which this worker could hold more slots
@@ -385,10 +409,21 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
     isOffered = null;
     lastChance = Instant.MAX;
     AttemptId id = new AttemptId(spec.id(), attempts.all().size() + 1);
-    Slot slot = worker.useSlot();
+    boolean isFree = worker.free(now()) > 0;
+    // Jobs that the worker holds already may take a slot that seems to be free.
+    boolean isHeld = !isFree || (mayBeHeld() && worker.isCrowded());
+    Slot slot = isFree ? worker.useSlot() : worker.pipeline().slot();
     var award =
         new JobEvent.Awarded(
-            spec.id(), now(), id, worker.id(), slot.reservation(), token, slot.origin(), bids);
+            spec.id(),
+            now(),
+            id,
+            worker.id(),
+            slot.reservation(),
+            token,
+            slot.origin(),
+            bids,
+            isHeld);
     Attempt attempt = new Attempt(award, config.self(), payload());
     registry.started(attempt, now());
     registry.throttle().started(attempt, items(), now());
@@ -415,10 +450,17 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
   }
 
   private void confirmed(Attempt attempt) {
+    if (attempt.phase == Phase.DIALING) {
+      pipelineOf(attempt).confirmed(Duration.between(attempt.awardedAt, now()));
+    }
     if (attempt.phase != Phase.RUNNING) {
       recordStart(attempt, true);
       start(attempt);
     }
+  }
+
+  private Pipeline pipelineOf(Attempt attempt) {
+    return registry.worker(attempt.worker).pipeline();
   }
 
   /** Lets a worker begin or continue, now that it has confirmed its award. */
@@ -475,6 +517,9 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
   void workFailed(Attempt attempt, AttemptEvent.WorkFailed event) {
     Failure failure = event.failure();
     boolean isLimit = isLimit(failure);
+    if (!event.started()) {
+      pipelineOf(attempt).stop();
+    }
     boolean isStopping = failure.code() == FailureCode.WORKER_STOPPING;
     if (isStopping) {
       // A worker that is shutting down has released its other slots, too.
@@ -486,7 +531,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
       return;
     }
     attempt.failure = failure;
-    attempt.slotFor = event.slotFor();
+    keepSlot(attempt, event.slotFor());
     if (isLimit) {
       if (failure.code() == FailureCode.THROTTLED) {
         registry.throttle().refused(spec, attempt, 0, failure, now());
@@ -502,6 +547,15 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
       }
       failForGood(attempt, failure);
     }
+  }
+
+  /** The slot of an attempt that was taken over is kept for its first requester, if at all. */
+  private void keepSlot(Attempt attempt, Duration slotFor) {
+    attempt.slotFor = isOwn(attempt) ? slotFor : Duration.ZERO;
+  }
+
+  private boolean isOwn(Attempt attempt) {
+    return attempt.awardedBy.equals(config.self());
   }
 
   /** Whether the failure only says that the work could not begin, because of a rate limit. */
@@ -522,6 +576,9 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
     if (!attempt.isProvenBy(event.receipt(), config.self())) {
       invalidResult(attempt, "the receipt is for another attempt, requester or worker");
     } else {
+      if (event.failure() == null && config.isPlain(spec) && isOwn(attempt)) {
+        pipelineOf(attempt).succeeded(attempt.slot, event.receipt().usage());
+      }
       delivered(attempt, event);
     }
   }
@@ -531,7 +588,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
     registry.worker(attempt.worker).works(now());
     endOthers(attempt, "delivered first");
     attempt.failure = null;
-    attempt.slotFor = event.slotFor();
+    keepSlot(attempt, event.slotFor());
     Failure failure = event.failure();
     if (failure == null) {
       end(attempt, AttemptEnd.SUCCEEDED, "");
@@ -764,7 +821,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
     }
     Optional<Attempt> endedLast = replayedLast;
     for (Attempt attempt : attempts.live()) {
-      if (config.withFiles().contains(spec.type()) && !attempt.awardedBy.equals(config.self())) {
+      if (config.withFiles().contains(spec.type()) && !isOwn(attempt)) {
         // Its worker exchanges files with the previous requester only.
         recordStart(attempt, false);
         end(attempt, AttemptEnd.CONNECTION_LOST, "its requester is gone");

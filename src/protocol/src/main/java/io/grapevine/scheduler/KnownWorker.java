@@ -91,6 +91,7 @@ final class KnownWorker {
   private final Deque<Stopwatch> latest = new ArrayDeque<>();
 
   private final Speed speed = new Speed();
+  private final Pipeline pipeline = new Pipeline();
 
   /** Clients whose jobs it has declined as not allowed. */
   private final Set<String> refusedClients =
@@ -174,6 +175,7 @@ final class KnownWorker {
     int inUse = Objects.requireNonNullElse(bid.inUse(), running.size());
     foreign = Math.clamp((long) load.running() - inUse, 0, Offer.JOBS_MAX);
     obtainable = inUse + bid.slots() + Math.max(0, load.slots() - load.running() - load.reserved());
+    pipeline.granted(inUse + bid.slots());
     // The bid counts all held slots, so subtract those whose awards were still in flight.
     int free = bid.slots() - Math.max(0, running.size() - inUse);
     slots.clear();
@@ -224,6 +226,20 @@ final class KnownWorker {
     return slots.size();
   }
 
+  /** The number of short jobs that the worker may hold now, beyond its slots. */
+  int holds() {
+    return pipeline.room(running.size());
+  }
+
+  /** Whether one more job may have to wait at the worker, even if a slot was said to be free. */
+  boolean isCrowded() {
+    return pipeline.exceeds(running.size() + 1);
+  }
+
+  Pipeline pipeline() {
+    return pipeline;
+  }
+
   /** Whether an offer is likely to bring a slot from this worker. */
   boolean hasRoom() {
     return running.size() < obtainable;
@@ -258,6 +274,7 @@ final class KnownWorker {
   void forgetSlots() {
     slots.clear();
     forgetRoom();
+    pipeline.stop();
   }
 
   /** Records that a heartbeat or result has arrived from any attempt at this worker. */

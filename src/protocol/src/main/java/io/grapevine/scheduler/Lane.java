@@ -89,6 +89,11 @@ final class Lane implements WaitingJob {
     return false;
   }
 
+  @Override
+  public boolean mayBeHeld() {
+    return JobAttempts.mayBeHeld(sample);
+  }
+
   /** Whether jobs are on their way from or to the store. */
   boolean isMoving() {
     return claiming > 0 || !returning.isEmpty();

@@ -170,6 +170,27 @@ final class Matching {
     return Optional.of(best.worker);
   }
 
+  /**
+   * Chooses a worker that holds a short job until one of its slots is free, which is the one that
+   * will get to it first. That is done only when no worker has a slot to bid.
+   *
+   * @return empty if the job has to wait here
+   */
+  Optional<KnownWorker> chooseHolder(WaitingJob job, WorkerRegistry registry, Instant now) {
+    if (!job.mayBeHeld()
+        || policy(job.spec()) != SelectionPolicy.SOONEST
+        || registry.workers().stream().allMatch(worker -> worker.holds() == 0)) {
+      return Optional.empty();
+    }
+    List<KnownWorker> eligible = eligible(job, registry, now);
+    if (eligible.stream().anyMatch(worker -> worker.free(now) == 0 && worker.hasRoom())) {
+      return Optional.empty();
+    }
+    return eligible.stream()
+        .filter(worker -> worker.holds() > 0 && !registry.throttle().isLimited(worker.id(), now))
+        .min(Comparator.comparingDouble(worker -> worker.pipeline().secondsFor(worker.running())));
+  }
+
   private Optional<KnownWorker> waitUntil(Instant instant) {
     lookAgainAt = min(lookAgainAt, instant);
     return Optional.empty();

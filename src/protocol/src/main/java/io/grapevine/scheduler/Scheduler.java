@@ -121,6 +121,12 @@ public final class Scheduler {
    */
   private final Map<JobId, CancelRequested> cancellations = new LinkedHashMap<>();
 
+  /**
+   * The outcomes of suspended jobs, whose writes may have succeeded. A history keeps what a receipt
+   * says but not its signature, which the broadcast needs.
+   */
+  private final Map<JobId, Outcome> unpublished = new LinkedHashMap<>();
+
   /** Actions that run after the current step, like separate events. */
   private final Queue<Runnable> later = new ArrayDeque<>();
 
@@ -668,6 +674,7 @@ public final class Scheduler {
   /** Suspends a job until its history can be read. Its workers continue. */
   private void suspend(JobSpec spec) {
     effects.add(new SchedulerEffect.Detach(spec.id()));
+    job(spec.id()).writeAhead.outcome().ifPresent(outcome -> unpublished.put(spec.id(), outcome));
     finish(spec);
     recovery.add(spec.id(), JobRecovery.Reason.SUSPENDED, effects.now());
   }
@@ -729,6 +736,7 @@ public final class Scheduler {
 
   /** Forgets a job that was never stored, or that belongs to another requester now. */
   private void forget(JobId id, JobRecovery.Reason reason) {
+    unpublished.remove(id);
     leaveQueue(id);
     cancellations.remove(id);
     if (reason == JobRecovery.Reason.UNCERTAIN) {
@@ -782,9 +790,13 @@ public final class Scheduler {
       recovery.add(id, JobRecovery.Reason.SUSPENDED, effects.now());
       return;
     }
+    Outcome signed = unpublished.remove(id);
     if (history.getLast() instanceof JobEvent.Concluded over) {
       cancellations.remove(id);
-      republish(over);
+      effects.add(new SchedulerEffect.Notify(over));
+      if (over.outcome().equals(signed)) {
+        effects.add(new SchedulerEffect.Publish(signed));
+      }
       return;
     }
     ActiveJob resumed;
@@ -832,15 +844,6 @@ public final class Scheduler {
             ? JobEvent.firstDueAt(job.history()).orElse(now)
             : now.plus(job.timeLeft()).minus(JobEvent.submission(job.history()).spec().timeout());
     return min(dueAt, now);
-  }
-
-  /** Publishes an outcome again that may not have been sent before. */
-  private void republish(JobEvent.Concluded over) {
-    Outcome outcome = over.outcome();
-    effects.add(new SchedulerEffect.Notify(over));
-    if (outcome.requester().equals(config.self())) {
-      effects.add(new SchedulerEffect.Publish(outcome));
-    }
   }
 
   private ActiveJob job(JobId id) {

@@ -37,4 +37,12 @@ public record SchedulerConfig(
   boolean isLongRunning(JobSpec job) {
     return longRunning.contains(job.type()) && !job.isLive();
   }
+
+  /** Whether a payload and a result are all that passes between such a job and its worker. */
+  boolean isPlain(JobSpec job) {
+    return job.batch() == null
+        && !job.isLive()
+        && !longRunning.contains(job.type())
+        && !withFiles.contains(job.type());
+  }
 }

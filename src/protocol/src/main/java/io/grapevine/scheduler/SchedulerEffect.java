@@ -90,8 +90,8 @@ public sealed interface SchedulerEffect {
   }
 
   /**
-   * Present an award to a worker, on the stream of its slot or on a new one. The answer is {@link
-   * AttemptEvent.AwardConfirmed}, {@link AttemptEvent.AwardDeclined} or {@link
+   * Present an award to a worker, in a group, on the stream of its slot or on a new one. The answer
+   * is {@link AttemptEvent.AwardConfirmed}, {@link AttemptEvent.AwardDeclined} or {@link
    * AttemptEvent.DialFailed}.
    *
    * @param reservation the reservation id of the slot
@@ -99,6 +99,8 @@ public sealed interface SchedulerEffect {
    * @param timeout for the dial and the worker's answer together
    * @param timeLeft for the attempt
    * @param lease how long the worker may be silent
+   * @param isShort whether the attempt may share its messages with other short ones
+   * @param mayWait whether the worker may hold the job if no slot is free
    */
   record Dial(
       JobSpec job,
@@ -109,7 +111,9 @@ public sealed interface SchedulerEffect {
       int waiting,
       Duration timeout,
       Duration timeLeft,
-      Duration lease)
+      Duration lease,
+      boolean isShort,
+      boolean mayWait)
       implements AttemptEffect {}
 
   /**

@@ -97,7 +97,8 @@ final class Throttle {
     return pace.pausedUntil();
   }
 
-  private boolean isLimited(PeerId worker, Instant now) {
+  /** Whether this worker has reported a rate limit lately. */
+  boolean isLimited(PeerId worker, Instant now) {
     Report report = reports.get(worker);
     return report != null && now.isBefore(report.until());
   }

@@ -18,4 +18,12 @@ interface WaitingJob {
   default boolean isPredictable() {
     return true;
   }
+
+  /**
+   * Whether the job may wait at a busy worker; see {@link Pipeline}. A job that is lost there may
+   * have begun without that being counted, so this needs a job that may run twice.
+   */
+  default boolean mayBeHeld() {
+    return false;
+  }
 }

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,9 @@ final class WriteAhead {
 
   /** Whether the job was not accepted, so that nothing of it is written. */
   private boolean isWithdrawn;
+
+  /** The outcome, from its write until its publication. */
+  private @Nullable Outcome unpublished;
 
   private record Entry(long write, JobEvent event) {}
 
@@ -170,6 +174,7 @@ final class WriteAhead {
     if (!isWithdrawn) {
       barrier = write(new JobEvent.Concluded(spec.id(), effects.now(), outcome), result);
       if (!spec.isBatch()) {
+        unpublished = outcome;
         inOrder(() -> effects.add(new SchedulerEffect.Publish(outcome)));
       }
       inOrder(finished);
@@ -201,6 +206,11 @@ final class WriteAhead {
    */
   boolean isConcluded() {
     return barrier > 0;
+  }
+
+  /** The outcome that is published when it is durable; empty if there is none. */
+  Optional<Outcome> outcome() {
+    return Optional.ofNullable(unpublished);
   }
 
   void acknowledge(AttemptId attempt) {

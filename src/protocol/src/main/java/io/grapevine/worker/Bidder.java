@@ -48,9 +48,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A bid is a reservation: its slots are taken from the {@link Capacity} until an award uses them
  * or the bid expires. So a worker never promises more than it has, and jobs queue at their
- * requesters, never here. For each requester and kind of job, a {@link Demand} remembers how many
- * jobs wait there. When a slot becomes free, the worker sends a new bid for it without waiting for
- * another offer.
+ * requesters, except for a few {@link HeldJobs}. For each requester and kind of job, a {@link
+ * Demand} remembers how many jobs wait there. When a slot becomes free, the worker sends a new bid
+ * for it without waiting for another offer.
  *
  * <p>Slots are shared in the spirit of dominant resource fairness (Ghodsi and others, 2011). A
  * job's share of the machine is its largest share of any resource, slots included, and the next
@@ -542,6 +542,19 @@ final class Bidder {
     heard(demand, waiting);
     context.bids.used(bid, context.now());
     return true;
+  }
+
+  /** Whether jobs of this bid run here, so that one of their slots may go to a held job. */
+  boolean isServing(Reservation bid) {
+    Demand demand = demands.get(bid.purpose());
+    return demand != null && !demand.isRefused && demand.running > 0;
+  }
+
+  /** Gives the slot that {@link #keep} has just kept to a held job. */
+  void pass(Reservation bid) {
+    Demand demand = demandOf(bid);
+    demand.held--;
+    demand.running++;
   }
 
   /**

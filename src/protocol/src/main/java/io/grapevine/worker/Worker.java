@@ -29,7 +29,8 @@ import java.util.stream.Stream;
 
 /**
  * The worker of a peer: gives slots to requesters, accepts awards, starts handlers, and keeps
- * results until they are acknowledged. Nothing waits here: a job comes when a slot is free for it.
+ * results until they are acknowledged. A job comes when a slot is free for it, and only a few short
+ * ones wait here, as {@link HeldJobs}.
  *
  * <p>Two guarantees hold whatever requesters and the network do. Held slots and attempts never use
  * more slots than there are; if assertions are enabled, this is verified after each event. And an
@@ -50,6 +51,7 @@ public final class Worker {
   private final UnacknowledgedResults results;
   private final Bidder bidder;
   private final StalledShares stalls;
+  private final HeldJobs held;
 
   /**
    * The attempts between award and end. Ended ones are tracked by {@link UnacknowledgedResults} and
@@ -69,6 +71,7 @@ public final class Worker {
     results = new UnacknowledgedResults(context);
     bidder = new Bidder(context, random);
     stalls = new StalledShares(context.capacity);
+    held = new HeldJobs(context);
   }
 
   /**
@@ -82,6 +85,7 @@ public final class Worker {
     context.begin(now);
     if (nextDeadline.filter(context::isPast).isPresent()) {
       bidder.expire();
+      held.expire();
       all(attempt -> context.isPast(attempt.nextDeadline())).forEach(this::timeUp);
       results.expire();
     }
@@ -93,7 +97,8 @@ public final class Worker {
     nextDeadline =
         Stream.concat(
                 live.values().stream().map(LiveAttempt::nextDeadline),
-                Stream.concat(bidder.nextDeadline().stream(), results.nextDeadline().stream()))
+                Stream.of(bidder.nextDeadline(), results.nextDeadline(), held.nextDeadline())
+                    .flatMap(Optional::stream))
             .min(Instant::compareTo);
     return context.effects();
   }
@@ -170,19 +175,22 @@ public final class Worker {
       case WorkerEvent.PayloadArriving(Assignment id) ->
           find(id).filter(one -> !one.isRunning()).ifPresent(this::sendHeartbeat);
       case WorkerEvent.PayloadReceived(Assignment id, Content payload) ->
-          find(id).ifPresent(one -> payloadReceived(one, payload));
+          find(id)
+              .ifPresentOrElse(
+                  one -> payloadReceived(one, payload), () -> held.payloadReceived(id, payload));
       case WorkerEvent.ProgressMade(Assignment id, Progress progress) ->
           running(id).ifPresent(one -> progressMade(one, progress));
       case WorkerEvent.RunCompleted done ->
           running(done.assignment()).ifPresent(one -> runCompleted(one, done));
       case WorkerEvent.RunFailed(Assignment id, Failure failure) ->
           running(id).ifPresent(one -> runFailed(one, failure));
-      case WorkerEvent.CancelReceived(Assignment id) ->
-          find(id).ifPresentOrElse(this::stop, () -> results.expire(id));
+      case WorkerEvent.CancelReceived(Assignment id) -> cancel(id);
       case WorkerEvent.SignalReceived(Assignment id, StopSignal signal) ->
           find(id).ifPresent(one -> signalReceived(one, signal));
-      case WorkerEvent.RequesterLost(Assignment id) ->
-          find(id).ifPresentOrElse(this::requesterLost, () -> results.requesterLost(id));
+      case WorkerEvent.RequesterLost(Assignment id) -> {
+        held.remove(id);
+        find(id).ifPresentOrElse(this::requesterLost, () -> results.requesterLost(id));
+      }
       case WorkerEvent.ResultAcknowledged it -> results.acknowledged(it.assignment());
       case WorkerEvent.RunTimesFound(WorkType type, List<Duration> took) ->
           bidder.remember(type, took);
@@ -193,14 +201,19 @@ public final class Worker {
       case WorkerEvent.ResultLoaded it -> results.loaded(it.assignment(), it.result());
       case WorkerEvent.ResultUnreadable it -> results.unreadable(it.assignment());
       case WorkerEvent.BidsWithdrawn() -> bidder.withdraw();
-      case WorkerEvent.DrainRequested() -> bidder.drain();
+      case WorkerEvent.DrainRequested() -> drain();
       case WorkerEvent.StopRequested() -> {
-        bidder.drain();
+        drain();
         all(attempt -> !isStored(attempt)).forEach(this::handBack);
         results.writeAll();
       }
       case WorkerEvent.DeadlineReached() -> {}
     }
+  }
+
+  private void drain() {
+    bidder.drain();
+    held.giveAllBack();
   }
 
   private Optional<LiveAttempt> find(Assignment assignment) {
@@ -237,8 +250,8 @@ public final class Worker {
       context.decline(
           assignment, DeclineReason.NOT_ALLOWED, "this client is not allowed to send work here");
     } else if (bidder.award(bid.get(), event.waiting())) {
-      accept(event, bid.get());
-    } else {
+      confirm(accept(event, bid.get(), context.now()), event);
+    } else if (!(event.mayWait() && bidder.isServing(bid.get()) && held.add(event, bid.get()))) {
       // The attempt must never start later, because the requester now turns to other workers.
       context.decline(assignment, DeclineReason.NO_CAPACITY, "every slot is taken");
       context.bids.end(assignment);
@@ -247,6 +260,8 @@ public final class Worker {
 
   /** Continues an attempt that is known here, or delivers its end. Returns false for any other. */
   private boolean attach(WorkerEvent.AwardReceived award) {
+    // A held job has not begun, so its award counts as a new one.
+    held.remove(award.assignment());
     LiveAttempt attempt = live.get(award.assignment());
     if (attempt != null) {
       confirm(attempt, award);
@@ -260,7 +275,10 @@ public final class Worker {
       return;
     }
     boolean isKnown =
-        live.containsKey(assignment) || results.has(assignment) || context.bids.isEnded(assignment);
+        live.containsKey(assignment)
+            || held.has(assignment)
+            || results.has(assignment)
+            || context.bids.isEnded(assignment);
     if (!isKnown && context.bids.find(assignment, context.now()).isPresent()) {
       // The successor will award the job anew, so the first requester must not begin it any more.
       context.bids.end(assignment);
@@ -271,15 +289,25 @@ public final class Worker {
   }
 
   /** Accepts an award that has a slot. */
-  private void accept(WorkerEvent.AwardReceived award, Reservation bid) {
+  private LiveAttempt accept(WorkerEvent.AwardReceived award, Reservation bid, Instant receivedAt) {
     Assignment assignment = award.assignment();
-    Instant endsAt = context.now().plus(min(award.timeLeft(), LiveAttempt.TIME_LEFT_MAX));
+    Instant endsAt = receivedAt.plus(min(award.timeLeft(), LiveAttempt.TIME_LEFT_MAX));
     String name = award.submitter();
     Client submitter = name == null ? null : new Client(name, assignment.requester());
     LiveAttempt attempt = new LiveAttempt(assignment, bid, endsAt, submitter);
     attempt.awaited = award;
     live.put(assignment, attempt);
-    confirm(attempt, award);
+    return attempt;
+  }
+
+  /** Gives the slot that has just been kept for its requester to a held job. */
+  private void begin(HeldJobs.Held job) {
+    bidder.pass(job.bid());
+    LiveAttempt attempt = accept(job.award(), job.bid(), job.since());
+    attempt.connected(job.award().lease(), context.now());
+    if (job.payload() != null) {
+      payloadReceived(attempt, job.payload());
+    }
   }
 
   private void confirm(LiveAttempt attempt, WorkerEvent.AwardReceived award) {
@@ -388,6 +416,14 @@ public final class Worker {
 
   // Requester
 
+  private void cancel(Assignment assignment) {
+    if (held.remove(assignment)) {
+      context.bids.end(assignment);
+    } else {
+      find(assignment).ifPresentOrElse(this::stop, () -> results.expire(assignment));
+    }
+  }
+
   private void signalReceived(LiveAttempt attempt, StopSignal signal) {
     if (attempt.isRunning()) {
       context.emit(new WorkerEffect.SignalRun(attempt.assignment, signal));
@@ -474,9 +510,14 @@ public final class Worker {
 
   /**
    * Frees the attempt's slot, and returns how long it stays reserved for the requester's next job.
+   * That is zero, too, if a held job takes it.
    */
   private Duration free(LiveAttempt attempt) {
-    return bidder.keep(remove(attempt), attempt.bid);
+    Duration slotFor = bidder.keep(remove(attempt), attempt.bid);
+    Optional<HeldJobs.Held> next =
+        slotFor.isZero() ? Optional.empty() : held.next(attempt.bid.purpose());
+    next.ifPresent(this::begin);
+    return next.isPresent() ? Duration.ZERO : slotFor;
   }
 
   private Demand remove(LiveAttempt attempt) {

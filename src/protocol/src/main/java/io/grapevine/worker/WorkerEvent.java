@@ -40,7 +40,8 @@ public sealed interface WorkerEvent {
    * @param waiting jobs that wait at the requester for further slots of this kind
    * @param timeLeft for the whole job, from receipt
    * @param lease how long the requester waits for a sign of life
-   * @param submitter name of the client, as the requester signed it; absent if it names none
+   * @param submitter name of the client, for which the requester vouches; absent if it names none
+   * @param mayWait whether the worker may hold the job until a slot is free
    */
   record AwardReceived(
       Assignment assignment,
@@ -50,7 +51,8 @@ public sealed interface WorkerEvent {
       Digest payloadDigest,
       Duration timeLeft,
       Duration lease,
-      @Nullable String submitter)
+      @Nullable String submitter,
+      boolean mayWait)
       implements WorkerEvent {}
 
   /**

@@ -41,7 +41,7 @@ public final class JsonBody {
    * an array.
    */
   private static final JsonFactory CONTAINERS =
-      JsonFactory.builder().streamReadConstraints(depth(JsonText.DEPTH_MAX + 2)).build();
+      JsonFactory.builder().streamReadConstraints(depth(JsonText.DEPTH_MAX + 3)).build();
 
   /** The maximum number of top-level members, far more than a valid job has. */
   private static final int MEMBERS_MAX = 1_000;

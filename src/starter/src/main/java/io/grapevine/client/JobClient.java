@@ -38,8 +38,7 @@ public interface JobClient {
    * @param payload an object that is written as JSON, or a {@link io.grapevine.job.Content} that is
    *     sent as it is. JSON is written with Jackson's defaults and not with the application's
    *     mapper, because another application may read it
-   * @throws JobRejectedException if the peer does not accept the job; it says whether to retry. In
-   *     a transaction a full queue is no reason, since the job then waits in the outbox
+   * @throws JobRejectedException if the peer does not accept the job; it says whether to retry
    * @throws IllegalArgumentException if the type is malformed, or the payload cannot be written
    * @throws IllegalStateException if the transaction is read-only, or the outbox has no table
    */

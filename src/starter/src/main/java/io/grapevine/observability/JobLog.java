@@ -14,10 +14,12 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -27,9 +29,10 @@ import org.slf4j.event.Level;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Logs what an operator needs of each job: that it was submitted, that another worker got it and
- * why, and how it ended; and each peer that joins. The facts are key-value pairs too, for
- * structured logs.
+ * Logs what an operator needs to know: that another worker got a job and why, how a job ended that
+ * did not succeed, and each peer that joins. Submissions and successes are too many for that, so
+ * they are logged at DEBUG, and {@link #summarise} counts the successes. The facts are key-value
+ * pairs too, for structured logs.
  *
  * <p>The payloads and results of live jobs must not be persisted, so their error details, which may
  * quote them, are not logged.
@@ -44,6 +47,9 @@ public final class JobLog implements CoordinationListener {
 
   private final Map<JobId, LoggedJob> jobs = new BoundedMap<>(JobMeters.JOBS_MAX);
   private final PeerNames names;
+
+  /** The jobs that have succeeded since the last summary, by their type. */
+  private final Map<WorkType, Long> successes = new ConcurrentSkipListMap<>();
 
   public JobLog(PeerNames names) {
     this.names = names;
@@ -99,7 +105,7 @@ public final class JobLog implements CoordinationListener {
 
   private void logSubmission(JobEvent.Submitted event) {
     JobKind kind = JobKind.of(event);
-    LOG.atLevel(usual(kind))
+    LOG.atLevel(kind == JobKind.BATCH ? Level.INFO : Level.DEBUG)
         .addKeyValue("job", event.job())
         .addKeyValue("type", event.spec().type())
         .log("{} {} of type {} was submitted", kind.word(), event.job(), event.spec().type());
@@ -108,12 +114,23 @@ public final class JobLog implements CoordinationListener {
   private void concluded(JobEvent.Concluded event) {
     Optional<LoggedJob> job = Optional.ofNullable(jobs.remove(event.job()));
     Outcome outcome = event.outcome();
+    JobKind kind = job.map(known -> known.kind).orElse(JobKind.UNKNOWN);
+    boolean isSuccess = outcome.status() == JobStatus.SUCCEEDED && kind != JobKind.BATCH;
+    if (isSuccess && kind != JobKind.SHARE) {
+      successes.merge(outcome.type(), 1L, Long::sum);
+    }
+    Level level =
+        isLoss(job, outcome)
+            ? Level.WARN
+            : isSuccess || kind == JobKind.SHARE ? Level.DEBUG : Level.INFO;
+    if (!LOG.isEnabledForLevel(level)) {
+      return;
+    }
     String time =
         job.map(known -> Duration.between(known.submittedAt, event.at()).toMillis() + " ms")
             .orElse("unknown time");
-    JobKind kind = job.map(known -> known.kind).orElse(JobKind.UNKNOWN);
     LoggingEventBuilder line =
-        LOG.atLevel(isLoss(job, outcome) ? Level.WARN : usual(kind))
+        LOG.atLevel(level)
             .addKeyValue("job", event.job())
             .addKeyValue("type", outcome.type())
             .addKeyValue("status", outcome.status())
@@ -151,12 +168,15 @@ public final class JobLog implements CoordinationListener {
     };
   }
 
-  /**
-   * The normal log level. Shares are logged at DEBUG, because there are many and their batch is
-   * logged.
-   */
-  private static Level usual(JobKind kind) {
-    return kind == JobKind.SHARE ? Level.DEBUG : Level.INFO;
+  /** Logs how many jobs have succeeded since the last call, if any have. For any thread. */
+  public void summarise() {
+    List<String> counts = new ArrayList<>();
+    for (WorkType type : successes.keySet()) {
+      counts.add(successes.remove(type) + " of type " + type);
+    }
+    if (!counts.isEmpty()) {
+      LOG.info("Jobs that succeeded in the last minute: {}", String.join(", ", counts));
+    }
   }
 
   /**

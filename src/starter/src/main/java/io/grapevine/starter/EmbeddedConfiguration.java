@@ -71,12 +71,12 @@ class EmbeddedConfiguration {
   @ConditionalOnMissingBean(JobClient.class)
   PeerJobClient grapevineJobClient(
       ObjectProvider<Peer> peer,
-      ObjectProvider<TransactionalOutbox> outbox,
+      ObjectProvider<JobTransactions> transactions,
       ObjectProvider<ApplicationLifecycle> lifecycle,
       Environment environment) {
     return new PeerJobClient(
         SingletonSupplier.of(() -> peer.getObject().coordination()),
-        SingletonSupplier.of(() -> Optional.ofNullable(outbox.getIfAvailable())),
+        SingletonSupplier.of(() -> Optional.ofNullable(transactions.getIfAvailable())),
         () -> lifecycle.getObject().startWorking(),
         clientName(environment));
   }
@@ -88,7 +88,8 @@ class EmbeddedConfiguration {
 
   /** Absent if the application has no database, or several and no primary one. */
   @Bean
-  @Nullable TransactionalOutbox grapevineOutbox(
+  @Lazy(false)
+  @Nullable JobTransactions grapevineTransactions(
       ObjectProvider<DataSource> dataSources,
       ObjectProvider<JdbcOperations> templates,
       EmbeddedDefaults defaults,
@@ -99,11 +100,14 @@ class EmbeddedConfiguration {
     if (dataSource == null) {
       return null;
     }
+    if (defaults.isStoreInApplicationDatabase()) {
+      return new DirectInsertion(dataSource, peer.coordination(), peer.journal());
+    }
     // Spring Boot runs the application's migrations before it makes a JdbcTemplate, even with lazy
     // initialization. They must come first, since Flyway refuses a schema that has a foreign table.
     templates.forEach(_ -> {});
     String storeId = store.network().storeId();
-    var table = new OutboxTable(dataSource, defaults.isStoreInApplicationDatabase(), storeId);
+    var table = new OutboxTable(dataSource, storeId);
     return new TransactionalOutbox(dataSource, table, properties, peer.coordination());
   }
 

@@ -6,6 +6,7 @@ import static io.grapevine.observability.GrapevineMeter.STORE_WRITES_FAILED;
 import static io.grapevine.observability.GrapevineMeter.STORE_WRITES_WAITING;
 
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -24,6 +25,7 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.tracing.Tracer;
 import io.micrometer.tracing.propagation.Propagator;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -36,16 +38,26 @@ import org.springframework.context.annotation.Configuration;
 class ObservabilityConfiguration {
 
   @Bean
+  JobLog grapevineJobLog(PeerNames names) {
+    return new JobLog(names);
+  }
+
+  @Bean(initMethod = "start")
+  PeriodicTask grapevineJobSummary(JobLog log) {
+    return PeriodicTask.every(Duration.ofMinutes(1), "grapevine-job-summary", log::summarise);
+  }
+
+  @Bean
   PeerObservers grapevinePeerObservers(
       ObjectProvider<MeterRegistry> registries,
       HandlerCatalog catalog,
       KeyPair identity,
-      PeerNames names,
+      JobLog log,
       Store store,
       ObjectProvider<Spans> tracer) {
     // An empty composite registry discards all measurements.
     MeterRegistry registry = registries.getIfUnique(CompositeMeterRegistry::new);
-    CoordinationListener jobs = new JobLog(names);
+    CoordinationListener jobs = log;
     JobTracing tracing = JobTracing.NONE;
     Spans spans = tracer.getIfAvailable();
     if (spans != null) {

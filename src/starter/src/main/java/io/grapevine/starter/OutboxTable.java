@@ -1,7 +1,6 @@
 package io.grapevine.starter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.journal.EventCodec;
@@ -11,7 +10,6 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.data.Digest;
 import io.grapevine.starter.settings.OutboxProperties;
-import io.grapevine.storage.sql.Database;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -25,12 +23,8 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.simple.JdbcClient;
-import org.springframework.jdbc.datasource.DataSourceUtils;
-import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -44,6 +38,8 @@ final class OutboxTable {
   /** Most rows in one answer, and most ids in one statement. */
   static final int PAGE = 200;
 
+  private static final String NAME = "grapevine_outbox";
+
   private static final Map<String, String> BYTES_TYPES =
       Map.of(
           "PostgreSQL", "BYTEA",
@@ -56,7 +52,7 @@ final class OutboxTable {
 
   private final DataSource dataSource;
   private final JdbcClient sql;
-  private final String name;
+
   private final String storeId;
 
   /** A job in the outbox, with its idempotency key. */
@@ -66,15 +62,14 @@ final class OutboxTable {
   private record Stored(String submission, JobJournal.@Nullable Key key) {}
 
   /**
-   * @param isBesideStore whether the store is in this database. The table is then in its schema
    * @param storeId only rows that name this store are seen
    */
-  OutboxTable(DataSource dataSource, boolean isBesideStore, String storeId) {
+  OutboxTable(DataSource dataSource, String storeId) {
     JdbcTemplate template = new JdbcTemplate(dataSource);
     template.setMaxRows(PAGE);
     this.dataSource = dataSource;
     this.sql = JdbcClient.create(template);
-    this.name = (isBesideStore ? Database.SCHEMA + "." : "") + "grapevine_outbox";
+
     this.storeId = storeId;
   }
 
@@ -91,12 +86,12 @@ final class OutboxTable {
       String create =
           ("CREATE TABLE %s (id CHAR(36) NOT NULL PRIMARY KEY, store_id CHAR(36) NOT NULL,"
                   + " job_key CHAR(64) NOT NULL UNIQUE, job %s NOT NULL, payload %<s NOT NULL)")
-              .formatted(name, BYTES_TYPES.getOrDefault(product, "BLOB"));
-      String probe = "SELECT id FROM " + name + " WHERE 1 = 0";
+              .formatted(NAME, BYTES_TYPES.getOrDefault(product, "BLOB"));
+      String probe = "SELECT id FROM " + NAME + " WHERE 1 = 0";
       boolean mayCreate =
           switch (mode) {
             case ALWAYS -> true;
-            case EMBEDDED -> EMBEDDED.contains(product) || name.contains(".");
+            case EMBEDDED -> EMBEDDED.contains(product);
             case NEVER -> false;
           };
       // If the creation fails, another instance may have been faster.
@@ -106,7 +101,7 @@ final class OutboxTable {
           : Optional.of(
               "Jobs cannot be submitted in transactions, because the table %s is missing. %s: %s"
                   .formatted(
-                      name,
+                      NAME,
                       mayCreate
                           ? "Grapevine could not create it. Run this and restart"
                           : "Set grapevine.outbox.initialize-schema=always, or add this to your"
@@ -125,41 +120,10 @@ final class OutboxTable {
     }
   }
 
-  /**
-   * Whether the statements of this thread are part of a transaction.
-   *
-   * @throws IllegalStateException if that cannot be told
-   */
-  boolean isInTransaction() {
-    // After the commit, Spring ends the synchronization before it gives the connection back.
-    if (!TransactionSynchronizationManager.isActualTransactionActive()
-        || !TransactionSynchronizationManager.isSynchronizationActive()) {
-      return false;
-    }
-    boolean isBound =
-        TransactionSynchronizationManager.hasResource(
-            dataSource instanceof TransactionAwareDataSourceProxy proxy
-                ? requireNonNull(proxy.getTargetDataSource())
-                : dataSource);
-    Connection connection = DataSourceUtils.getConnection(dataSource);
-    try {
-      if (!isBound && !connection.getAutoCommit()) {
-        throw new IllegalStateException(
-            "This transaction may not include the primary DataSource, so nothing might commit the"
-                + " job. Submit it in a transaction of that DataSource, or outside any.");
-      }
-      return !connection.getAutoCommit();
-    } catch (SQLException broken) {
-      throw new DataAccessResourceFailureException("The connection is broken", broken);
-    } finally {
-      DataSourceUtils.releaseConnection(connection, dataSource);
-    }
-  }
-
   void insert(JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
     String id = entry.job().toString();
     byte[] job = JsonMapper.shared().writeValueAsBytes(new Stored(EventCodec.encode(entry), key));
-    sql.sql("INSERT INTO " + name + " (id, store_id, job_key, job, payload) VALUES (?, ?, ?, ?, ?)")
+    sql.sql("INSERT INTO " + NAME + " (id, store_id, job_key, job, payload) VALUES (?, ?, ?, ?, ?)")
         .params(
             id,
             storeId,
@@ -184,7 +148,7 @@ final class OutboxTable {
 
   /** The ids of the next {@link #PAGE} jobs, oldest first; from the beginning for null. */
   List<JobId> idsAfter(@Nullable JobId last) {
-    return sql.sql("SELECT id FROM " + name + " WHERE store_id = ? AND id > ? ORDER BY id")
+    return sql.sql("SELECT id FROM " + NAME + " WHERE store_id = ? AND id > ? ORDER BY id")
         .params(storeId, last == null ? "0" : last.toString())
         .query((row, _) -> new JobId(UUID.fromString(row.getString(1))))
         .list();
@@ -194,7 +158,7 @@ final class OutboxTable {
     return sql
         .sql(
             "SELECT id, job, payload FROM %s WHERE store_id = :store AND %s ORDER BY id"
-                .formatted(name, condition))
+                .formatted(NAME, condition))
         .param("store", storeId)
         .param("value", value)
         .query(OutboxTable::decode)
@@ -218,7 +182,7 @@ final class OutboxTable {
 
   /** Deletes the rows of at most {@link #PAGE} jobs. */
   void delete(List<JobId> jobs) {
-    sql.sql("DELETE FROM " + name + " WHERE id IN (:ids)").param("ids", texts(jobs)).update();
+    sql.sql("DELETE FROM " + NAME + " WHERE id IN (:ids)").param("ids", texts(jobs)).update();
   }
 
   private static List<String> texts(List<JobId> jobs) {

@@ -188,7 +188,8 @@ final class PeerFactory {
         worker.toConfig(
             names.own(), workTypes(roles, location), catalog.longRunning(), filesFactory != null);
     SqlJobJournal journal = openJournal(store, identity.peerId());
-    OutcomeLedger ledger = store.ledger(identity.peerId());
+    boolean keepsAll = roles.contains(Role.REQUESTER) || jobs.keepAllOutcomes();
+    OutcomeLedger ledger = store.ledger(identity.peerId(), keepsAll);
 
     PeerNetwork peers = listen(identity, location, observers);
     Swarm host = peers.host();
@@ -225,6 +226,9 @@ final class PeerFactory {
     }
     LedgerSync ledgerSync =
         LedgerSync.start(peers, ledger, new MonotonicClock(clock), observers.network());
+    if (keepsAll) {
+      ledgerSync.serve();
+    }
     if (host instanceof Host own) {
       membership.serve(own, names);
     } else {

@@ -56,7 +56,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, VIRTUAL);
 
   private final Supplier<PeerCoordination> service;
-  private final Supplier<Optional<TransactionalOutbox>> outbox;
+  private final Supplier<Optional<JobTransactions>> transactions;
   private final Runnable beforeWaiting;
   private final String name;
 
@@ -74,11 +74,11 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
    */
   PeerJobClient(
       Supplier<PeerCoordination> service,
-      Supplier<Optional<TransactionalOutbox>> outbox,
+      Supplier<Optional<JobTransactions>> transactions,
       Runnable beforeWaiting,
       String name) {
     this.service = service;
-    this.outbox = outbox;
+    this.transactions = transactions;
     this.beforeWaiting = beforeWaiting;
     this.name = name;
   }
@@ -108,9 +108,9 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   private JobId submit(JobRequest request) {
     return accepted(
-        outbox
+        transactions
             .get()
-            .map(box -> box.submit(request))
+            .map(it -> it.submit(request))
             .orElseGet(() -> service.get().submit(request)));
   }
 
@@ -169,11 +169,17 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public Optional<Job> find(JobId id) {
+    awaitArrival(id);
     return service.get().journal().find(id);
+  }
+
+  private void awaitArrival(JobId id) {
+    transactions.get().ifPresent(it -> it.awaitArrival(id));
   }
 
   @Override
   public List<BatchItemResult> items(JobId batch) {
+    awaitArrival(batch);
     BatchResults reader =
         service.get().batches().results(batch, 0).orElseThrow(() -> unknown(batch));
     List<BatchItemResult> items = new ArrayList<>();
@@ -226,7 +232,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     try {
       // A job enters the store before it leaves the outbox, so the second look cannot miss it.
       Optional<Job> job = find(id);
-      if (job.isEmpty() && !isInOutbox(id)) {
+      if (job.isEmpty() && !isOnItsWay(id)) {
         job = Optional.of(find(id).orElseThrow(() -> unknown(id)));
       }
       Outcome outcome = job.map(Job::outcome).orElse(null);
@@ -244,8 +250,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     }
   }
 
-  private boolean isInOutbox(JobId id) {
-    return outbox.get().filter(box -> box.has(id)).isPresent();
+  private boolean isOnItsWay(JobId id) {
+    return transactions.get().filter(it -> it.isOnItsWay(id)).isPresent();
   }
 
   private JobResult resultOf(Outcome outcome) {
@@ -269,7 +275,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public JobResult await(JobId id, Duration limit) throws InterruptedException, TimeoutException {
-    if (outbox.get().filter(box -> box.awaitsCommitOfCaller(id)).isPresent()) {
+    if (transactions.get().filter(it -> it.awaitsCommitOfCaller(id)).isPresent()) {
       throw new IllegalStateException(
           "Job %s starts when this transaction has committed. Wait for it afterwards."
               .formatted(id));
@@ -314,6 +320,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public boolean cancel(JobId id) {
+    awaitArrival(id);
     return service
         .get()
         .cancel(id, "cancelled by the client")

@@ -54,8 +54,16 @@ record Store(Database database, JournalConfig jobsKept, int outcomesKept) implem
     return SqlJobJournal.open(database, self, jobsKept, database.clock());
   }
 
-  OutcomeLedger ledger(PeerId self) {
-    return SqlOutcomeLedger.open(database, self, outcomesKept, OutcomeCodec::read);
+  /**
+   * @param keepsAll false to store only the outcomes that name this peer as their worker
+   */
+  OutcomeLedger ledger(PeerId self, boolean keepsAll) {
+    return SqlOutcomeLedger.open(
+        database,
+        self,
+        outcomesKept,
+        it -> keepsAll || self.equals(it.worker()),
+        OutcomeCodec::read);
   }
 
   boolean isShared() {

@@ -15,16 +15,15 @@ import io.grapevine.starter.OutboxTable.Row;
 import io.grapevine.starter.settings.OutboxProperties;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
@@ -35,42 +34,43 @@ import org.slf4j.event.Level;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * The transactional outbox, which makes a job part of the application's transaction.
+ * The transactional outbox, for an application whose database is not the store.
  *
  * <ol>
- *   <li>{@link #submit} checks the request, gives the job its id, and inserts a row with the
- *       caller's connection. The commit of that row decides whether the job exists.
- *   <li>After the commit, the same thread reads its rows back and relays them to the store. So a
- *       job starts at once, and a row that was rolled back to a savepoint is not relayed.
+ *   <li>A submission checks the request, gives the job its id, and inserts a row with the caller's
+ *       connection. The commit of that row decides whether the job exists.
+ *   <li>After the commit, the same thread reads its rows back and hands them to the store, without
+ *       waiting for it. So a job starts at once, and a row that was rolled back to a savepoint is
+ *       not relayed.
  *   <li>Once a second a sweep deletes the rows of stored jobs, and relays those that were left
- *       behind by a crash, a full queue or an outage of the store.
+ *       behind by a crash or an outage of the store.
  * </ol>
  *
  * <p>A row may be relayed twice, by two instances or after a crash. It still makes one job, because
- * the id is the primary key in the store. Safe for use by many threads.
+ * the id is the primary key in the store, and nothing starts before the job is claimed from there.
  */
-final class TransactionalOutbox implements SmartLifecycle {
+final class TransactionalOutbox extends JobTransactions implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionalOutbox.class);
   private static final Duration SWEEP_PAUSE = Duration.ofSeconds(1);
 
   /** A sweep leaves younger jobs to the instance that has submitted them. */
   private static final Duration HEAD_START = Duration.ofSeconds(2);
 
+  private static final Duration ARRIVAL_LIMIT = Duration.ofSeconds(5);
+
   private final OutboxTable table;
-  private final PeerCoordination peer;
+
   private final Supplier<Optional<String>> missingTable;
 
   /** For the sweep, since the application's connections may have no auto-commit. */
   private final TransactionTemplate transactions;
 
-  /** Jobs whose transaction is open, or whose submitter is relaying them, with that thread. */
-  private final Map<JobId, Thread> open = new ConcurrentHashMap<>();
+  /** The jobs that the store is writing. */
+  private final Map<JobId, CompletableFuture<Void>> relaying = new ConcurrentHashMap<>();
 
   /** Jobs that are in the store, and whose rows are not deleted yet. */
   private final Set<JobId> relayed = ConcurrentHashMap.newKeySet();
@@ -88,8 +88,8 @@ final class TransactionalOutbox implements SmartLifecycle {
       OutboxTable table,
       OutboxProperties properties,
       PeerCoordination peer) {
+    super(dataSource, peer);
     this.table = table;
-    this.peer = peer;
     this.transactions = new TransactionTemplate(new DataSourceTransactionManager(dataSource));
     // As late as possible, since the application's migrations may create the table.
     this.missingTable =
@@ -104,21 +104,14 @@ final class TransactionalOutbox implements SmartLifecycle {
             });
   }
 
-  /**
-   * Submits a job with the caller's transaction, or at once if there is none that includes the
-   * application's database. The answer is the one that the peer would give.
-   */
-  Submission submit(JobRequest request) {
-    return request
-        .key()
-        .flatMap(this::recall)
-        .orElseGet(() -> table.isInTransaction() ? add(request) : peer.submit(request));
+  @Override
+  Submission submitAtOnce(JobRequest request) {
+    requireNonNullElse(request.options().after(), List.<JobId>of()).forEach(this::awaitArrival);
+    return request.key().flatMap(this::recall).orElseGet(() -> peer.submit(request));
   }
 
-  private Submission add(JobRequest request) {
-    if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-      throw new IllegalStateException("A job cannot be submitted in a read-only transaction.");
-    }
+  @Override
+  Submission submitInTransaction(JobRequest request) {
     missingTable
         .get()
         .ifPresent(
@@ -126,13 +119,16 @@ final class TransactionalOutbox implements SmartLifecycle {
               throw new IllegalStateException(advice);
             });
     JobJournal.Key key = request.key().orElse(null);
-    Optional<Submission> answer = answerWithoutNewJob(request);
+    Optional<Submission> answer =
+        request
+            .key()
+            .flatMap(this::recall)
+            .or(() -> peer.answerWithoutNewJob(request, this::isInTable));
     if (answer.isPresent()) {
       return answer.get();
     }
-    JobEvent.Submitted entry = entry(peer.jobFor(request));
-    open.put(entry.job(), Thread.currentThread());
-    jobsOfTransaction().add(entry.job());
+    JobEvent.Submitted entry = peer.entry(peer.jobFor(request));
+    add(new Added(entry, key, () -> {}));
     table.insert(entry, key);
     // Another transaction with this key may have committed, and its row be gone, since the check.
     Optional<Submission> earlier = peer.recall(request);
@@ -151,60 +147,34 @@ final class TransactionalOutbox implements SmartLifecycle {
         .map(
             row ->
                 key.equals(row.key())
-                    ? new Submission.Repeated(Job.submitted(entry(row.job())))
+                    ? new Submission.Repeated(Job.submitted(peer.entry(row.job())))
                     : new Submission.KeyConflict(row.job().id()));
   }
 
-  /** The peer does not know the predecessors that are still in the outbox. */
-  private Optional<Submission> answerWithoutNewJob(JobRequest request) {
-    return peer.answerWithoutNewJob(request, job -> !table.find(List.of(job)).isEmpty());
+  @Override
+  boolean isOnItsWay(JobId job) {
+    return super.isOnItsWay(job) || (missingTable.get().isEmpty() && isInTable(job));
   }
 
-  private JobEvent.Submitted entry(JobSpec job) {
-    return new JobEvent.Submitted(job.id(), peer.now(), job, peer.names().self());
+  private boolean isInTable(JobId job) {
+    return !table.find(List.of(job)).isEmpty();
   }
 
-  private List<JobId> jobsOfTransaction() {
-    for (TransactionSynchronization known :
-        TransactionSynchronizationManager.getSynchronizations()) {
-      if (known instanceof AfterCommit own) {
-        return own.jobs;
-      }
+  @Override
+  void awaitArrival(JobId job) {
+    CompletableFuture<Void> arrival = relaying.get(job);
+    if (arrival != null) {
+      arrival.copy().completeOnTimeout(null, ARRIVAL_LIMIT.toSeconds(), TimeUnit.SECONDS).join();
     }
-    AfterCommit first = new AfterCommit();
-    TransactionSynchronizationManager.registerSynchronization(first);
-    return first.jobs;
   }
 
-  /** Whether a job is in an open transaction of this instance, or in the table. */
-  boolean has(JobId job) {
-    return open.containsKey(job)
-        || (missingTable.get().isEmpty() && !table.find(List.of(job)).isEmpty());
-  }
-
-  /** Whether the calling thread has submitted this job in a transaction that is still open. */
-  boolean awaitsCommitOfCaller(JobId job) {
-    return Thread.currentThread().equals(open.get(job));
-  }
-
-  private final class AfterCommit implements TransactionSynchronization {
-    private final List<JobId> jobs = new ArrayList<>();
-
-    /** Before the application's own callbacks, which may ask for the jobs. */
-    @Override
-    public int getOrder() {
-      return HIGHEST_PRECEDENCE;
-    }
-
-    @Override
-    public void afterCompletion(int status) {
-      try {
-        var _ = status == STATUS_COMMITTED && pages(jobs).allMatch(page -> relay(table.find(page)));
-      } catch (RuntimeException failed) {
-        LOG.debug("The jobs of a transaction are left to the next sweep", failed);
-      } finally {
-        jobs.forEach(open::remove);
-      }
+  @Override
+  void committed(List<Added> jobs) {
+    try {
+      pages(jobs.stream().map(job -> job.entry().job()).toList())
+          .forEach(page -> table.find(page).forEach(this::relay));
+    } catch (RuntimeException failed) {
+      LOG.debug("The jobs of a transaction are left to the next sweep", failed);
     }
   }
 
@@ -212,40 +182,23 @@ final class TransactionalOutbox implements SmartLifecycle {
     return List.copyOf(jobs).stream().gather(Gatherers.windowFixed(OutboxTable.PAGE));
   }
 
-  /**
-   * Hands jobs to the store, and returns whether it has taken all. Jobs go together and share a
-   * commit, except the scheduled ones, whose order matters.
-   */
-  private boolean relay(List<Row> rows) {
-    if (rows.size() == 1) {
-      return relay(rows.getFirst());
-    }
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      List<CompletableFuture<Boolean>> together =
-          rows.stream()
-              .filter(row -> !row.job().options().isScheduled())
-              .map(row -> CompletableFuture.supplyAsync(() -> relay(row), threads))
-              .toList();
-      boolean hasTakenAll =
-          together.stream().map(CompletableFuture::join).reduce(true, Boolean::logicalAnd);
-      return rows.stream().filter(row -> row.job().options().isScheduled()).allMatch(this::relay)
-          && hasTakenAll;
+  /** Hands a job to the store without waiting. If the store refuses it, a sweep tries again. */
+  private void relay(Row row) {
+    JobId id = row.job().id();
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    if (relaying.putIfAbsent(id, done) == null) {
+      var _ =
+          peer.store(row.job(), row.key())
+              .thenAccept(answer -> settle(id, answer))
+              .whenComplete(
+                  (_, _) -> {
+                    relaying.remove(id);
+                    done.complete(null);
+                  });
     }
   }
 
-  private boolean relay(Row row) {
-    JobId id = row.job().id();
-    for (JobId predecessor : requireNonNullElse(row.job().options().after(), List.<JobId>of())) {
-      if (!isStored(predecessor) && has(predecessor)) {
-        return false;
-      }
-      if (!isStored(predecessor)) {
-        LOG.error("Job {} is dropped, because its predecessor {} was deleted", id, predecessor);
-        relayed.add(id);
-        return true;
-      }
-    }
-    Submission answer = peer.submitNew(row.job(), row.key());
+  private void settle(JobId id, Submission answer) {
     JobId stored =
         switch (answer) {
           case Submission.Accepted(Job job) -> job.id();
@@ -253,18 +206,29 @@ final class TransactionalOutbox implements SmartLifecycle {
           case Submission.KeyConflict(JobId other) -> other;
           default -> null;
         };
-    boolean isSettled = stored != null;
-    if (isSettled && !id.equals(stored)) {
-      LOG.error(
-          "Job {} is dropped, because job {} took its idempotency key while its transaction was"
-              + " open",
-          id,
-          stored);
-    }
-    if (isSettled) {
+    if (stored != null) {
       relayed.add(id);
+      if (!id.equals(stored)) {
+        LOG.error(
+            "Job {} is dropped, because job {} took its idempotency key while its transaction was"
+                + " open",
+            id,
+            stored);
+      }
     }
-    return isSettled;
+  }
+
+  /** Whether a job can never be stored, because a job that it names in {@code after} is gone. */
+  private boolean isOrphan(JobSpec job) {
+    for (JobId predecessor : requireNonNullElse(job.options().after(), List.<JobId>of())) {
+      // A job enters the store before it leaves the outbox, so this order cannot miss it.
+      if (!isOnItsWay(predecessor) && !isStored(predecessor)) {
+        LOG.error(
+            "Job {} is dropped, because its predecessor {} was deleted", job.id(), predecessor);
+        return true;
+      }
+    }
+    return false;
   }
 
   private boolean isStored(JobId job) {
@@ -296,20 +260,21 @@ final class TransactionalOutbox implements SmartLifecycle {
     long youngest = peer.now().minus(HEAD_START).toEpochMilli();
     List<JobId> page = table.idsAfter(null);
     while (isRunning && !page.isEmpty()) {
-      List<JobId> left = new ArrayList<>();
-      for (JobId job : page) {
-        // In this order, a job that this instance is storing cannot be missed.
-        if (job.epochMillis() > youngest || open.containsKey(job) || peer.isSubmitting(job)) {
-          continue;
-        }
-        if (relayed.contains(job) || isStored(job)) {
-          relayed.add(job);
+      List<JobId> left =
+          page.stream()
+              .filter(job -> job.epochMillis() <= youngest && !super.isOnItsWay(job))
+              .filter(job -> !relaying.containsKey(job) && !relayed.contains(job))
+              .toList();
+      // A row that the store refuses stays, and does not hold up those behind it.
+      for (Row row : left.isEmpty() ? List.<Row>of() : table.find(left)) {
+        if (isStored(row.job().id()) || isOrphan(row.job())) {
+          relayed.add(row.job().id());
         } else {
-          left.add(job);
+          relay(row);
         }
       }
-      if (!left.isEmpty() && !relay(table.find(left))) {
-        return;
+      if (!left.isEmpty()) {
+        awaitArrival(left.getLast());
       }
       page = table.idsAfter(page.getLast());
     }
@@ -327,6 +292,7 @@ final class TransactionalOutbox implements SmartLifecycle {
   public void stop() {
     isRunning = false;
     sweeper.close();
+    relaying.keySet().stream().max(Comparator.naturalOrder()).ifPresent(this::awaitArrival);
     sweep();
   }
 

@@ -7,6 +7,7 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.Receipt;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
@@ -29,10 +30,12 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.NamedType;
 import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.util.StdConverter;
 
 /**
  * The stored JSON of an entry in a job's history: the components of its record, and its {@code
@@ -103,6 +106,7 @@ public final class EventCodec {
     return JsonMapper.builder()
         .addModule(texts)
         .addMixIn(JobEvent.class, Tagged.class)
+        .addMixIn(Receipt.class, Unsigned.class)
         .registerSubtypes(
             new NamedType(JobEvent.Submitted.class, "SUBMITTED"),
             new NamedType(JobEvent.Released.class, "RELEASED"),
@@ -133,6 +137,19 @@ public final class EventCodec {
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
   private interface Tagged {}
+
+  /** The envelope of a receipt has those of up to 63 other jobs, so only the ledger keeps it. */
+  private interface Unsigned {
+    @JsonSerialize(converter = Emptying.class)
+    Bytes envelope();
+  }
+
+  private static final class Emptying extends StdConverter<Bytes, String> {
+    @Override
+    public String convert(Bytes envelope) {
+      return "";
+    }
+  }
 
   private static PeerId peer(String text) {
     return PeerId.ofText(text)

@@ -80,6 +80,11 @@ public final class LiveJobJournal implements JobJournal {
   }
 
   @Override
+  public CompletableFuture<Boolean> enqueueAll(List<JobEvent.Submitted> events, List<Key> keys) {
+    return lasting.enqueueAll(events, keys);
+  }
+
+  @Override
   public void claim(long lane, int jobs) {
     lasting.claim(lane, jobs);
   }

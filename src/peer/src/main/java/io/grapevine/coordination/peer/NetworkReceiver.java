@@ -14,6 +14,7 @@ import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.ledger.LedgerEntry;
+import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
@@ -87,12 +88,20 @@ record NetworkReceiver(
 
   @Override
   public void outcomesHeard(OutcomeEnvelope envelope) {
-    components.ledger().append(envelope, components.clock().instant());
+    OutcomeLedger ledger = components.ledger();
+    ledger.append(envelope, components.clock().instant());
+    List<Outcome> passing = envelope.outcomes().stream().filter(it -> !ledger.keeps(it)).toList();
+    if (!passing.isEmpty()) {
+      heard(passing);
+    }
   }
 
   /** Notifies the listeners of new outcomes. */
   void appended(List<LedgerEntry> entries) {
-    List<Outcome> outcomes = entries.stream().map(LedgerEntry::outcome).toList();
+    heard(entries.stream().map(LedgerEntry::outcome).toList());
+  }
+
+  private void heard(List<Outcome> outcomes) {
     post(
         EventPriority.GOSSIP,
         () -> {

@@ -2,6 +2,7 @@ package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.Activity;
 import io.grapevine.coordination.BatchService;
+import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobJournal;
@@ -44,6 +45,7 @@ import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -197,44 +199,143 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   @Override
   public Submission submit(JobRequest request) {
     Submission answer =
-        answerWithoutNewJob(request, _ -> false)
+        admission
+            .check(request)
+            .or(() -> recall(request))
+            .or(() -> refusal(request, _ -> false))
+            .or(() -> quotas.refusal(List.of(request)))
             .orElseGet(() -> submitNew(jobFor(request), request.key().orElse(null)));
     listeners.notifyEach(each -> each.requestAnswered(answer));
     return answer;
   }
 
+  @Override
+  public BulkSubmission submitAll(List<JobRequest> requests) {
+    BulkSubmission answer =
+        firstRefusal(requests, admission::check)
+            .or(() -> recall(requests))
+            .or(() -> firstRefusal(requests, request -> refusalOfUnclaimed(request, _ -> false)))
+            .or(() -> quotas.refusal(requests).map(reason -> new BulkSubmission.Refused(0, reason)))
+            .orElseGet(() -> submitNew(requests));
+    if (answer instanceof BulkSubmission.Refused(var _, Submission reason)) {
+      listeners.notifyEach(each -> each.requestAnswered(reason));
+    }
+    return answer;
+  }
+
+  private static Optional<BulkSubmission> firstRefusal(
+      List<JobRequest> requests, Function<JobRequest, Optional<Submission>> check) {
+    for (int index = 0; index < requests.size(); index++) {
+      Optional<Submission> reason = check.apply(requests.get(index));
+      if (reason.isPresent()) {
+        return Optional.of(new BulkSubmission.Refused(index, reason.get()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private BulkSubmission submitNew(List<JobRequest> requests) {
+    List<JobEvent.Submitted> entries =
+        requests.stream().map(this::jobFor).map(this::entry).toList();
+    List<JobJournal.Key> keys =
+        BulkKeys.of(requests).map(it -> it.all(entries.getFirst().job())).orElse(List.of());
+    return scheduler
+        .storeAll(entries, keys)
+        .<BulkSubmission>map(
+            answer ->
+                answer instanceof Submission.Accepted
+                    ? new BulkSubmission.Accepted(entries.stream().map(Job::submitted).toList())
+                    : new BulkSubmission.Refused(0, answer))
+        .or(() -> recall(requests))
+        .orElseGet(
+            () -> new BulkSubmission.Refused(0, SchedulerDriver.unavailable(scheduler.trouble())));
+  }
+
+  /** The answer for a call whose idempotency key the store knows; empty if it is new. */
+  private Optional<BulkSubmission> recall(List<JobRequest> requests) {
+    BulkKeys keys = BulkKeys.of(requests).orElse(null);
+    Submission first = keys == null ? null : recall(keys.first(), requests.getFirst()).orElse(null);
+    if (keys == null || !(first instanceof Submission.Repeated(Job firstJob))) {
+      return Optional.ofNullable(first).map(reason -> new BulkSubmission.Refused(0, reason));
+    }
+    List<Job> jobs = new ArrayList<>();
+    for (JobJournal.Key key : keys.all(firstJob.id())) {
+      // A day after the call, some of its jobs may be forgotten before the first one.
+      Submission next =
+          recall(key, requests.get(jobs.size())).orElse(new Submission.KeyConflict(firstJob.id()));
+      if (!(next instanceof Submission.Repeated(Job job))) {
+        return Optional.of(new BulkSubmission.Refused(0, next));
+      }
+      jobs.add(job);
+    }
+    return Optional.of(new BulkSubmission.Accepted(jobs));
+  }
+
   /**
-   * Validates a request. This is the first of the three steps into which an outbox splits {@link
-   * #submit(JobRequest)}. It returns a refusal, or the existing job for the idempotency key, or
-   * empty if a new job should be created.
+   * Validates a request whose job is stored with a transaction of the application. It returns a
+   * refusal, or the existing job for the idempotency key, or empty if a new job should be created.
    *
-   * @param isOnItsWay whether a predecessor is in the outbox, and so need not be in the store
+   * @param isOnItsWay whether a predecessor is not in the store yet, but will be
    */
   public Optional<Submission> answerWithoutNewJob(JobRequest request, Predicate<JobId> isOnItsWay) {
     return admission
         .check(request)
         .or(() -> recall(request))
-        .or(() -> schedulingRefusal(request, isOnItsWay))
+        .or(() -> refusalOfUnclaimed(request, isOnItsWay))
+        .or(() -> quotas.refusal(List.of(request)));
+  }
+
+  private Optional<Submission> refusal(JobRequest request, Predicate<JobId> isOnItsWay) {
+    return schedulingRefusal(request, isOnItsWay)
         .or(() -> components.files().refusal(request))
-        .or(() -> callbackRefusal(request))
-        .or(() -> quotas.refusal(request));
+        .or(() -> callbackRefusal(request));
+  }
+
+  /** Any requester may claim such a job, so it cannot have files that are only here. */
+  private Optional<Submission> refusalOfUnclaimed(JobRequest request, Predicate<JobId> isOnItsWay) {
+    return components
+        .files()
+        .refusalOfScheduled(request, "payload")
+        .<Submission>map(
+            _ ->
+                new Submission.OutOfRange(
+                    "payload", "names files, so submit this job alone, and outside a transaction"))
+        .or(() -> refusal(request, isOnItsWay));
   }
 
   /** The answer for a request whose idempotency key the store knows; empty if it is new. */
   public Optional<Submission> recall(JobRequest request) {
-    return request.key().flatMap(key -> scheduler.recall(key, id -> admission.spec(request, id)));
+    return request.key().flatMap(key -> recall(key, request));
   }
 
-  /** Creates the job for a valid request, with a new id. This second step stores nothing. */
+  private Optional<Submission> recall(JobJournal.Key key, JobRequest request) {
+    return scheduler.recall(key, id -> admission.spec(request, id));
+  }
+
+  /** Creates the job for a valid request, with a new id. That stores nothing. */
   public JobSpec jobFor(JobRequest request) {
     return admission.spec(request, ids.next());
   }
 
+  /** The first entry of a job's history, as of now. */
+  public JobEvent.Submitted entry(JobSpec job) {
+    return new JobEvent.Submitted(job.id(), clock.instant(), job, components.network().self());
+  }
+
   /**
-   * Stores a job and starts it. Any requester on the same store may perform this third step. A
-   * duplicate job id is refused with the same answer as an unavailable store.
+   * Stores a job for whichever requester has a slot. Never waits, and jobs are stored in the order
+   * of the calls. A job whose id is in the store gets the answer of an unavailable store.
    */
-  public Submission submitNew(JobSpec job, JobJournal.@Nullable Key key) {
+  public CompletableFuture<Submission> store(JobSpec job, JobJournal.@Nullable Key key) {
+    return scheduler.store(entry(job), key);
+  }
+
+  /** Reports jobs that a transaction of the application has put into the store. */
+  public void stored(List<JobEvent.Submitted> entries) {
+    scheduler.enqueued(entries);
+  }
+
+  private Submission submitNew(JobSpec job, JobJournal.@Nullable Key key) {
     JobId id = job.id();
     JobSpec spec = job;
     if (spec.payload().bytes().source() != null && !spec.isLive()) {
@@ -246,9 +347,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         return SchedulerDriver.unavailable(unwritable.trouble());
       }
     }
-    var entry = new JobEvent.Submitted(id, clock.instant(), spec, components.network().self());
+    JobEvent.Submitted entry = entry(spec);
     if (spec.options().isScheduled()) {
-      return scheduler.schedule(entry, key);
+      return scheduler.store(entry, key).join();
     }
     live.submitted(entry);
     listeners.notifyEach(each -> each.jobSubmitted(entry));
@@ -258,11 +359,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
       listeners.notifyEach(each -> each.jobRejected(id));
     }
     return answer;
-  }
-
-  /** Whether a job is still on its way into the store, so that it must not be submitted again. */
-  public boolean isSubmitting(JobId job) {
-    return scheduler.isSubmitting(job);
   }
 
   private Optional<Submission> schedulingRefusal(JobRequest request, Predicate<JobId> isOnItsWay) {
@@ -295,7 +391,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   /** Reports a job that a schedule has put into the store. */
   void scheduled(JobEvent.Submitted entry) {
-    scheduler.enqueued(entry);
+    scheduler.enqueued(List.of(entry));
   }
 
   private Optional<Submission> callbackRefusal(JobRequest request) {

@@ -11,6 +11,7 @@ import io.grapevine.limits.RateLimit;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -37,11 +38,18 @@ final class Quotas {
     this.clock = clock;
   }
 
-  /** Why a job is refused; empty if it may be stored. It then counts against its client's rate. */
-  Optional<Submission> refusal(JobRequest request) {
+  /**
+   * Why jobs of one client are refused; empty if they may be stored. They then count against the
+   * client's rate.
+   */
+  Optional<Submission> refusal(List<JobRequest> requests) {
+    JobRequest request = requests.getLast();
+    List<JobRequest> others = requests.subList(0, requests.size() - 1);
+    Size ahead =
+        new Size(others.size(), others.stream().mapToLong(it -> it.payload().size()).sum());
     // A live job is never stored, so only the rate applies to it.
     boolean isStored = request.options().delivery() != Delivery.LIVE;
-    if (isStored && isReached(queue.size(request.client()), limits.client())) {
+    if (isStored && isReached(queue.size(request.client()).plus(ahead), limits.client())) {
       return Optional.of(
           new Submission.OverQuota(
               ("This client has reached its quota of %d unfinished jobs or %d bytes of payloads."
@@ -50,24 +58,24 @@ final class Quotas {
                   .formatted(limits.client().jobs(), limits.client().bytes()),
               FULL_RETRY_AFTER));
     }
-    if (isStored && isReached(queue.size(), limits.store())) {
+    if (isStored && isReached(queue.size().plus(ahead), limits.store())) {
       return Optional.of(new Submission.QueueFull(FULL_RETRY_AFTER));
     }
-    return useRate(request.client());
+    return useRate(request.client(), requests.size());
   }
 
   private static boolean isReached(Size used, Size limit) {
     return used.jobs() >= limit.jobs() || used.bytes() >= limit.bytes();
   }
 
-  private synchronized Optional<Submission> useRate(String client) {
+  private synchronized Optional<Submission> useRate(String client, int jobs) {
     int perSecond = limits.clientRate();
     RateLimit rate =
         rates.computeIfAbsent(
             client, _ -> new RateLimit(Duration.ofSeconds(1).dividedBy(perSecond), 2 * perSecond));
     rates.putLast(client, rate);
     Instant now = clock.instant();
-    return rate.tryUse(now)
+    return rate.tryUse(jobs, now)
         ? Optional.empty()
         : Optional.of(
             new Submission.OverQuota(

@@ -18,6 +18,7 @@ import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -46,6 +47,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -232,20 +234,47 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
         .join();
   }
 
-  /** Whether a submission of this job still waits for the journal, even if its client gave up. */
-  boolean isSubmitting(JobId job) {
-    return submissions.containsKey(job);
+  /**
+   * Stores a job without claiming it. Never waits, and the future does not fail. For any thread.
+   */
+  CompletableFuture<Submission> store(JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
+    return isStopping
+        ? CompletableFuture.completedFuture(stopping())
+        : enqueue(entry, key)
+            .completeOnTimeout(
+                unavailable(StoreTrouble.SLOW), ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS);
   }
 
-  /** Stores a job that is not due yet, and waits for that. The scheduler does not hear of it. */
-  Submission schedule(JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
+  /**
+   * Stores jobs in one commit without claiming them, and waits for that.
+   *
+   * @return the answer for the first job; empty if one of the keys was used before
+   */
+  Optional<Submission> storeAll(List<JobEvent.Submitted> entries, List<JobJournal.Key> keys) {
     if (isStopping) {
-      return rejection(SchedulerEffect.Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN);
+      return Optional.of(stopping());
     }
-    return enqueue(entry, key)
-        .completeOnTimeout(
-            unavailable(StoreTrouble.SLOW), ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS)
-        .join();
+    Submission accepted = new Submission.Accepted(Job.submitted(entries.getFirst()));
+    try {
+      return journal
+          .enqueueAll(entries, keys)
+          .thenApply(
+              isStored -> {
+                enqueued(isStored ? entries : List.of());
+                return Optional.of(accepted).filter(_ -> isStored);
+              })
+          .completeOnTimeout(
+              Optional.of(unavailable(StoreTrouble.SLOW)),
+              ADMISSION_LIMIT.toSeconds(),
+              TimeUnit.SECONDS)
+          .join();
+    } catch (CompletionException | JournalException failure) {
+      return Optional.of(unavailable(troubleOf(failure)));
+    }
+  }
+
+  private Submission stopping() {
+    return rejection(SchedulerEffect.Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN);
   }
 
   private CompletableFuture<Submission> enqueue(
@@ -256,23 +285,23 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
         .thenApply(
             answer -> {
               if (answer instanceof Submission.Accepted) {
-                enqueued(entry);
+                enqueued(List.of(entry));
               }
               return answer;
             });
   }
 
-  /** Reports a job that has entered the store without being claimed. For any thread. */
-  void enqueued(JobEvent.Submitted entry) {
-    loop.post(
-        EventPriority.COMMANDS,
-        () -> {
-          watches.notify(entry);
-          listeners.notifyEach(each -> each.jobEnqueued(entry));
-          if (!entry.spec().options().isScheduled()) {
-            handle(new SchedulerEvent.Enqueued(entry.spec()));
-          }
-        });
+  /** Reports jobs that have entered the store without being claimed. For any thread. */
+  void enqueued(List<JobEvent.Submitted> entries) {
+    loop.post(EventPriority.COMMANDS, () -> entries.forEach(this::entered));
+  }
+
+  private void entered(JobEvent.Submitted entry) {
+    watches.notify(entry);
+    listeners.notifyEach(each -> each.jobEnqueued(entry));
+    if (!entry.spec().options().isScheduled()) {
+      handle(new SchedulerEvent.Enqueued(entry.spec()));
+    }
   }
 
   /** See {@link Scheduler#waitingByType}. */

@@ -392,17 +392,10 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private void start(WorkerEffect.StartRun start, boolean isResumed) {
     runs.put(start.assignment(), start.type());
     files.serveToHeirs(start.assignment(), start.type(), start.payload());
-    Client submitter = start.submitter();
-    // A batch has a share for every few items, and its requester logs the batch as a whole.
-    LOG.atLevel(ShareFormat.isShare(start.payload()) ? Level.DEBUG : Level.INFO)
-        .addKeyValue("job", start.assignment().attempt().job())
-        .addKeyValue("type", start.type())
-        .log(
-            "job {} of type {} runs here for {}{}",
-            start.assignment().attempt().job(),
-            start.type(),
-            submitter == null ? "" : submitter.name() + "@",
-            names.label(start.assignment().requester()));
+
+    if (LOG.isDebugEnabled() || config.longRunning().contains(start.type())) {
+      logStart(start);
+    }
     try {
       if (isResumed) {
         runner.resume(start, this);
@@ -413,6 +406,24 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
       LOG.error("attempt {} could not be started", start.assignment(), refused);
       failed(start.assignment(), internalFailure());
     }
+  }
+
+  /**
+   * The owner of a machine should see who runs commands on it. Other jobs are too many for that.
+   */
+  private void logStart(WorkerEffect.StartRun start) {
+    Client submitter = start.submitter();
+    boolean isCommand =
+        config.longRunning().contains(start.type()) && !ShareFormat.isShare(start.payload());
+    LOG.atLevel(isCommand ? Level.INFO : Level.DEBUG)
+        .addKeyValue("job", start.assignment().attempt().job())
+        .addKeyValue("type", start.type())
+        .log(
+            "job {} of type {} runs here for {}{}",
+            start.assignment().attempt().job(),
+            start.type(),
+            submitter == null ? "" : submitter.name() + "@",
+            names.label(start.assignment().requester()));
   }
 
   private void stop(Assignment assignment) {

@@ -72,6 +72,7 @@ public final class LedgerSync implements AutoCloseable {
 
   private final NetworkObserver observer;
   private final LedgerClient client;
+  private final LedgerServer server;
   private final Set<PeerId> forgers = Collections.newSetFromMap(new BoundedMap<>(FORGERS_MAX));
   private final CountDownLatch closed = new CountDownLatch(1);
   private final Semaphore changes = new Semaphore(0);
@@ -131,7 +132,7 @@ public final class LedgerSync implements AutoCloseable {
             .findFirst()
             .orElse(now.minus(FIRST_WINDOW));
     this.window = new Window(since, now);
-    network.host().register(new LedgerServer(ledger, clock).binding(observer));
+    this.server = new LedgerServer(ledger, clock);
     network
         .host()
         .addListener(
@@ -158,6 +159,14 @@ public final class LedgerSync implements AutoCloseable {
       PeerNetwork network, OutcomeLedger ledger, InstantSource clock, NetworkObserver observer) {
     return new LedgerSync(
         network, ledger, clock, InstantSource.system(), observer, READ_LIMIT, TICK);
+  }
+
+  /**
+   * Lets other peers read this ledger. They take its answer to be complete, so a ledger that keeps
+   * only some outcomes must not be served.
+   */
+  public void serve() {
+    network.host().register(server.binding(observer));
   }
 
   private void run() {

@@ -4,6 +4,7 @@ import static io.grapevine.network.wire.WireFields.require;
 
 import com.google.protobuf.ByteString;
 import io.grapevine.job.Failure;
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
@@ -26,9 +27,8 @@ import org.jspecify.annotations.Nullable;
  * Encodes and decodes outcomes, in envelopes that their requester signs.
  *
  * <p>Every peer decrypts, hashes and stores every byte of an envelope, so further outcomes leave
- * out what can be derived. They refer to an earlier one for the work type and the peers, and have
- * only those fields of the receipt that are not in the outcome. That leaves 145 of 400 bytes. The
- * reader restores the receipt byte for byte, so the worker's signature can still be checked.
+ * out what can be derived. They refer to an earlier one for the work type and the peers, and for
+ * the signed list of receipts that their results came with.
  */
 public final class OutcomeCodec {
 
@@ -83,11 +83,17 @@ public final class OutcomeCodec {
     var first = encode(outcomes.getFirst());
     var statement = first.toBuilder();
     Map<Parties, Integer> places = new HashMap<>(Map.of(Parties.of(outcomes.getFirst()), 0));
+    Map<Bytes, Integer> receipts = new HashMap<>();
+    placeOfReceipt(outcomes.getFirst(), 0, receipts);
     int bytes = OVERHEAD_BYTES + first.getSerializedSize();
     int count = 1;
     for (; count < Math.min(outcomes.size(), OUTCOMES_MAX); count++) {
       Outcome outcome = outcomes.get(count);
-      var further = encodeFurther(outcome, places.putIfAbsent(Parties.of(outcome), count));
+      var further =
+          encodeFurther(
+              outcome,
+              places.putIfAbsent(Parties.of(outcome), count),
+              placeOfReceipt(outcome, count, receipts));
       bytes += FIELD_BYTES + further.getSerializedSize();
       if (bytes > BYTES_MAX) {
         break;
@@ -100,26 +106,25 @@ public final class OutcomeCodec {
     return new OutcomeEnvelope(Bytes.wrap(envelope.encoded()), outcomes.subList(0, count));
   }
 
+  /** Notes the envelope of an outcome's receipt, and returns the place where it was seen first. */
+  private static @Nullable Integer placeOfReceipt(
+      Outcome outcome, int place, Map<Bytes, Integer> seen) {
+    Receipt receipt = outcome.receipt();
+    return receipt == null ? null : seen.putIfAbsent(receipt.envelope(), place);
+  }
+
   /**
    * @param like the index of an earlier outcome with the same parties; null if there is none
+   * @param receiptLike the index of one whose receipt has the same envelope; null if there is none
    */
   private static io.grapevine.network.wire.Outcome encodeFurther(
-      Outcome outcome, @Nullable Integer like) {
-    var message = encode(outcome).toBuilder();
+      Outcome outcome, @Nullable Integer like, @Nullable Integer receiptLike) {
+    var message =
+        (receiptLike == null
+            ? encode(outcome).toBuilder()
+            : withoutReceipt(outcome).setReceiptLike(receiptLike + 1));
     if (like != null) {
       message.setLike(like + 1).clearWorkType().clearRequester().clearWorker();
-    }
-    Receipt receipt = outcome.receipt();
-    if (receipt != null && receipt.requester().equals(outcome.requester())) {
-      ReceiptCodec.detachSignature(receipt)
-          .ifPresent(
-              signature ->
-                  message
-                      .clearReceipt()
-                      .setReceiptSignature(signature)
-                      .setShortReceipt(
-                          ReceiptCodec.shortForm(
-                              receipt.attempt(), receipt.result(), receipt.usage())));
     }
     return message.build();
   }
@@ -176,10 +181,11 @@ public final class OutcomeCodec {
         envelope.encoded().length <= count * SignedEnvelope.MAX_BYTES,
         "the envelope is too long for its outcomes");
     List<Outcome> outcomes = new ArrayList<>(count);
-    outcomes.add(decode(first, outcomes));
+    List<Map<JobId, Receipt>> receipts = new ArrayList<>(count);
+    outcomes.add(decode(first, outcomes, receipts));
     for (var further : first.getAlsoList()) {
       require(further.getAlsoCount() == 0, "a further outcome has no outcomes of its own");
-      outcomes.add(decode(further, outcomes));
+      outcomes.add(decode(further, outcomes, receipts));
     }
     require(
         outcomes.stream().map(Outcome::requester).allMatch(envelope.peerId()::equals),
@@ -189,6 +195,15 @@ public final class OutcomeCodec {
 
   /** The statement that the requester signs. */
   public static io.grapevine.network.wire.Outcome encode(Outcome outcome) {
+    var message = withoutReceipt(outcome);
+    Receipt receipt = outcome.receipt();
+    if (receipt != null) {
+      message.setReceipt(ByteString.copyFrom(receipt.envelope().array()));
+    }
+    return message.build();
+  }
+
+  private static io.grapevine.network.wire.Outcome.Builder withoutReceipt(Outcome outcome) {
     var message =
         io.grapevine.network.wire.Outcome.newBuilder()
             .setJobId(WireFields.jobId(outcome.job()))
@@ -204,19 +219,18 @@ public final class OutcomeCodec {
     if (failure != null) {
       message.setFailure(WireFields.failure(failure));
     }
-    Receipt receipt = outcome.receipt();
-    if (receipt != null) {
-      message.setReceipt(ByteString.copyFrom(receipt.envelope().array()));
-    }
-    return message.build();
+    return message;
   }
 
-  private static Outcome decode(io.grapevine.network.wire.Outcome message, List<Outcome> earlier)
+  private static Outcome decode(
+      io.grapevine.network.wire.Outcome message,
+      List<Outcome> earlier,
+      List<Map<JobId, Receipt>> receipts)
       throws MalformedException {
     @Nullable Failure failure =
         message.hasFailure() ? WireFields.failure(message.getFailure()) : null;
     Parties parties = parties(message, earlier);
-    @Nullable Receipt receipt = receipt(message, parties);
+    @Nullable Receipt receipt = receipt(message, parties, receipts);
     return WireFields.sound(
         () ->
             new Outcome(
@@ -247,21 +261,24 @@ public final class OutcomeCodec {
     return Parties.of(earlier.get(like - 1));
   }
 
+  /**
+   * @param lists the receipts that came with each earlier outcome; this method adds to it
+   */
   private static @Nullable Receipt receipt(
-      io.grapevine.network.wire.Outcome message, Parties parties) throws MalformedException {
-    if (message.hasShortReceipt()) {
-      PeerId worker = parties.worker();
-      if (worker == null || !message.getReceipt().isEmpty()) {
-        throw new MalformedException("a short receipt needs a worker, and no other receipt");
-      }
-      return ReceiptCodec.restore(message, parties.requester(), worker);
-    }
-    if (message.getReceipt().isEmpty()) {
+      io.grapevine.network.wire.Outcome message, Parties parties, List<Map<JobId, Receipt>> lists)
+      throws MalformedException {
+    int like = WireFields.between(message.getReceiptLike(), 0, lists.size(), "receipt_like");
+    boolean hasOwn = !message.getReceipt().isEmpty();
+    require(like == 0 || !hasOwn, "an outcome has a receipt, and refers to another");
+    lists.add(hasOwn ? ReceiptCodec.read(message.getReceipt().toByteArray()) : Map.of());
+    if (like == 0 && !hasOwn) {
       return null;
     }
-    Receipt receipt = ReceiptCodec.read(message.getReceipt().toByteArray());
-    require(
-        receipt.requester().equals(parties.requester()), "the receipt is for another requester");
+    Receipt receipt =
+        (hasOwn ? lists.getLast() : lists.get(like - 1)).get(WireFields.jobId(message.getJobId()));
+    if (receipt == null || !receipt.requester().equals(parties.requester())) {
+      throw new MalformedException("the receipt is for another job or requester");
+    }
     return receipt;
   }
 }

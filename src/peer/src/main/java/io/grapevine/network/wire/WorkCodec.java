@@ -16,12 +16,21 @@ import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes and decodes the frames of a work stream. */
 public final class WorkCodec {
   /** Longest frame, in bytes, without the content that may follow it. */
   public static final int FRAME_MAX = 16 << 10;
+
+  /** Longest frame of a stream for groups, in bytes. */
+  public static final int GROUP_MAX = 512 << 10;
+
+  /** The most messages in a group. */
+  public static final int PARTS_MAX = 512;
 
   private static final int MEDIA_TYPE_LENGTH_MAX = 255;
   private static final int PROGRESS_MESSAGE_LENGTH_MAX = 200;
@@ -32,9 +41,14 @@ public final class WorkCodec {
 
   /** Encodes a frame, without its length. */
   public static byte[] encode(WorkMessage message) {
+    return frame(message).toByteArray();
+  }
+
+  private static WorkFrame frame(WorkMessage message) {
     WorkFrame.Builder frame = WorkFrame.newBuilder();
     switch (message) {
       case WorkMessage.Award award -> frame.setAward(encode(award));
+      case WorkMessage.Group group -> frame.setGroup(encode(group));
       case WorkMessage.Confirmation(boolean takesBlocks) ->
           frame.getConfirmationBuilder().setTakesBlocks(takesBlocks);
       case WorkMessage.Decline decline ->
@@ -82,7 +96,17 @@ public final class WorkCodec {
       case WorkMessage.Cancel cancel ->
           frame.getCancelBuilder().setReason(WireFields.shortened(cancel.reason()));
     }
-    return frame.build().toByteArray();
+    return frame.build();
+  }
+
+  private static Group encode(WorkMessage.Group group) {
+    Group.Builder encoded = Group.newBuilder().setReceipts(optional(group.receipts()));
+    for (WorkMessage.Group.Part part : group.parts()) {
+      Part.Builder next =
+          Part.newBuilder().setChannel(part.channel()).setContent(optional(part.content()));
+      encoded.addParts(part.message() == null ? next : next.setFrame(frame(part.message())));
+    }
+    return encoded.build();
   }
 
   private static Heartbeat encode(WorkMessage.Heartbeat heartbeat) {
@@ -95,35 +119,34 @@ public final class WorkCodec {
   }
 
   private static Award encode(WorkMessage.Award award) {
-    Award.Builder encoded =
-        Award.newBuilder()
-            .setJobId(WireFields.jobId(award.attempt().job()))
-            .setAttempt(award.attempt().number())
-            .setReservation(award.reservation().value())
-            .setToken(token(award.credential().token()))
-            .setAwardedBy(WireFields.peerId(award.credential().awardedBy()))
-            .setTakeOver(award.credential().takeOver())
-            .setWorkType(award.type().name())
-            .setPayloadSize(award.payloadSize())
-            .setPayloadDigest(WireFields.digest(award.payloadDigest()))
-            .setDigestKey(ByteString.copyFrom(award.digestKey().array()))
-            .setTimeLeftMs(WireFields.millis(award.timeLeft()))
-            .setLeaseMs(WireFields.millis(award.lease()))
-            .setLive(award.live())
-            .setTakesBlocks(award.takesBlocks())
-            .setWaiting(award.waiting());
-    SignedSubmitter submitter = award.submitter();
-    if (submitter != null) {
-      encoded
-          .setSubmitter(submitter.name())
-          .setSubmitterSignature(ByteString.copyFrom(submitter.signature().array()));
-    }
-    return encoded.build();
+    return Award.newBuilder()
+        .setJobId(WireFields.jobId(award.attempt().job()))
+        .setAttempt(award.attempt().number())
+        .setReservation(award.reservation().value())
+        .setToken(token(award.credential().token()))
+        .setAwardedBy(WireFields.peerId(award.credential().awardedBy()))
+        .setTakeOver(award.credential().takeOver())
+        .setWorkType(award.type().name())
+        .setPayloadSize(award.payloadSize())
+        .setPayloadDigest(WireFields.digest(award.payloadDigest()))
+        .setDigestKey(ByteString.copyFrom(award.digestKey().array()))
+        .setTimeLeftMs(WireFields.millis(award.timeLeft()))
+        .setLeaseMs(WireFields.millis(award.lease()))
+        .setLive(award.live())
+        .setTakesBlocks(award.takesBlocks())
+        .setWaiting(award.waiting())
+        .setMayWait(award.mayWait())
+        .setSubmitter(Objects.requireNonNullElse(award.submitter(), ""))
+        .build();
   }
 
   public static WorkMessage decode(byte[] encoded) throws MalformedException {
-    WorkFrame frame = WireFields.parse(WorkFrame.parser(), encoded);
+    return decode(WireFields.parse(WorkFrame.parser(), encoded));
+  }
+
+  private static WorkMessage decode(WorkFrame frame) throws MalformedException {
     return switch (frame.getKindCase()) {
+      case GROUP -> decode(frame.getGroup());
       case AWARD -> decode(frame.getAward());
       case CONFIRMATION -> new WorkMessage.Confirmation(frame.getConfirmation().getTakesBlocks());
       case DECLINE ->
@@ -155,7 +178,23 @@ public final class WorkCodec {
     };
   }
 
+  private static WorkMessage.Group decode(Group group) throws MalformedException {
+    require(group.getPartsCount() <= PARTS_MAX, "too many messages in one group");
+    List<WorkMessage.Group.Part> parts = new ArrayList<>(group.getPartsCount());
+    for (Part part : group.getPartsList()) {
+      require(!part.getFrame().hasGroup(), "a group has no groups in it");
+      WorkMessage message = part.hasFrame() ? decode(part.getFrame()) : null;
+      Bytes content = Bytes.wrap(part.getContent().toByteArray());
+      parts.add(new WorkMessage.Group.Part(part.getChannel(), message, content));
+    }
+    return new WorkMessage.Group(parts, Bytes.wrap(group.getReceipts().toByteArray()));
+  }
+
   private static WorkMessage.Award decode(Award award) throws MalformedException {
+    String submitter = award.getSubmitter();
+    require(
+        submitter.isEmpty() || Client.isName(submitter),
+        "the submitter is not the name of a client");
     require(
         award.getDigestKey().size() == Digest.SIZE_BYTES,
         "a digest key has %d bytes".formatted(Digest.SIZE_BYTES));
@@ -172,8 +211,9 @@ public final class WorkCodec {
         award.getLive(),
         WireFields.between(
             award.getWaiting(), 0, io.grapevine.job.message.Offer.JOBS_MAX, "waiting"),
-        award.getSubmitter().isEmpty() ? null : submitter(award),
-        award.getTakesBlocks());
+        submitter.isEmpty() ? null : submitter,
+        award.getTakesBlocks(),
+        award.getMayWait());
   }
 
   private static ByteString token(AwardToken token) {
@@ -199,13 +239,6 @@ public final class WorkCodec {
         mediaType(output.getMediaType()),
         Bytes.wrap(output.getPiece().toByteArray()),
         output.getReceipt().isEmpty() ? null : Bytes.wrap(output.getReceipt().toByteArray()));
-  }
-
-  private static SignedSubmitter submitter(Award award) throws MalformedException {
-    ByteString signature = award.getSubmitterSignature();
-    require(Client.isName(award.getSubmitter()), "the submitter is not the name of a client");
-    require(signature.size() <= SignedSubmitter.SIGNATURE_MAX, "the signature is too long");
-    return new SignedSubmitter(award.getSubmitter(), Bytes.wrap(signature.toByteArray()));
   }
 
   /** The work does not depend on the trace, so a malformed one is ignored. */

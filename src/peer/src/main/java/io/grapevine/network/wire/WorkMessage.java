@@ -11,6 +11,7 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.selection.ReservationId;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A message on a work stream. {@code work.proto} describes their order. */
@@ -19,8 +20,9 @@ public sealed interface WorkMessage {
    * From the requester: it uses a slot of this worker.
    *
    * @param waiting number of jobs that wait for further slots of this kind
-   * @param submitter absent if the requester names none; its signature is not checked yet
+   * @param submitter absent if the requester names none
    * @param takesBlocks whether a large result may come in blocks
+   * @param mayWait whether the worker may hold the job until a slot is free
    */
   record Award(
       AttemptId attempt,
@@ -34,8 +36,9 @@ public sealed interface WorkMessage {
       Duration lease,
       boolean live,
       int waiting,
-      @Nullable SignedSubmitter submitter,
-      boolean takesBlocks)
+      @Nullable String submitter,
+      boolean takesBlocks,
+      boolean mayWait)
       implements WorkMessage {}
 
   /** From the worker: it accepts the award, and says whether the payload may come in blocks. */
@@ -84,6 +87,11 @@ public sealed interface WorkMessage {
       boolean inBlocks,
       @Nullable Failure failure)
       implements WorkMessage {
+    /** The same result with this receipt. */
+    public Result with(Bytes envelope) {
+      return new Result(mediaType, size, envelope, slotFor, inBlocks, failure);
+    }
+
     /** The result of work that has succeeded. */
     public Result(String mediaType, long size, Bytes receipt, Duration slotFor, boolean inBlocks) {
       this(mediaType, size, receipt, slotFor, inBlocks, null);
@@ -97,6 +105,24 @@ public sealed interface WorkMessage {
    * @param slotFor as for {@link Result}
    */
   record WorkFailure(Failure failure, boolean begun, Duration slotFor) implements WorkMessage {}
+
+  /**
+   * The messages of several short attempts.
+   *
+   * @param receipts the signed receipts of all its results; empty if it has none
+   */
+  record Group(List<Part> parts, Bytes receipts) implements WorkMessage {
+    /** The first message of a stream for groups. */
+    public static final Group OPENING = new Group(List.of(), Bytes.wrap(new byte[0]));
+
+    /**
+     * The next message of one attempt.
+     *
+     * @param message absent if the channel is reset
+     * @param content the bytes of a payload or a result; otherwise empty
+     */
+    public record Part(long channel, @Nullable WorkMessage message, Bytes content) {}
+  }
 
   /** From the requester: it has stored the result. */
   record Acknowledgement() implements WorkMessage {}

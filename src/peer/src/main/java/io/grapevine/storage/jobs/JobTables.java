@@ -104,19 +104,37 @@ final class JobTables {
   /** Adds a new job with everything that its client sent. */
   void insert(WriteBatch batch, NewJob row) throws SQLException {
     JobSpec job = row.job().spec();
-    byte[] id = Columns.id(job.id());
     if (row.key() != null) {
-      batch.addRequired(
-          sql("insert_key"),
-          KeyTakenException::new,
-          row.key().value(),
-          row.key().fingerprint().toBytes(),
-          id,
-          job.client(),
-          Columns.nanos(row.job().submittedAt()));
+      batch.addRequired(sql("insert_key"), KeyTakenException::new, keyRow(row.job(), row.key()));
     }
-    insertRow(batch, row);
+    Reason first = row.isClaimed() ? null : firstReason(job.options());
+    insertRow(batch, row, first, attach(batch, job.id(), row.payload()));
     insertLinks(batch, job);
+    insertDetails(batch, job);
+  }
+
+  /**
+   * Adds a new job without reading or changing any other row. If it has a key or predecessors, it
+   * waits among the arrivals.
+   */
+  void insertArrival(WriteBatch batch, NewJob row) throws SQLException {
+    JobSpec job = row.job().spec();
+    JobJournal.Key key = row.key();
+    Reason first = key == null ? firstReason(job.options()) : Reason.PREDECESSOR;
+    insertRow(
+        batch, row, first, used(batch, job.id(), contents.insert(batch, job.id(), row.payload())));
+    insertDetails(batch, job);
+    if (first == Reason.PREDECESSOR) {
+      batch.add(
+          sql("insert_arrival"),
+          Columns.id(job.id()),
+          key == null ? null : key.value(),
+          key == null ? null : key.fingerprint().toBytes());
+    }
+  }
+
+  private static void insertDetails(WriteBatch batch, JobSpec job) throws SQLException {
+    byte[] id = Columns.id(job.id());
     for (Client client : Caller.clientsOf(job)) {
       if (!client.toString().equals(job.client())) {
         batch.add(
@@ -134,12 +152,19 @@ final class JobTables {
     }
   }
 
-  private void insertRow(WriteBatch batch, NewJob row) throws SQLException {
+  /**
+   * @param first what the job waits for; absent if it is claimed
+   * @param payload the values of the payload's columns
+   */
+  private void insertRow(
+      WriteBatch batch, NewJob row, @Nullable Reason first, List<@Nullable Object> payload)
+      throws SQLException {
     JobSpec job = row.job().spec();
     JobOptions options = job.options();
     Concurrency key = options.concurrency();
     long dueAt = Columns.nanos(requireNonNullElse(options.runAt(), clock.instant()));
     long timeout = min(job.timeout(), TIMEOUT_MAX).toNanos();
+    boolean isDue = first == null || first == Reason.WORKER;
     List<@Nullable Object> values = new ArrayList<>();
     Collections.addAll(
         values,
@@ -153,22 +178,39 @@ final class JobTables {
         Columns.nanos(row.job().submittedAt()),
         row.payload().size(),
         row.hasSecrets() ? "STORED" : null,
-        row.isClaimed() ? null : firstReason(options).name(),
+        first == null ? null : first.name(),
         Lanes.of(job),
         dueAt,
         timeout,
-        options.isScheduled() ? null : dueAt + timeout,
-        options.isScheduled() ? dueAt : dueAt + timeout,
-        key == null ? null : job.client().length() + " " + job.client() + " " + key.key(),
+        isDue ? dueAt + timeout : null,
+        isDue ? dueAt + timeout : dueAt,
+        concurrencyKey(job),
         key == null ? null : key.limit(),
         key == null ? null : 1,
         EventCodec.VERSION,
         row.history());
-    values.addAll(attach(batch, job.id(), row.payload()));
+    values.addAll(payload);
     batch.addRequired(
         sql("insert_job"),
         () -> new IllegalStateException("job " + job.id() + " is in the journal already"),
         values.toArray());
+  }
+
+  /** The values of the statement {@code insert_key}. */
+  static Object[] keyRow(Job job, JobJournal.Key key) {
+    return new Object[] {
+      key.value(),
+      key.fingerprint().toBytes(),
+      Columns.id(job.id()),
+      job.spec().client(),
+      Columns.nanos(job.submittedAt())
+    };
+  }
+
+  /** The value of the column {@code concurrency_key}, in which clients cannot meet. */
+  static @Nullable String concurrencyKey(JobSpec job) {
+    Concurrency key = job.options().concurrency();
+    return key == null ? null : job.client().length() + " " + job.client() + " " + key.key();
   }
 
   private static Reason firstReason(JobOptions options) {
@@ -184,7 +226,12 @@ final class JobTables {
     if (content == null) {
       return Arrays.asList(null, null, null, null);
     }
-    List<@Nullable Object> values = contents.attach(batch, content);
+    return used(batch, job, contents.attach(batch, content));
+  }
+
+  /** Notes that a job uses the large content that these values name, if they name one. */
+  private static List<@Nullable Object> used(
+      WriteBatch batch, JobId job, List<@Nullable Object> values) throws SQLException {
     if (values.getLast() != null) {
       batch.add(
           "INSERT INTO content_users VALUES (?, ?) ON CONFLICT DO NOTHING",
@@ -195,15 +242,12 @@ final class JobTables {
   }
 
   /** Links a new job to its predecessors, and to the job that it retries. */
-  private static void insertLinks(WriteBatch batch, JobSpec job) throws SQLException {
+  private void insertLinks(WriteBatch batch, JobSpec job) throws SQLException {
     byte[] id = Columns.id(job.id());
     for (JobId predecessor : requireNonNullElse(job.options().after(), List.<JobId>of())) {
-      batch.add(
-          "INSERT INTO job_predecessors (predecessor, job) VALUES (?, ?) ON CONFLICT DO NOTHING",
-          Columns.id(predecessor),
-          id);
+      batch.add(sql("insert_predecessor"), Columns.id(predecessor), id);
       batch.addRequired(
-          "UPDATE jobs SET awaited = 1 WHERE id = ?",
+          sql("await_end"),
           () -> new JournalException("job " + predecessor + " has just been deleted"),
           (Object) Columns.id(predecessor));
     }
@@ -300,10 +344,8 @@ final class JobTables {
 
   Optional<KeyUse> keyUse(String name) {
     return reads
-        .sql(
-            "SELECT fingerprint, job, submitted_at, outcome, finished_at FROM job_keys WHERE name ="
-                + " ?")
-        .param(name)
+        .sql(sql("key_use"))
+        .params(name, name)
         .query(
             (row, _) ->
                 new KeyUse(

@@ -1,13 +1,21 @@
 package io.grapevine.storage.jobs;
 
+import static java.util.Objects.requireNonNullElse;
+
+import io.grapevine.coordination.JobJournal;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.data.Digest;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -39,6 +47,10 @@ import org.springframework.jdbc.core.RowMapper;
  * yet to process. The pass clears the mark before it reads the waiting jobs, and a new successor
  * sets it again. Both lock the job's row, so no wake-up is lost between requesters.
  *
+ * <p>A transaction of the application may only insert rows, so it can neither take an idempotency
+ * key nor mark a predecessor. Such a job <em>arrives</em> in {@code PREDECESSOR}, and the next pass
+ * does both for it. If the key is taken or a predecessor is gone, the job is cancelled.
+ *
  * <p>On PostgreSQL an advisory lock lets one pass run at a time, which is what keeps a concurrency
  * limit across requesters. Every step follows from the rows alone, so a pass may be repeated, and
  * needs no lease.
@@ -68,6 +80,9 @@ final class Promotion {
 
   private record Ended(JobId id, JobStatus outcome, @Nullable String key) {}
 
+  private record Arrival(
+      JobId id, JobJournal.@Nullable Key key, int version, @Nullable String history) {}
+
   private record Due(JobId id, @Nullable String wantedKey) {}
 
   Promotion(WriteBatch batch, JobTables tables, Dialect dialect, Instant now) {
@@ -82,6 +97,7 @@ final class Promotion {
     if (dialect == Dialect.POSTGRESQL && batch.query(LOCK, (_, _) -> true).isEmpty()) {
       return true;
     }
+    admitArrivals();
     noticeEnds();
     passTime();
     for (String key : keys) {
@@ -96,6 +112,59 @@ final class Promotion {
   private <T> List<T> step(List<T> rows) {
     hasMore |= rows.size() == STEP_MAX;
     return rows;
+  }
+
+  private void admitArrivals() throws SQLException {
+    RowMapper<Arrival> mapper =
+        (row, _) ->
+            new Arrival(
+                Columns.job(row.getBytes(1)),
+                row.getString(2) == null
+                    ? null
+                    : new JobJournal.Key(row.getString(2), Digest.ofDigest(row.getBytes(3))),
+                row.getInt(4),
+                row.getString(5));
+    List<Arrival> arrivals =
+        new ArrayList<>(step(batch.query(tables.sql("take_arrivals"), mapper, STEP_MAX)));
+    arrivals.sort(Comparator.comparing(Arrival::id));
+    for (Arrival arrival : arrivals) {
+      Optional<String> obstacle;
+      try {
+        List<JobEvent> history =
+            HistoryText.read(arrival.version(), requireNonNullElse(arrival.history(), ""), 1);
+        obstacle = admit(UnfinishedJob.fold(history), arrival.key());
+      } catch (DamagedJobException _) {
+        obstacle = Optional.of("its history is damaged");
+      }
+      if (obstacle.isPresent()) {
+        batch.execute(tables.sql("cancel_job"), Columns.id(arrival.id()), obstacle.get());
+        hasMore = true;
+      }
+    }
+  }
+
+  /** Takes the idempotency key of a job and links it to its predecessors, or says why not. */
+  private Optional<String> admit(Job arrived, JobJournal.@Nullable Key key) throws SQLException {
+    JobSpec job = arrived.spec();
+    byte[] id = Columns.id(job.id());
+    if (key != null
+        && batch.execute(tables.sql("insert_key"), JobTables.keyRow(arrived, key)) == 0) {
+      return Optional.of("another job took its idempotency key while its transaction was open");
+    }
+    List<JobId> predecessors = requireNonNullElse(job.options().after(), List.of());
+    for (JobId predecessor : predecessors) {
+      if (batch.execute(tables.sql("await_end"), (Object) Columns.id(predecessor)) == 0) {
+        return Optional.of("its predecessor %s was rolled back or deleted".formatted(predecessor));
+      }
+    }
+    for (JobId predecessor : predecessors) {
+      batch.execute(tables.sql("insert_predecessor"), Columns.id(predecessor), id);
+    }
+    if (predecessors.isEmpty()) {
+      batch.execute(tables.sql("pass_arrival"), (Object) id);
+    }
+    Optional.ofNullable(JobTables.concurrencyKey(job)).ifPresent(keys::add);
+    return Optional.empty();
   }
 
   private void noticeEnds() throws SQLException {

@@ -72,7 +72,8 @@ final class QueueWatch implements AutoCloseable {
       Instant nextExpiry,
       boolean hasEnds,
       boolean hasSuccessors,
-      boolean hasCancellations) {}
+      boolean hasCancellations,
+      boolean hasArrivals) {}
 
   private record Doomed(JobId id, long bytes) {}
 
@@ -119,7 +120,7 @@ final class QueueWatch implements AutoCloseable {
   private Duration poll() {
     Ownership owner = requireNonNull(ownership);
     Look look = database.reads().sql(tables.sql("look")).query((row, _) -> look(row)).single();
-    hasSuccessors = look.hasSuccessors();
+    hasSuccessors = look.hasSuccessors() || look.hasArrivals();
     if (look.hasCancellations()) {
       claims.cancellations().forEach(owner::report);
     }
@@ -128,7 +129,7 @@ final class QueueWatch implements AutoCloseable {
     }
     Instant now = clock.instant();
     boolean hasMore = false;
-    if (look.hasEnds() || !look.nextDueAt().isAfter(now)) {
+    if (look.hasEnds() || look.hasArrivals() || !look.nextDueAt().isAfter(now)) {
       hasMore =
           JournalFailures.join(
               database
@@ -151,7 +152,12 @@ final class QueueWatch implements AutoCloseable {
 
   private static Look look(ResultSet row) throws SQLException {
     return new Look(
-        time(row, 1), time(row, 2), row.getInt(3) == 1, row.getBoolean(4), row.getBoolean(5));
+        time(row, 1),
+        time(row, 2),
+        row.getInt(3) == 1,
+        row.getBoolean(4),
+        row.getBoolean(5),
+        row.getBoolean(6));
   }
 
   private static Instant time(ResultSet row, int column) throws SQLException {

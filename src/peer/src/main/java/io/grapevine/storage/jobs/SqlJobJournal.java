@@ -36,6 +36,7 @@ import io.grapevine.storage.sql.LargeContents;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -204,6 +205,55 @@ public final class SqlJobJournal implements JobJournal {
                 .thenApply(_ -> new Submission.Accepted(Job.submitted(event))));
   }
 
+  @Override
+  public CompletableFuture<Boolean> enqueueAll(List<JobEvent.Submitted> events, List<Key> keys) {
+    List<NewJob> rows = new ArrayList<>();
+    for (JobEvent.Submitted event : events) {
+      rows.add(
+          unclaimed(
+              event, keep(event.spec().payload()), keys.isEmpty() ? null : keys.get(rows.size())));
+    }
+    Write write =
+        Write.all(rows.stream().<Write>map(row -> batch -> tables.insert(batch, row)).toList());
+    return writer
+        .submitNew(write, rows.stream().mapToLong(row -> row.payload().bytes().heapSize()).sum())
+        .handle(
+            (_, failure) -> {
+              if (failure == null) {
+                events.forEach(event -> stored(event.spec(), event.spec().options().isScheduled()));
+              } else if (!(cause(failure) instanceof KeyTakenException)) {
+                throw journalException(failure);
+              }
+              return failure == null;
+            });
+  }
+
+  /**
+   * Inserts a job in a transaction of the application, which uses this PostgreSQL database. That
+   * only adds rows, so it waits for no other transaction, and works at every isolation level. An
+   * idempotency key and predecessors are looked at after the commit, by {@link Promotion}.
+   * Inserting the same entry again changes nothing.
+   *
+   * @return to be run after the commit, so that the job starts at once and not within a second
+   */
+  public Runnable insertWith(Connection transaction, JobEvent.Submitted event, @Nullable Key key)
+      throws SQLException {
+    NewJob row = unclaimed(event, event.spec().payload(), key);
+    database.writeWith(transaction, batch -> tables.insertArrival(batch, row));
+    return () -> stored(event.spec(), key != null || event.spec().options().isScheduled());
+  }
+
+  private NewJob unclaimed(JobEvent.Submitted event, Content payload, @Nullable Key key) {
+    String history = HistoryText.line(0, event);
+    return new NewJob(Job.submitted(event), history, payload, key, false, hasSecrets(event.spec()));
+  }
+
+  private void stored(JobSpec job, boolean needsPromotion) {
+    counts.changed(job, 1);
+    waits(needsPromotion);
+    announce(job.id());
+  }
+
   private CompletableFuture<Submission> unlessRepeated(
       JobEvent.Submitted event, @Nullable Key key, Supplier<CompletableFuture<Submission>> insert) {
     if (key == null) {
@@ -285,12 +335,7 @@ public final class SqlJobJournal implements JobJournal {
   CompletableFuture<Boolean> enqueueIf(
       JobEvent.Submitted event, @Nullable Key key, Condition condition) {
     JobSpec job = event.spec();
-    String history = HistoryText.line(0, event);
-    return insertRow(
-            job,
-            payload ->
-                new NewJob(Job.submitted(event), history, payload, key, false, hasSecrets(job)),
-            condition)
+    return insertRow(job, payload -> unclaimed(event, payload, key), condition)
         .thenApply(
             isStored -> {
               if (isStored) {

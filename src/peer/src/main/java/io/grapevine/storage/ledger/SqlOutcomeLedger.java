@@ -36,6 +36,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,6 +72,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
   private final GroupWriter writer;
   private final LedgerTables tables;
   private final long entriesMax;
+  private final Predicate<Outcome> isKept;
   private final WorkTotals totals;
   private final BlockingQueue<Received> queue = new LinkedBlockingQueue<>();
   private final Semaphore queueBytes = new Semaphore(QUEUE_BYTES_MAX);
@@ -94,7 +96,13 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
 
   private record Key(PeerId requester, JobId job) {}
 
-  private SqlOutcomeLedger(Database database, PeerId self, long entriesMax, EnvelopeReader reader) {
+  private SqlOutcomeLedger(
+      Database database,
+      PeerId self,
+      long entriesMax,
+      Predicate<Outcome> isKept,
+      EnvelopeReader reader) {
+    this.isKept = isKept;
     this.writer = database.writer();
     this.tables = new LedgerTables(self, database.reads(), reader);
     this.entriesMax = entriesMax;
@@ -108,12 +116,17 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
    * Opens the ledger of a peer; creates it if there is none.
    *
    * @param entriesMax entries that are kept; up to an eighth more for a while
+   * @param isKept which outcomes are stored
    * @throws StoreException if the database does not work
    */
   public static SqlOutcomeLedger open(
-      Database database, PeerId self, long entriesMax, EnvelopeReader reader) {
+      Database database,
+      PeerId self,
+      long entriesMax,
+      Predicate<Outcome> isKept,
+      EnvelopeReader reader) {
     try {
-      SqlOutcomeLedger ledger = new SqlOutcomeLedger(database, self, entriesMax, reader);
+      SqlOutcomeLedger ledger = new SqlOutcomeLedger(database, self, entriesMax, isKept, reader);
       ledger.thread.start();
       return ledger;
     } catch (DataAccessException broken) {
@@ -123,12 +136,20 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
 
   @Override
   public void append(OutcomeEnvelope envelope, Instant receivedAt) {
+    if (envelope.outcomes().stream().noneMatch(isKept)) {
+      return;
+    }
     if (closed || !queueBytes.tryAcquire(heapSize(envelope))) {
       dropped.add(envelope.outcomes().size());
       return;
     }
     seen.add(Digest.of(envelope.signed().array()));
     queue.add(new Received(envelope, receivedAt));
+  }
+
+  @Override
+  public boolean keeps(Outcome outcome) {
+    return isKept.test(outcome);
   }
 
   private static int heapSize(OutcomeEnvelope envelope) {
@@ -200,7 +221,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
       throws InterruptedException {
     PeerId requester = received.envelope().requester();
     List<Outcome> outcomes = received.envelope().outcomes();
-    List<JobId> jobs = outcomes.stream().map(Outcome::job).toList();
+    List<JobId> jobs = outcomes.stream().filter(isKept).map(Outcome::job).toList();
     LedgerTables.Found found = retry(() -> tables.find(requester, jobs));
     for (LedgerEntry stored : found.entries()) {
       known.put(new Key(requester, stored.outcome().job()), stored.outcome());
@@ -208,7 +229,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
     List<LedgerEntry> entries = new ArrayList<>();
     for (int place = 0; place < outcomes.size(); place++) {
       Outcome outcome = outcomes.get(place);
-      if (found.unread().contains(outcome.job())) {
+      if (!keeps(outcome) || found.unread().contains(outcome.job())) {
         continue;
       }
       Outcome first = known.putIfAbsent(new Key(requester, outcome.job()), outcome);

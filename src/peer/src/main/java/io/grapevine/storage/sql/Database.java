@@ -44,6 +44,7 @@ public final class Database implements AutoCloseable {
   private final Dialect dialect;
   private final String name;
   private final Migrations migrations;
+  private final DataSource tables;
   private final GroupWriter writer;
   private final HikariDataSource pool;
   private final JdbcClient reads;
@@ -71,6 +72,7 @@ public final class Database implements AutoCloseable {
     this.dialect = dialect;
     this.name = name;
     this.migrations = migrations;
+    this.tables = reading;
     this.writer = new GroupWriter(dialect, name, writing, config);
     this.pool = readers(config, reading, dialect);
     this.reads = JdbcClient.create(pool);
@@ -273,6 +275,23 @@ public final class Database implements AutoCloseable {
   /** All changes go through the writer. */
   public GroupWriter writer() {
     return writer;
+  }
+
+  /**
+   * Carries out a write in a transaction of the caller, on a connection to this PostgreSQL
+   * database. The caller commits it.
+   */
+  public void writeWith(Connection transaction, Write write) throws SQLException {
+    if (!(tables instanceof SchemaDataSource schema)) {
+      throw new IllegalStateException("only the store's own thread writes to SQLite");
+    }
+    WriteBatch batch = new WriteBatch(schema.qualifying(transaction));
+    try {
+      write.addTo(batch);
+      batch.send();
+    } finally {
+      batch.close();
+    }
   }
 
   /**

@@ -2,6 +2,7 @@ package io.grapevine.storage.sql;
 
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.Content;
+import io.grapevine.job.JobId;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.Digest;
@@ -201,6 +202,28 @@ public final class LargeContents {
     }
     byte[] own = id == null ? written.bytes().array() : new byte[0];
     return Arrays.asList(written.mediaType(), written.digest().toBytes(), own, id);
+  }
+
+  /**
+   * Like {@link #write} and {@link #attach} together, but all in one transaction, which only
+   * inserts rows. Repeating it for the same job changes nothing.
+   */
+  public List<@Nullable Object> insert(WriteBatch batch, JobId job, Content content)
+      throws SQLException {
+    byte[] bytes = content.bytes().array();
+    byte[] digest = content.digest().toBytes();
+    if (!content.bytes().isLarge()) {
+      return Arrays.asList(content.mediaType(), digest, bytes, null);
+    }
+    byte[] id = Columns.id(job);
+    Parts parts = new Parts(this, hex(id), bytes.length, content.digest());
+    List<Object[]> rows = new ArrayList<>();
+    for (int from = 0; from < bytes.length; from += PART_SIZE) {
+      byte[] part = Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + PART_SIZE));
+      rows.add(new Object[] {id, rows.size(), parts.checksum(rows.size(), part), part});
+    }
+    insert(batch, id, bytes.length, true, rows);
+    return Arrays.asList(content.mediaType(), digest, new byte[0], id);
   }
 
   /**

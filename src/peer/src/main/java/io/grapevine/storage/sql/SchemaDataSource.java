@@ -50,7 +50,11 @@ final class SchemaDataSource extends DelegatingDataSource {
 
   @Override
   public Connection getConnection() throws SQLException {
-    Connection connection = super.getConnection();
+    return qualifying(super.getConnection());
+  }
+
+  /** Lets the statements of a connection to the same database find the tables. */
+  Connection qualifying(Connection connection) {
     InvocationHandler handler =
         (_, method, arguments) -> {
           if (method.getName().equals("prepareStatement")) {

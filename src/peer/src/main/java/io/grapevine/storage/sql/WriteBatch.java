@@ -105,6 +105,16 @@ public final class WriteBatch {
     }
   }
 
+  /** Closes the statements, and leaves the connection open. */
+  void close() throws SQLException {
+    for (Batch batch : batches.values()) {
+      batch.statement.close();
+    }
+    for (PreparedStatement query : queries.values()) {
+      query.close();
+    }
+  }
+
   /** Removes all rows, for the next group. */
   void clear() throws SQLException {
     for (String sql : used) {

@@ -20,6 +20,21 @@ ON CONFLICT (id) DO UPDATE SET version = jobs.version WHERE jobs.submitted_at = 
 INSERT INTO job_keys (name, fingerprint, job, client, submitted_at) VALUES (?, ?, ?, ?, ?)
 ON CONFLICT (name) DO UPDATE SET job = excluded.job WHERE job_keys.job = excluded.job
 
+-- name: insert_predecessor
+INSERT INTO job_predecessors (predecessor, job) VALUES (?, ?) ON CONFLICT DO NOTHING
+
+-- name: await_end
+UPDATE jobs SET awaited = 1 WHERE id = ?
+
+-- name: insert_arrival
+INSERT INTO job_arrivals (job, key_name, fingerprint) VALUES (?, ?, ?) ON CONFLICT DO NOTHING
+
+-- name: key_use
+-- A key counts from the commit of its job, even if that is still among the arrivals.
+SELECT fingerprint, job, submitted_at, outcome, finished_at, 0 AS place FROM job_keys WHERE name = ?
+UNION ALL SELECT fingerprint, job, 0, NULL, NULL, 1 FROM job_arrivals WHERE key_name = ?
+ORDER BY place, job LIMIT 1
+
 -- name: record_history
 -- The whole history is written each time, so a write can be repeated, and it leaves no gap.
 UPDATE jobs SET status = ?, worker = ?, version = ?, history = ? WHERE id = ? AND owner = ?
@@ -85,7 +100,9 @@ SELECT
   (SELECT wake_at FROM jobs WHERE waits_for = 'WORKER' ORDER BY wake_at LIMIT 1),
   (SELECT awaited FROM jobs WHERE awaited = 1 AND outcome IS NOT NULL ORDER BY awaited LIMIT 1),
   EXISTS (SELECT 1 FROM job_predecessors),
-  EXISTS (SELECT 1 FROM job_cancellations)
+  EXISTS (SELECT 1 FROM job_cancellations),
+  EXISTS (SELECT 1 FROM job_arrivals)
+
 
 -- name: next_lane
 -- The first job and the length of the next lane. Repeating it walks the lanes without reading their jobs.
@@ -107,6 +124,14 @@ SELECT job FROM job_cancellations WHERE (SELECT outcome FROM jobs WHERE id = job
 
 -- Promotion ------------------------------------------------------------------------------------------------------------
 
+-- name: take_arrivals
+WITH next AS MATERIALIZED (SELECT job FROM job_arrivals ORDER BY job LIMIT ?)
+DELETE FROM job_arrivals WHERE job IN (SELECT job FROM next)
+RETURNING job, key_name, fingerprint, (SELECT version FROM jobs WHERE id = job), (SELECT history FROM jobs WHERE id = job)
+
+-- name: pass_arrival
+UPDATE jobs SET waits_for = 'TIME' WHERE id = ? AND coalesce(waits_for, '') = 'PREDECESSOR'
+
 -- name: notice_ends
 WITH ended AS MATERIALIZED (SELECT id FROM jobs WHERE awaited = 1 AND outcome IS NOT NULL LIMIT ?)
 UPDATE jobs SET awaited = NULL WHERE id IN (SELECT id FROM ended)
@@ -117,6 +142,9 @@ RETURNING id, outcome, concurrency_key
 UPDATE jobs SET waits_for = 'TIME', due_at = ${greatest}(due_at, ?)
 WHERE id IN (SELECT job FROM job_predecessors WHERE predecessor = ?) AND coalesce(waits_for, '') = 'PREDECESSOR'
   AND NOT EXISTS (SELECT 1 FROM job_predecessors WHERE job = jobs.id AND predecessor <> ?)
+
+-- name: cancel_job
+INSERT INTO job_cancellations (job, signal, reason) VALUES (?, '', ?) ON CONFLICT DO NOTHING
 
 -- name: cancel_successors
 INSERT INTO job_cancellations (job, signal, reason)
@@ -139,11 +167,11 @@ WHERE id ${anyOf} AND coalesce(waits_for, '') IN ('TIME', 'KEY')
 SELECT count(*) FROM jobs WHERE concurrency_key = ? AND holds_key = 1 AND outcome IS NULL
 
 -- name: grant_key
--- Due jobs that are still in TIME are included, so that a later job cannot overtake them.
+-- Due jobs that are still in TIME or among the arrivals are included, so that a later job cannot overtake them.
 UPDATE jobs SET holds_key = 1, due_at = ?
-WHERE concurrency_limit > ? AND id = (
-  SELECT id FROM jobs WHERE concurrency_key = ? AND holds_key = 0 AND outcome IS NULL
-    AND waits_for IN ('TIME', 'KEY') AND wake_at <= ? ORDER BY position, id LIMIT 1)
+WHERE concurrency_limit > ? AND coalesce(waits_for, '') <> 'PREDECESSOR' AND id = (SELECT id FROM jobs WHERE concurrency_key = ? AND holds_key = 0 AND outcome IS NULL
+    AND (waits_for IN ('TIME', 'KEY') OR EXISTS (SELECT 1 FROM job_arrivals WHERE job = jobs.id))
+    AND wake_at <= ? ORDER BY position, id LIMIT 1)
 RETURNING id
 
 -- Counting -------------------------------------------------------------------------------------------------------------

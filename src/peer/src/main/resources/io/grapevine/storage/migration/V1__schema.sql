@@ -141,6 +141,14 @@ CREATE TABLE job_keys (
 CREATE INDEX job_keys_by_job ON job_keys (job);
 CREATE INDEX job_keys_kept ON job_keys (client, submitted_at) WHERE outcome IS NOT NULL;
 
+-- Jobs from transactions of an application, whose idempotency keys and predecessors have yet to be looked at.
+CREATE TABLE job_arrivals (
+  job         ${bytes} NOT NULL PRIMARY KEY,
+  key_name    TEXT,
+  fingerprint ${bytes}
+) ${clustered};
+CREATE INDEX job_arrivals_by_key ON job_arrivals (key_name);
+
 -- Cancellations of jobs that wait in the store, or that another requester runs.
 CREATE TABLE job_cancellations (
   job    ${bytes} NOT NULL,

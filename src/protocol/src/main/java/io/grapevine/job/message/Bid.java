@@ -37,6 +37,11 @@ public record Bid(
   public static final int SLOTS_MAX = 1_000;
 
   /**
+   * The most short jobs of one kind that a worker holds for a requester beyond the running ones.
+   */
+  public static final int HELD_MAX = 64;
+
+  /**
    * @throws IllegalArgumentException if a number or a time is outside its range
    */
   public Bid {

@@ -9,6 +9,7 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobStatus;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.PageView;
@@ -17,6 +18,7 @@ import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
@@ -26,6 +28,7 @@ import org.springframework.util.MultiValueMap;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
@@ -70,6 +73,27 @@ final class JobController {
     try (Spool.Scope files = reader.openFiles(request, client)) {
       JobRequest job = reader.job(reader.body(request, files), client, key);
       return submissions.submit(job, request, views::full, views::accepted);
+    }
+  }
+
+  @PostMapping(path = "/bulk", consumes = MediaType.APPLICATION_JSON_VALUE)
+  @ResponseStatus(HttpStatus.ACCEPTED)
+  Bulk submitAll(
+      @RequestBody(required = false) byte @Nullable [] body, HttpServletRequest request) {
+    List<JobRequest> jobs =
+        reader.jobs(
+            body == null ? new byte[0] : body,
+            submissions.client(request),
+            Parameters.idempotencyKey(request));
+    return new Bulk(submissions.acceptAll(jobs).stream().map(Bulk.Item::of).toList());
+  }
+
+  /** The answer to a bulk submission. Whole jobs would cost more than storing them has. */
+  record Bulk(List<Item> items) {
+    record Item(String id, String type, JobStatus status) {
+      static Item of(Job job) {
+        return new Item(job.id().toString(), job.spec().type().name(), job.status());
+      }
     }
   }
 

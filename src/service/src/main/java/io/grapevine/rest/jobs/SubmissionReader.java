@@ -2,6 +2,7 @@ package io.grapevine.rest.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PayloadError;
@@ -20,6 +21,7 @@ import io.grapevine.rest.access.Access;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.OptionsView;
 import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ValidationError;
 import io.grapevine.work.runner.JsonSchema;
 import jakarta.servlet.http.HttpServletRequest;
@@ -65,6 +67,9 @@ final class SubmissionReader {
    * buffer, the text, the values and their encoded bytes.
    */
   private static final int TREE_COPIES = 7;
+
+  private static final String BULK_SIZE =
+      "must be a list of 1 to %d jobs".formatted(BulkSubmission.JOBS_MAX);
 
   private static final Set<String> OPTIONS =
       Arrays.stream(OptionsView.class.getRecordComponents())
@@ -133,6 +138,51 @@ final class SubmissionReader {
   }
 
   /**
+   * Reads the jobs of a bulk submission. Each gets the idempotency key of the call.
+   *
+   * @throws ProblemException if the body is not a list of jobs, or one of them is wrong
+   */
+  List<JobRequest> jobs(byte[] body, String client, @Nullable String idempotencyKey) {
+    try (var _ = reserveFor(body, BATCH_COPIES, 0)) {
+      Map<String, String> members = JsonBody.members(body);
+      String list = members.remove("jobs");
+      if (!members.isEmpty()) {
+        throw invalid("", "must have only the member jobs");
+      }
+      List<JobRequest> jobs = new ArrayList<>();
+      if (list != null && list.startsWith("[")) {
+        JsonBody.forEachElement(
+            list, job -> jobs.add(element(jobs.size(), job, client, idempotencyKey)));
+      }
+      if (jobs.isEmpty()) {
+        throw invalid("/jobs", BULK_SIZE);
+      }
+      return jobs;
+    }
+  }
+
+  private JobRequest element(int index, String job, String client, @Nullable String key) {
+    String pointer = "/jobs/" + index;
+    if (index == BulkSubmission.JOBS_MAX) {
+      throw invalid("/jobs", BULK_SIZE);
+    }
+    if (!job.startsWith("{")) {
+      throw invalid(pointer, "must be a job, which is an object");
+    }
+    try {
+      return jobAt(pointer, job.getBytes(UTF_8), client, key);
+    } catch (ProblemException problem) {
+      throw problem.type() == ProblemType.MALFORMED_JSON
+          ? invalid(pointer, "is malformed: " + problem.detail())
+          : problem;
+    }
+  }
+
+  private static ProblemException invalid(String pointer, String detail) {
+    return ValidationErrors.invalidJob("", List.of(new PayloadError(pointer, detail)));
+  }
+
+  /**
    * Reads a job that is a member of a larger body.
    *
    * @param pointer to that member, for the errors
@@ -148,7 +198,7 @@ final class SubmissionReader {
     members.forEach(
         (name, value) -> {
           if (name.equals("type") || OPTIONS.contains(name)) {
-            setOption(options, name, option(name, value));
+            setOption(options, name, option(pointer, name, value));
           } else if (name.equals("payload") || !JobView.MEMBERS.contains(name)) {
             options.put(name, true);
           }
@@ -285,10 +335,10 @@ final class SubmissionReader {
     return options;
   }
 
-  private static JsonNode option(String name, String json) {
+  private static JsonNode option(String pointer, String name, String json) {
     if (json.length() > OPTION_LENGTH_MAX) {
       throw ValidationErrors.invalidJob(
-          "", List.of(new PayloadError("/" + name, "is too long for a job")));
+          pointer, List.of(new PayloadError("/" + name, "is too long for a job")));
     }
     try {
       return JsonBody.VALUES.readTree(json);

@@ -1,5 +1,6 @@
 package io.grapevine.rest.jobs;
 
+import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Cancellation;
 import io.grapevine.coordination.JobRequest;
@@ -101,6 +102,20 @@ public final class Submissions {
    */
   public Job accept(JobRequest request) {
     return accepted(service.submit(admitted(request)), request);
+  }
+
+  /**
+   * Submits all of these jobs, or none.
+   *
+   * @throws ProblemException if they are not accepted
+   */
+  List<Job> acceptAll(List<JobRequest> requests) {
+    List<JobRequest> admitted = requests.stream().map(this::admitted).toList();
+    return switch (service.submitAll(admitted)) {
+      case BulkSubmission.Accepted(List<Job> jobs) -> jobs;
+      case BulkSubmission.Refused(int index, Submission reason) ->
+          throw refusal(reason, admitted.get(index), "/jobs/" + index);
+    };
   }
 
   /**

@@ -36,6 +36,8 @@ import org.springframework.util.unit.DataSize;
  *     429
  * @param outcomesKept outcomes in the ledger, at most 10 000 in memory; the oldest are removed
  *     first
+ * @param keepAllOutcomes whether a peer that is only a worker stores the outcomes of other workers,
+ *     too, as a requester does
  * @param drainLimit longest wait for running work when the peer stops
  */
 @ConfigurationProperties("grapevine.jobs")
@@ -53,6 +55,7 @@ public record JobProperties(
     @Positive @DefaultValue("10GB") DataSize clientWaitingSizeMax,
     @Min(1) @Max(1_000_000) @DefaultValue("10000") int clientRate,
     @Min(1) @DefaultValue("200000") int outcomesKept,
+    @DefaultValue("false") boolean keepAllOutcomes,
     @DurationMin @DefaultValue("20s") Duration drainLimit) {
   /** Longest time to reach a worker and get its answer to an award. */
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(3);

@@ -1,0 +1,20 @@
+package io.grapevine.coordination;
+
+import io.grapevine.job.Job;
+import java.util.List;
+
+/** The answer to a submission of several jobs, which are stored all or not at all. */
+public sealed interface BulkSubmission {
+  /** The most jobs in one submission. */
+  int JOBS_MAX = 1_000;
+
+  /** The jobs are in the journal, from this call or from an earlier one with the same key. */
+  record Accepted(List<Job> jobs) implements BulkSubmission {}
+
+  /**
+   * No job was accepted.
+   *
+   * @param index of the job that the reason is about; 0 if it is about them all
+   */
+  record Refused(int index, Submission reason) implements BulkSubmission {}
+}

@@ -1,0 +1,59 @@
+package io.grapevine.starter;
+
+import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.storage.jobs.SqlJobJournal;
+import java.util.List;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.ConnectionCallback;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/**
+ * Inserts jobs straight into the store with the caller's connection, because the store is in the
+ * application's PostgreSQL database. Nothing is left to do after the commit: if this process dies
+ * then, another requester finds the jobs within a second.
+ */
+final class DirectInsertion extends JobTransactions {
+  private final SqlJobJournal journal;
+  private final JdbcTemplate sql;
+
+  DirectInsertion(DataSource dataSource, PeerCoordination peer, SqlJobJournal journal) {
+    super(dataSource, peer);
+    this.journal = journal;
+    this.sql = new JdbcTemplate(dataSource);
+  }
+
+  @Override
+  Submission submitInTransaction(JobRequest request) {
+    JobJournal.Key key = request.key().orElse(null);
+    Added earlier = request.key().flatMap(this::ofTransaction).orElse(null);
+    if (earlier != null && !Objects.equals(key, earlier.key())) {
+      return new Submission.KeyConflict(earlier.entry().job());
+    }
+    if (earlier != null) {
+      // The first one may have been rolled back to a savepoint.
+      return new Submission.Repeated(insert(earlier.entry(), key));
+    }
+    return peer.answerWithoutNewJob(request, this::isOfTransaction)
+        .orElseGet(() -> new Submission.Accepted(insert(peer.entry(peer.jobFor(request)), key)));
+  }
+
+  private Job insert(JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
+    ConnectionCallback<Runnable> insertion =
+        connection -> journal.insertWith(connection, entry, key);
+    add(new Added(entry, key, Objects.requireNonNull(sql.execute(insertion))));
+    return Job.submitted(entry);
+  }
+
+  @Override
+  void committed(List<Added> jobs) {
+    jobs.forEach(job -> job.afterCommit().run());
+    peer.stored(jobs.stream().map(Added::entry).toList());
+  }
+}
