@@ -48,7 +48,8 @@ record JobHistory(JobEvent.Submitted submitted, List<JobEvent> later) {
             JobSamples.reservation(1),
             JobSamples.TOKEN,
             JobSamples.SLOT_ORIGIN,
-            List.of(bid(1), bid(2), bid(3))),
+            List.of(bid(1), bid(2), bid(3)),
+            false),
         new JobEvent.AttemptStarted(job, now, attempt, true),
         new JobEvent.AttemptEnded(job, now, attempt, AttemptEnd.SUCCEEDED, "", null),
         new JobEvent.Concluded(

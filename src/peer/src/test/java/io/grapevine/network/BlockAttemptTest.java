@@ -207,7 +207,9 @@ class BlockAttemptTest implements JobFiles {
             0,
             LIMIT,
             LIMIT,
-            LEASE);
+            LEASE,
+            false,
+            false);
     OutgoingAttempt attempt = new OutgoingAttempt(context, dial);
     attempt.present(requester);
     assertThat(((WorkMessage.Award) worker.read(LIMIT)).takesBlocks()).isTrue();
@@ -231,7 +233,8 @@ class BlockAttemptTest implements JobFiles {
             isLive,
             0,
             null,
-            true);
+            true,
+            false);
     return new IncomingAttempt(context, ASSIGNMENT, award, worker, true);
   }
 

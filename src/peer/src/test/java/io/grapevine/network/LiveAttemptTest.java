@@ -67,7 +67,9 @@ class LiveAttemptTest {
                 0,
                 LIMIT,
                 LIMIT,
-                LIMIT));
+                LIMIT,
+                false,
+                false));
     digestKey = ((WorkMessage.Award) worker.read(LIMIT)).digestKey();
     worker.send(new WorkMessage.Confirmation(false));
     assertThat(events.nextOfAttempt()).isInstanceOf(AttemptEvent.AwardConfirmed.class);

@@ -93,7 +93,9 @@ final class OutgoingFixture implements AutoCloseable {
             0,
             limit,
             Duration.ofSeconds(30),
-            Duration.ofSeconds(2)));
+            Duration.ofSeconds(2),
+            false,
+            false));
   }
 
   /** The next stream that the requester opens. */

@@ -21,7 +21,6 @@ import io.grapevine.libp2p.pubsub.PubSubObserver;
 import io.grapevine.network.wire.BidCodec;
 import io.grapevine.network.wire.BidMessage;
 import io.grapevine.network.wire.OfferCodec;
-import io.grapevine.network.wire.SignedSubmitter;
 import io.grapevine.network.wire.WorkCodec;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.testing.JobSamples;
@@ -111,7 +110,7 @@ public final class RawPeer implements AutoCloseable {
       ReservationId reservation,
       long payloadSize,
       Content payload,
-      @Nullable SignedSubmitter submitter) {
+      @Nullable String submitter) {
     return new WorkMessage.Award(
         attempt,
         reservation,
@@ -125,6 +124,7 @@ public final class RawPeer implements AutoCloseable {
         false,
         0,
         submitter,
+        false,
         false);
   }
 

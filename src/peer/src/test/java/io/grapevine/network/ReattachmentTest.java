@@ -116,6 +116,7 @@ class ReattachmentTest {
             false,
             0,
             null,
+            false,
             false));
     return stream;
   }

@@ -238,6 +238,7 @@ class SuccessorTest {
               false,
               0,
               null,
+              false,
               false));
       try {
         RawPeer.send(stream, new WorkMessage.Cancel("stolen"));

@@ -26,7 +26,6 @@ import io.grapevine.network.wire.BidMessage;
 import io.grapevine.network.wire.OfferCodec;
 import io.grapevine.network.wire.OutcomeCodec;
 import io.grapevine.network.wire.ReceiptCodec;
-import io.grapevine.network.wire.SignedSubmitter;
 import io.grapevine.network.wire.WorkCodec;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
@@ -54,7 +53,7 @@ final class MessageSizes {
           .seal(keys)
           .encoded();
   private final Receipt receipt = receipt(keys);
-  private final SignedSubmitter submitter = new SignedSubmitter("ada", Bytes.wrap(new byte[64]));
+  private final String submitter = "ada";
 
   /** What GossipSub adds to a message, apart from its topic. */
   private final int gossipHeader = new MessageSigner(keys).sign(1, "t", new byte[200]).size() - 201;
@@ -151,7 +150,8 @@ final class MessageSizes {
                   false,
                   dial.waiting(),
                   submitter,
-                  true));
+                  true,
+                  dial.mayWait()));
       case SchedulerEffect.SendPayload _ ->
           frame(new WorkMessage.Payload(Content.JSON, 1_024, null, false));
       case SchedulerEffect.AcknowledgeResult _ -> frame(new WorkMessage.Acknowledgement());

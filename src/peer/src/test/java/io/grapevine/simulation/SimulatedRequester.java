@@ -230,7 +230,8 @@ final class SimulatedRequester {
             job.payload().digest(),
             dial.timeLeft(),
             dial.lease(),
-            null);
+            null,
+            dial.mayWait());
     WorkStream stream = new WorkStream(award.assignment(), dial.credential(), peer, worker);
     streams.put(dial.attempt(), stream);
     present(stream, award);

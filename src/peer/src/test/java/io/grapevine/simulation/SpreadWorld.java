@@ -261,7 +261,8 @@ final class SpreadWorld {
                   dial.job().payload().digest(),
                   dial.timeLeft(),
                   dial.lease(),
-                  null));
+                  null,
+                  dial.mayWait()));
           worker.assignments.put(dial.attempt(), assignment);
         }
         case SchedulerEffect.SendPayload(AttemptId attempt, Content payload) -> {

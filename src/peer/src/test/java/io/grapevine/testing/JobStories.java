@@ -67,7 +67,8 @@ public final class JobStories {
         ReservationId.NONE,
         JobSamples.TOKEN,
         JobSamples.SLOT_ORIGIN,
-        bids(worker));
+        bids(worker),
+        false);
   }
 
   public static void failOver(FakeCoordinationService service, Job job) {

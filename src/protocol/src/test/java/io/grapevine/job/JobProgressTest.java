@@ -60,7 +60,8 @@ class JobProgressTest {
                 reservation(number),
                 JobSamples.TOKEN,
                 JobSamples.SLOT_ORIGIN,
-                List.of()));
+                List.of(),
+                false));
   }
 
   private void report(int number, Progress progress) {

@@ -309,7 +309,8 @@ class MatchingTest {
             slot.reservation(),
             JobSamples.TOKEN,
             slot.origin(),
-            List.of());
+            List.of(),
+            false);
     Attempt attempt = new Attempt(award, SchedulerFixture.SELF, content("x"));
     registry.started(attempt, now);
     return attempt;

@@ -96,7 +96,7 @@ class WorkerAwardTest {
     long tooLarge = fixture.config.payloadSizeMax() + 1;
     fixture.send(
         new WorkerEvent.AwardReceived(
-            assignment, ECHO, 0, tooLarge, PAYLOAD.digest(), TIME_LEFT, LEASE, null));
+            assignment, ECHO, 0, tooLarge, PAYLOAD.digest(), TIME_LEFT, LEASE, null, false));
     assertThat(fixture.lines()).as("too large").containsExactly("decline #1 INVALID");
     assertThat(fixture.award(1).lines()).containsExactly("confirm #1");
   }
@@ -119,7 +119,15 @@ class WorkerAwardTest {
     Assignment assignment = fixture.assign(REQUESTER, 1, 1, ECHO);
     return fixture.send(
         new WorkerEvent.AwardReceived(
-            assignment, ECHO, 0, PAYLOAD.size(), PAYLOAD.digest(), TIME_LEFT, LEASE, client));
+            assignment,
+            ECHO,
+            0,
+            PAYLOAD.size(),
+            PAYLOAD.digest(),
+            TIME_LEFT,
+            LEASE,
+            client,
+            false));
   }
 
   // Payload

@@ -185,7 +185,7 @@ final class WorkerFixture {
   static WorkerEvent.AwardReceived award(
       Assignment assignment, WorkType type, int waiting, Duration timeLeft, Duration lease) {
     return new WorkerEvent.AwardReceived(
-        assignment, type, waiting, PAYLOAD.size(), PAYLOAD.digest(), timeLeft, lease, null);
+        assignment, type, waiting, PAYLOAD.size(), PAYLOAD.digest(), timeLeft, lease, null, false);
   }
 
   /** The latest reservation; none if the worker did not bid. */

@@ -201,7 +201,8 @@ class JobMetersTest {
               ReservationId.NONE,
               JobSamples.TOKEN,
               JobSamples.SLOT_ORIGIN,
-              List.of()));
+              List.of(),
+              false));
     }
 
     void started(int number, long millis) {

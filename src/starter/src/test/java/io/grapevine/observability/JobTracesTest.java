@@ -151,7 +151,8 @@ class JobTracesTest {
         ReservationId.NONE,
         JobSamples.TOKEN,
         JobSamples.SLOT_ORIGIN,
-        List.of());
+        List.of(),
+        false);
   }
 
   /** Notes in which span it hears of a job. */

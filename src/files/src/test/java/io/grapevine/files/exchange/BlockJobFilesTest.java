@@ -106,7 +106,8 @@ class BlockJobFilesTest extends NoFiles implements WorkCatalog {
                 attempt.reservation(),
                 JobSamples.TOKEN,
                 SLOT_ORIGIN,
-                List.of())));
+                List.of(),
+                false)));
 
     await().until(() -> !accepted.isEmpty());
     assertThat(shown).containsExactly(entry(peer(2), accepted.get(attempt.requester())));

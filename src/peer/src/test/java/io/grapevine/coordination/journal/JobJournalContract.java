@@ -244,7 +244,8 @@ public abstract class JobJournalContract {
             reservation(1),
             JobSamples.TOKEN,
             JobSamples.SLOT_ORIGIN,
-            List.of()),
+            List.of(),
+            false),
         new JobEvent.AttemptStarted(job(1), CoordinationSamples.T0, attempt, true),
         concluded(succeeded(job(1), peer(1), result)));
   }

@@ -37,7 +37,8 @@ class JournalWriterTest {
             ReservationId.NONE,
             JobSamples.TOKEN,
             JobSamples.SLOT_ORIGIN,
-            List.of());
+            List.of(),
+            false);
     writer.write(new SchedulerEffect.Write(3, late, null));
     assertThat(answers)
         .containsExactly(

@@ -282,7 +282,8 @@ class JobRecoveryTest {
         reservation(1),
         JobSamples.TOKEN,
         JobSamples.SLOT_ORIGIN,
-        List.of());
+        List.of(),
+        false);
   }
 
   private static List<JobEvent> history(JobEvent... later) {

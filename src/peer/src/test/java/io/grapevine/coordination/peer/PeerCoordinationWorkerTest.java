@@ -323,6 +323,7 @@ class PeerCoordinationWorkerTest {
         PAYLOAD.digest(),
         Duration.ofSeconds(30),
         Duration.ofSeconds(5),
-        null);
+        null,
+        false);
   }
 }

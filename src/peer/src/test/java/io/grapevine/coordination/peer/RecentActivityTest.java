@@ -36,7 +36,8 @@ class RecentActivityTest {
               reservation(1),
               JobSamples.TOKEN,
               JobSamples.SLOT_ORIGIN,
-              List.of()));
+              List.of(),
+              false));
     }
 
     assertThat(activity.minutes())

@@ -167,8 +167,9 @@ class ProtocolVectorsTest {
             Duration.ofSeconds(5),
             false,
             0,
-            SignedSubmitter.sign(requester, JOB, TYPE, PAYLOAD.digest(), "alice"),
-            true);
+            "alice",
+            true,
+            false);
     byte[] content = PAYLOAD.bytes().array();
     work("award", award, new byte[0]);
     work("confirmation", new WorkMessage.Confirmation(false), new byte[0]);

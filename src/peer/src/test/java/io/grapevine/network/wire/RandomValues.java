@@ -269,9 +269,8 @@ public final class RandomValues {
         duration(),
         random.nextBoolean(),
         random.nextInt(Offer.JOBS_MAX + 1),
-        random.nextBoolean()
-            ? null
-            : new SignedSubmitter(ascii(1, 128), Bytes.wrap(Randomised.bytes(random, 64, 64))),
+        random.nextBoolean() ? null : ascii(1, 128),
+        random.nextBoolean(),
         random.nextBoolean());
   }
 

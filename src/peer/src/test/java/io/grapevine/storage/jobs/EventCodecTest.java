@@ -85,7 +85,8 @@ class EventCodecTest {
             ReservationId.NONE,
             token,
             JobSamples.SLOT_ORIGIN,
-            List.of());
+            List.of(),
+            false);
     Job job = Job.of(List.of(StoredJobs.submitted(7), award));
 
     assertThat(EventCodec.decode(EventCodec.encode(award))).isEqualTo(award);
@@ -143,7 +144,8 @@ class EventCodecTest {
                     ScoredBid.Standing.SLOT_HELD,
                     JobSamples.SLOT_ORIGIN.bid()),
                 new ScoredBid(
-                    peer(4), 0, null, new Load(4, 0, 4, 1, 0.5), ScoredBid.Standing.BUSY, null))));
+                    peer(4), 0, null, new Load(4, 0, 4, 1, 0.5), ScoredBid.Standing.BUSY, null)),
+            false));
     all.add(
         new JobEvent.BidRefused(
             job(7), START, new Refusal(2, peer(4), RefusalReason.UNSUITABLE, "too \"small\"")));

@@ -156,7 +156,8 @@ class GetJobTest extends RestTest {
             ReservationId.NONE,
             JobSamples.TOKEN,
             JobSamples.SLOT_ORIGIN,
-            List.of()));
+            List.of(),
+            false));
     service.happens(
         new JobEvent.ProgressReported(
             job.id(), JobStories.NOW, attempt, new Progress(40, "page 2 of 5")));
