@@ -1,5 +1,6 @@
 package io.grapevine.testing;
 
+import io.grapevine.coordination.BulkSubmission;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
@@ -196,6 +197,17 @@ public final class FakeCoordinationService
     nextAnswer = null;
     fault = laterFault;
     return answer == null ? new Submission.Accepted(admitted(request)) : answer;
+  }
+
+  @Override
+  public synchronized BulkSubmission submitAll(List<JobRequest> all) {
+    check();
+    requests.addAll(all);
+    Submission answer = nextAnswer;
+    nextAnswer = null;
+    return answer == null
+        ? new BulkSubmission.Accepted(all.stream().map(this::admitted).toList())
+        : new BulkSubmission.Refused(0, answer);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.grapevine.observability;
 
+import ch.qos.logback.classic.Level;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
@@ -52,10 +53,12 @@ class JobLogTest {
   @AfterEach
   void stopListening() {
     logger.detachAppender(lines);
+ logger.setLevel(null);
   }
 
   @Test
-  void jobHasOneLineAtItsStartAndOneAtItsEnd() {
+  void successfulJobHasOnlyDebugLines() {
+ logger.setLevel(Level.DEBUG);
     service.names().heard(Peers.numbered(1), "gpu-box", null);
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "{}");
@@ -63,12 +66,27 @@ class JobLogTest {
 
     assertThat(texts())
         .containsExactly(
-            "INFO job %s of type echo was submitted".formatted(job.id()),
-            "INFO job %s of type echo succeeded on gpu-box in %d ms"
+            "DEBUG job %s of type echo was submitted".formatted(job.id()),
+            "DEBUG job %s of type echo succeeded on gpu-box in %d ms"
                 .formatted(
                     job.id(), Duration.between(job.submittedAt(), JobStories.NOW).toMillis()));
     assertThat(lines.list.getLast().getKeyValuePairs().stream().map(pair -> pair.key))
         .containsExactly("job", "type", "status", "attempts", "duration", "worker", "workerName");
+  }
+
+  @Test
+  void summaryCountsEachSuccessOnceAndIsSilentWithoutAny() {
+    logger.setLevel(Level.INFO);
+    for (String type : List.of("resize", "echo", "resize")) {
+      Job job = service.given(type, "1", Map.of());
+      JobStories.succeed(service, job, "application/json", "{}");
+      service.journal().history(job.id()).forEach(log::jobEvent);
+    }
+
+    log.summarise();
+    log.summarise();
+
+    assertThat(texts()).containsExactly("INFO Jobs that succeeded in the last minute: 1 of type echo, 2 of type resize");
   }
 
   @Test

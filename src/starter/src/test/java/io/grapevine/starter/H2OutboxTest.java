@@ -31,11 +31,6 @@ class H2OutboxTest extends OutboxContract {
     return TestApplications.freshH2Url();
   }
 
-  @Override
-  boolean isStoreInDatabase() {
-    return false;
-  }
-
   @Test
   void missingTableRefusesOnlyJobsInTransactions() throws Exception {
     var other = start("grapevine.outbox.initialize-schema=never");

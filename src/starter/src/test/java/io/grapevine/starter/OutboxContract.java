@@ -1,5 +1,10 @@
 package io.grapevine.starter;
 
+import io.grapevine.coordination.peer.PeerCoordination;
+import org.springframework.test.util.ReflectionTestUtils;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.Map;
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -40,180 +45,67 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** What the outbox does on every database. The tests share one application. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-abstract class OutboxContract {
-  final TestApplications applications = new TestApplications();
-  ConfigurableApplicationContext context;
-  JobClient jobs;
-  String url;
-  private TransactionTemplate transaction;
+/** What only the outbox does, on every database. */
+abstract class OutboxContract extends TransactionsContract {
+  @Override
+  boolean isStoreInDatabase() { return false; }
 
-  record Booked(String name, CompletableFuture<JobId> job) {}
+  @Test
+  void commitDoesNotWaitForTheStore() throws Exception {
+    var held = new CompletableFuture<Void>();
+    var release = new CompletableFuture<Void>();
+    var _ = context.getBean(Store.class).database().writer().submitNew(_ -> { held.complete(null); release.join(); }, 0);
+    JobId id;
+    try {
+      held.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+      id = transaction.execute(_ -> jobs.submit("letter", "patient"));
 
-  static class Letters {
-    final List<String> written = new CopyOnWriteArrayList<>();
-    private final JobClient jobs;
-
-    Letters(JobClient jobs) {
-      this.jobs = jobs;
+      // A thread that waited would have returned only when the relay had timed out.
+      assertThat((Map<?, ?>) ReflectionTestUtils.getField(context.getBean(TransactionalOutbox.class), "relaying")).hasSize(1);
+      assertThat(ownTable().idsAfter(null)).contains(id);
+    } finally {
+      release.complete(null);
     }
-
-    @JobHandler("letter")
-    String write(String name) {
-      written.add(name);
-      return "Dear " + name;
-    }
-
-    @TransactionalEventListener
-    void afterCommit(Booked booked) {
-      booked.job().complete(jobs.submit("letter", booked.name()));
-    }
-  }
-
-  abstract String freshUrl();
-
-  abstract boolean isStoreInDatabase();
-
-  @BeforeAll
-  void start(@TempDir Path data) {
-    url = freshUrl();
-    context =
-        applications.start(TestApplications.instance(data, url), WithDatabase.class, Letters.class);
-    jobs = context.getBean(JobClient.class);
-    transaction = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
-  }
-
-  @AfterAll
-  void stop() {
-    applications.close();
+    assertThat(letter(id)).isEqualTo("Dear patient");
   }
 
   @Test
-  void jobIsStoredAtTheCommitAndNotBefore() throws Exception {
-    JobId id =
-        transaction.execute(
-            _ -> {
-              JobId submitted = jobs.submit("letter", "Ada");
-              assertThat(jobs.find(submitted)).isEmpty();
-              assertThatIllegalStateException()
-                  .isThrownBy(() -> jobs.await(submitted, PATIENCE))
-                  .withMessageContaining("when this transaction has committed");
-              return submitted;
-            });
+  void rowThatIsRelayedTwiceRunsOnce() throws Exception {
+    PeerCoordination peer = context.getBean(Peer.class).coordination();
+    JobSpec job = jobForLetter("twice");
 
-    assertThat(jobs.find(id)).isPresent();
-    assertThat(letter(id)).isEqualTo("Dear Ada");
-    assertThat(context.getBean(Store.class).isShared()).isEqualTo(isStoreInDatabase());
-    awaitEmptyOutbox();
+    List.of(peer.store(job, null), peer.store(job, null)).forEach(CompletableFuture::join);
+    assertThat(letter(job.id())).isEqualTo("Dear twice");
+    peer.store(job, null).join();
+    leaveRow(ownTable(), job);
+    awaitArrivals();
+
+    assertThat(letter(jobs.submit("letter", "later"))).isEqualTo("Dear later");
+    assertThat(context.getBean(Letters.class).written).containsOnlyOnce("twice");
   }
 
   @Test
-  void rollbackLeavesNoJob() {
-    assertNoJob(rolledBack(transaction, () -> jobs.submit("letter", "rolled back")));
+  void refusedRowsHoldUpNoOthers() throws Exception {
+    // The store refuses a job as long as its predecessor is in a transaction that is still open.
+    JobId last = transaction.execute(_ -> {
+      JobId open = jobs.submit("letter", "open");
+      return CompletableFuture.supplyAsync(() -> leaveRowsAndAwaitTheLast(open)).join();
+    });
+
+    assertThat(letter(last)).isEqualTo("Dear refused");
+    awaitArrivals();
   }
 
-  @Test
-  void rollbackToASavepointDropsOnlyTheLaterJob() throws Exception {
-    TransactionTemplate nested = with(TransactionDefinition.PROPAGATION_NESTED);
-    List<JobId> ids =
-        transaction.execute(
-            _ ->
-                List.of(
-                    jobs.submit("letter", "kept"),
-                    rolledBack(nested, () -> jobs.submit("letter", "dropped"))));
+  /** Leaves more than a page of successors and one other job. Returns the last successor. */
+  private JobId leaveRowsAndAwaitTheLast(JobId predecessor) {
+    JobOptions after = JobOptions.builder().after(List.of(predecessor)).build();
+    List<JobId> refused = IntStream.rangeClosed(0, OutboxTable.PAGE).mapToObj(_ -> leaveRow(ownTable(), jobForLetter("refused", after))).toList();
+    JobId behind = leaveRow(ownTable(), "behind");
 
-    assertThat(letter(ids.getFirst())).isEqualTo("Dear kept");
-    assertNoJob(ids.getLast());
-  }
+    await().atMost(PATIENCE).until(() -> jobs.find(behind).isPresent());
 
-  @Test
-  void jobOfANewTransactionOutlivesTheRollbackOfTheOuterOne() throws Exception {
-    TransactionTemplate inner = with(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-    List<JobId> ids =
-        rolledBack(
-            transaction,
-            () ->
-                List.of(
-                    jobs.submit("letter", "outer"),
-                    inner.execute(_ -> jobs.submit("letter", "inner"))));
-
-    assertNoJob(ids.getFirst());
-    assertThat(letter(ids.getLast())).isEqualTo("Dear inner");
-  }
-
-  @Test
-  void callbacksAfterTheCommitCanSubmit() throws Exception {
-    var ofListener = new CompletableFuture<JobId>();
-    var ofCallback = new CompletableFuture<JobId>();
-    transaction.executeWithoutResult(
-        _ -> {
-          context.publishEvent(new Booked("listener", ofListener));
-          TransactionSynchronizationManager.registerSynchronization(
-              new TransactionSynchronization() {
-                @Override
-                public void afterCommit() {
-                  ofCallback.complete(jobs.submit("letter", "callback"));
-                }
-              });
-        });
-
-    assertThat(letter(ofListener.resultNow())).isEqualTo("Dear listener");
-    assertThat(letter(ofCallback.resultNow())).isEqualTo("Dear callback");
-  }
-
-  @Test
-  void idempotencyKeyGivesOneJobWithinAndAcrossTransactions() {
-    Supplier<JobId> submit = () -> jobs.job("letter", "once").idempotencyKey("key").submit();
-    JobId abandoned = rolledBack(transaction, submit);
-    List<JobId> ids = transaction.execute(_ -> List.of(submit.get(), submit.get()));
-    JobId whileInOutbox = transaction.execute(_ -> submit.get());
-    awaitEmptyOutbox();
-    JobId fromStore = transaction.execute(_ -> submit.get());
-
-    assertThat(ids).containsOnly(fromStore).containsOnly(whileInOutbox).doesNotContain(abandoned);
-    assertThatExceptionOfType(JobRejectedException.class)
-        .isThrownBy(
-            () -> transaction.execute(_ -> jobs.job("letter", "x").idempotencyKey("key").submit()))
-        .matches(rejected -> rejected.reason() == JobRejectedException.Reason.KEY_CONFLICT);
-  }
-
-  @Test
-  void jobCanFollowOthersOfItsTransaction() throws Exception {
-    JobId last =
-        transaction.execute(
-            _ -> {
-              JobId first = jobs.submit("letter", "first");
-              JobId second = jobs.job("letter", "second").after(first).submit();
-              return jobs.job("letter", "third").after(second).submit();
-            });
-
-    assertThat(letter(last)).isEqualTo("Dear third");
-    assertThat(context.getBean(Letters.class).written)
-        .containsSubsequence("first", "second", "third");
-  }
-
-  @Test
-  void batchJoinsTheTransaction() throws Exception {
-    JobId batch = transaction.execute(_ -> jobs.batch("letter", List.of("a", "b")).submit());
-
-    jobs.await(batch, PATIENCE);
-
-    assertThat(jobs.items(batch))
-        .extracting(item -> item.as(String.class))
-        .containsExactly("Dear a", "Dear b");
-  }
-
-  @Test
-  void wrongPayloadAndReadOnlyTransactionAreRefusedAtOnce() {
-    TransactionTemplate readOnly = with(TransactionDefinition.PROPAGATION_REQUIRED);
-    readOnly.setReadOnly(true);
-
-    assertThatExceptionOfType(JobRejectedException.class)
-        .isThrownBy(() -> transaction.execute(_ -> jobs.submit("letter", List.of())));
-    assertThatIllegalStateException()
-        .isThrownBy(() -> readOnly.execute(_ -> jobs.submit("letter", "Ada")))
-        .withMessageContaining("read-only");
+    assertThat(ownTable().find(List.of(refused.getFirst(), refused.getLast()))).hasSize(2);
+    return refused.getLast();
   }
 
   @Test
@@ -223,7 +115,7 @@ abstract class OutboxContract {
     JobId left = leaveRow(ownTable(), "left");
 
     assertThat(letter(left)).isEqualTo("Dear left");
-    awaitEmptyOutbox();
+    awaitArrivals();
     assertThat(context.getBean(Letters.class).written).containsOnlyOnce("left");
     assertThat(foreign.idsAfter(null)).containsExactly(ofOtherStore);
     assertThat(jobs.find(ofOtherStore)).isEmpty();
@@ -240,9 +132,11 @@ abstract class OutboxContract {
     return job.id();
   }
 
-  JobSpec jobForLetter(String name) {
+  JobSpec jobForLetter(String name) { return jobForLetter(name, JobOptions.DEFAULTS); }
+
+ private JobSpec jobForLetter(String name, JobOptions options) {
     Content payload = WorkResult.json(name).content();
-    var request = new JobRequest(new WorkType("letter"), payload, JobOptions.DEFAULTS, "a", null);
+    var request = new JobRequest(new WorkType("letter"), payload, options, "a", null);
     return context.getBean(Peer.class).coordination().jobFor(request);
   }
 
@@ -251,34 +145,12 @@ abstract class OutboxContract {
   }
 
   private OutboxTable table(String storeId) {
-    return new OutboxTable(context.getBean(DataSource.class), isStoreInDatabase(), storeId);
+    return new OutboxTable(context.getBean(DataSource.class), storeId);
   }
 
-  void awaitEmptyOutbox() {
+  @Override
+  void awaitArrivals() {
     await().atMost(PATIENCE).until(() -> ownTable().idsAfter(null).isEmpty());
   }
 
-  String letter(JobId id) throws Exception {
-    return jobs.await(id, PATIENCE).as(String.class);
-  }
-
-  private void assertNoJob(JobId id) {
-    assertThatExceptionOfType(NoSuchElementException.class)
-        .isThrownBy(() -> jobs.await(id, PATIENCE));
-  }
-
-  private TransactionTemplate with(int propagation) {
-    var template = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
-    template.setPropagationBehavior(propagation);
-    return template;
-  }
-
-  private static <T> T rolledBack(TransactionTemplate template, Supplier<T> work) {
-    return template.execute(
-        status -> {
-          T result = work.get();
-          status.setRollbackOnly();
-          return result;
-        });
-  }
 }

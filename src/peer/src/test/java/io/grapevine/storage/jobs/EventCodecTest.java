@@ -1,5 +1,7 @@
 package io.grapevine.storage.jobs;
 
+import static java.util.Objects.requireNonNull;
+import io.grapevine.job.Receipt;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
@@ -94,6 +96,18 @@ class EventCodecTest {
     for (long half : List.of(token.high(), token.low())) {
       assertThat(texts).doesNotContain(Long.toString(half), Long.toHexString(half));
     }
+  }
+
+  @Test
+  void receiptIsEncodedWithoutItsEnvelope() {
+    var end = (JobEvent.Concluded) StoredJobs.success(8, JobSamples.content("done")).getLast();
+    Receipt signed = requireNonNull(end.outcome().receipt());
+
+    var decoded = (JobEvent.Concluded) EventCodec.decode(EventCodec.encode(end));
+
+    assertThat(signed.envelope().array()).isNotEmpty();
+    assertThat(decoded.outcome().receipt()).isEqualTo(signed);
+    assertThat(requireNonNull(decoded.outcome().receipt()).envelope().array()).isEmpty();
   }
 
   @Test

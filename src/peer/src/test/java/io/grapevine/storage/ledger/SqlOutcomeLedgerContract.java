@@ -1,5 +1,6 @@
 package io.grapevine.storage.ledger;
 
+import java.util.function.Predicate;
 import static io.grapevine.testing.CoordinationSamples.ECHO;
 import static io.grapevine.testing.CoordinationSamples.SELF;
 import static io.grapevine.testing.CoordinationSamples.T0;
@@ -243,12 +244,31 @@ abstract class SqlOutcomeLedgerContract {
     assertThat(entries()).isEmpty();
   }
 
+  @Test
+  void ledgerOfAWorkerKeepsOnlyItsOwnOutcomes() {
+    ledger.close();
+    ledger = open(SELF, outcome -> peer(1).equals(outcome.worker()));
+    append(seal(succeeded(1, 2), refused(job(2), SELF)));
+    append(seal(succeeded(3, 2), succeeded(4, 1), succeeded(5, 2)));
+    awaitEntry(2);
+
+    assertThat(entries()).isEqualTo(appended).extracting(entry -> entry.outcome().job()).containsExactly(job(4));
+    assertThat(ledger.find(SELF, job(3))).isEmpty();
+    assertThat(ledger.totals(WorkRole.WORKER)).extracting(WorkTotal::jobs).containsExactly(1L);
+    assertThat(database.writer().stats().groups()).isOne();
+  }
+
   private OutcomeLedger open(PeerId self) {
+    return open(self, _ -> true);
+  }
+
+  private OutcomeLedger open(PeerId self, Predicate<Outcome> isKept) {
     OutcomeLedger opened =
         SqlOutcomeLedger.open(
             database,
             self,
             KEPT,
+ isKept,
             signed -> Optional.ofNullable(sealed.get(signed)).orElseThrow(IOException::new));
     opened.subscribe(appended::addAll);
     return opened;

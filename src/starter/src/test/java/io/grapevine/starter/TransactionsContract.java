@@ -1,0 +1,285 @@
+package io.grapevine.starter;
+
+import java.util.stream.IntStream;
+import java.util.ArrayList;
+import static io.grapevine.starter.TestApplications.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.client.JobClient;
+import io.grapevine.client.JobHandler;
+import io.grapevine.client.JobRejectedException;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.job.Content;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.WorkType;
+import io.grapevine.starter.TestApplications.WithDatabase;
+import io.grapevine.work.WorkResult;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.event.TransactionalEventListener;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** What transactions promise, both with direct insertion and with the outbox. The tests share one application. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class TransactionsContract {
+  final TestApplications applications = new TestApplications();
+  ConfigurableApplicationContext context;
+  JobClient jobs;
+  String url;
+  TransactionTemplate transaction;
+
+  record Booked(String name, CompletableFuture<JobId> job) {}
+
+  static class Letters {
+    final List<String> written = new CopyOnWriteArrayList<>();
+    private final JobClient jobs;
+
+    Letters(JobClient jobs) {
+      this.jobs = jobs;
+    }
+
+    @JobHandler("letter")
+    String write(String name) {
+      written.add(name);
+      return "Dear " + name;
+    }
+
+    @TransactionalEventListener
+    void afterCommit(Booked booked) {
+      booked.job().complete(jobs.submit("letter", booked.name()));
+    }
+  }
+
+  abstract String freshUrl();
+
+  abstract boolean isStoreInDatabase();
+
+  /** Waits until the store has taken over all committed jobs with their keys. */
+  abstract void awaitArrivals();
+
+  List<String> settings(Path data) { return TestApplications.instance(data, url); }
+
+  @BeforeAll
+  void start(@TempDir Path data) {
+    url = freshUrl();
+    context =
+        applications.start(settings(data), WithDatabase.class, Letters.class);
+    jobs = context.getBean(JobClient.class);
+    transaction = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+  }
+
+  @AfterAll
+  void stop() {
+    applications.close();
+  }
+
+  @Test
+  void jobIsStoredAtTheCommitAndNotBefore() throws Exception {
+    JobId id =
+        transaction.execute(
+            _ -> {
+              JobId submitted = jobs.submit("letter", "Ada");
+              assertThat(jobs.find(submitted)).isEmpty();
+              assertThatIllegalStateException()
+                  .isThrownBy(() -> jobs.await(submitted, PATIENCE))
+                  .withMessageContaining("when this transaction has committed");
+              return submitted;
+            });
+
+    assertThat(jobs.find(id)).isPresent();
+    assertThat(letter(id)).isEqualTo("Dear Ada");
+    assertThat(context.getBean(Store.class).isShared()).isEqualTo(isStoreInDatabase());
+    awaitArrivals();
+  }
+
+  @Test
+  void rollbackLeavesNoJob() {
+    assertNoJob(rolledBack(transaction, () -> jobs.submit("letter", "rolled back")));
+  }
+
+  @Test
+  void rollbackToASavepointDropsOnlyTheLaterJob() throws Exception {
+    TransactionTemplate nested = with(TransactionDefinition.PROPAGATION_NESTED);
+    List<JobId> ids =
+        transaction.execute(
+            _ ->
+                List.of(
+                    jobs.submit("letter", "kept"),
+                    rolledBack(nested, () -> jobs.submit("letter", "dropped"))));
+
+    assertThat(letter(ids.getFirst())).isEqualTo("Dear kept");
+    assertNoJob(ids.getLast());
+  }
+
+  @Test
+  void jobOfANewTransactionOutlivesTheRollbackOfTheOuterOne() throws Exception {
+    TransactionTemplate inner = with(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+    List<JobId> ids =
+        rolledBack(
+            transaction,
+            () ->
+                List.of(
+                    jobs.submit("letter", "outer"),
+                    inner.execute(_ -> jobs.submit("letter", "inner"))));
+
+    assertNoJob(ids.getFirst());
+    assertThat(letter(ids.getLast())).isEqualTo("Dear inner");
+  }
+
+  @Test
+  void callbacksAfterTheCommitCanSubmit() throws Exception {
+    var ofListener = new CompletableFuture<JobId>();
+    var ofCallback = new CompletableFuture<JobId>();
+    transaction.executeWithoutResult(
+        _ -> {
+          context.publishEvent(new Booked("listener", ofListener));
+          TransactionSynchronizationManager.registerSynchronization(
+              new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                  ofCallback.complete(jobs.submit("letter", "callback"));
+                }
+              });
+        });
+
+    assertThat(letter(ofListener.resultNow())).isEqualTo("Dear listener");
+    assertThat(letter(ofCallback.resultNow())).isEqualTo("Dear callback");
+  }
+
+  @Test
+  void idempotencyKeyGivesOneJobWithinAndAcrossTransactions() {
+    Supplier<JobId> submit = () -> jobs.job("letter", "once").idempotencyKey("key").submit();
+    JobId abandoned = rolledBack(transaction, submit);
+    List<JobId> ids = transaction.execute(_ -> List.of(submit.get(), submit.get()));
+    JobId whileArriving = transaction.execute(_ -> submit.get());
+    awaitArrivals();
+    JobId fromStore = transaction.execute(_ -> submit.get());
+
+    assertThat(ids).containsOnly(fromStore).containsOnly(whileArriving).doesNotContain(abandoned);
+    assertThatExceptionOfType(JobRejectedException.class)
+        .isThrownBy(
+            () -> transaction.execute(_ -> jobs.job("letter", "x").idempotencyKey("key").submit()))
+        .matches(rejected -> rejected.reason() == JobRejectedException.Reason.KEY_CONFLICT);
+  }
+
+  @Test
+  void jobCanFollowOthersOfItsTransaction() throws Exception {
+    JobId last =
+        transaction.execute(
+            _ -> {
+              JobId first = jobs.submit("letter", "first");
+              JobId second = jobs.job("letter", "second").after(first).submit();
+              return jobs.job("letter", "third").after(second).submit();
+            });
+
+    assertThat(letter(last)).isEqualTo("Dear third");
+    assertThat(context.getBean(Letters.class).written)
+        .containsSubsequence("first", "second", "third");
+  }
+
+  @Test
+  void keyOfAJobThatWasRolledBackToASavepointCanBeUsedAgain() throws Exception {
+    TransactionTemplate nested = with(TransactionDefinition.PROPAGATION_NESTED);
+    Supplier<JobId> submit = () -> jobs.job("letter", "again").idempotencyKey("again").submit();
+    JobId id = transaction.execute(_ -> { rolledBack(nested, submit); return submit.get(); });
+
+    assertThat(letter(id)).isEqualTo("Dear again");
+    assertThat(context.getBean(Letters.class).written).containsOnlyOnce("again");
+  }
+
+  @Test
+  void concurrencyKeyKeepsTheOrderOfSuccessiveTransactions() throws Exception {
+    List<String> names = IntStream.range(0, 12).mapToObj(n -> "in turn " + n).toList();
+    List<JobId> ids = new ArrayList<>();
+    for (String name : names) {
+      var job = jobs.job("letter", name).concurrencyKey("turns");
+      // A job with an idempotency key takes a longer way into the queue.
+      var keyed = ids.size() % 3 == 0 ? job.idempotencyKey(name) : job;
+      ids.add(transaction.execute(_ -> keyed.submit()));
+    }
+
+    for (JobId id : ids) {
+      letter(id);
+    }
+    assertThat(context.getBean(Letters.class).written).filteredOn(names::contains).isEqualTo(names);
+  }
+
+  @Test
+  void payloadOfAMegabyteJoinsTheTransaction() throws Exception {
+    String large = "0123456789".repeat(100_000);
+
+    JobId id = transaction.execute(_ -> jobs.submit("echo", large));
+
+    assertThat(large.equals(jobs.await(id, PATIENCE).as(String.class))).isTrue();
+  }
+
+  @Test
+  void batchJoinsTheTransaction() throws Exception {
+    JobId batch = transaction.execute(_ -> jobs.batch("letter", List.of("a", "b")).submit());
+
+    jobs.await(batch, PATIENCE);
+
+    assertThat(jobs.items(batch))
+        .extracting(item -> item.as(String.class))
+        .containsExactly("Dear a", "Dear b");
+  }
+
+  @Test
+  void wrongPayloadAndReadOnlyTransactionAreRefusedAtOnce() {
+    TransactionTemplate readOnly = with(TransactionDefinition.PROPAGATION_REQUIRED);
+    readOnly.setReadOnly(true);
+
+    assertThatExceptionOfType(JobRejectedException.class)
+        .isThrownBy(() -> transaction.execute(_ -> jobs.submit("letter", List.of())));
+    assertThatIllegalStateException()
+        .isThrownBy(() -> readOnly.execute(_ -> jobs.submit("letter", "Ada")))
+        .withMessageContaining("read-only");
+  }
+
+  String letter(JobId id) throws Exception {
+    return jobs.await(id, PATIENCE).as(String.class);
+  }
+
+  void assertNoJob(JobId id) {
+    assertThatExceptionOfType(NoSuchElementException.class)
+        .isThrownBy(() -> jobs.await(id, PATIENCE));
+  }
+
+  TransactionTemplate with(int propagation) {
+    var template = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+    template.setPropagationBehavior(propagation);
+    return template;
+  }
+
+  static <T> T rolledBack(TransactionTemplate template, Supplier<T> work) {
+    return template.execute(
+        status -> {
+          T result = work.get();
+          status.setRollbackOnly();
+          return result;
+        });
+  }
+}
