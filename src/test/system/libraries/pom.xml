@@ -19,6 +19,7 @@
     <java.version>25</java.version>
     <url>jdbc:postgresql://localhost/postgres?user=postgres</url>
     <warmUpSeconds>20</warmUpSeconds>
+    <libraries>Grapevine,db-scheduler,JobRunr</libraries>
   </properties>
 
   <dependencies>
@@ -40,6 +41,7 @@
           <!-- Grapevine keeps its identity below the working directory. -->
           <workingDirectory>${project.build.directory}</workingDirectory>
           <arguments>
+            <argument>-Dlibraries=${libraries}</argument>
             <argument>-classpath</argument><classpath/>
             <argument>benchmark.LibraryBenchmark</argument><argument>${url}</argument><argument>${warmUpSeconds}</argument>
           </arguments>

@@ -29,6 +29,7 @@ import org.springframework.transaction.support.TransactionTemplate;
  * new database on the same PostgreSQL server.
  *
  * <p>The arguments are the JDBC URL of a user who may create databases, and the seconds of warm-up.
+ * The property {@code libraries} names the libraries, with commas.
  */
 public final class LibraryBenchmark {
   private static final int SUBMITTERS = 16;
@@ -51,7 +52,7 @@ public final class LibraryBenchmark {
     ((Logger) LoggerFactory.getLogger("org.jobrunr.jobs.filters")).setLevel(Level.ERROR);
     try {
       if (args.length == 2) {
-        for (String name : List.of("Grapevine", "db-scheduler", "JobRunr")) {
+        for (String name : System.getProperty("libraries").split(",", -1)) {
           fork(args[0], args[1], name);
         }
       } else {
