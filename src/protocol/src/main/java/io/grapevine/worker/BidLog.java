@@ -6,10 +6,9 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
-import java.util.Set;
 
 /**
  * The bids of this worker since its start, and the attempts on them that are over. A bid is
@@ -41,13 +40,16 @@ final class BidLog {
    */
   private record Key(PeerId requester, ReservationId reservation) {}
 
-  private record Entry(Reservation bid, Instant until, Set<AttemptId> ended) {}
+  /**
+   * @param ended for each attempt that is over, whether its handler was started
+   */
+  private record Entry(Reservation bid, Instant until, Map<AttemptId, Boolean> ended) {}
 
   /** Adds a bid, or notes that its slots are used or held again. */
   void used(Reservation bid, Instant now) {
     Key key = new Key(bid.purpose().requester(), bid.id());
     Entry known = bids.get(key);
-    Set<AttemptId> ended = known == null ? new LinkedHashSet<>() : known.ended();
+    Map<AttemptId, Boolean> ended = known == null ? new LinkedHashMap<>() : known.ended();
     bids.putLast(key, new Entry(bid, now.plus(AGE_MAX), ended));
     if (bids.size() > BIDS_MAX) {
       removeOldest();
@@ -64,9 +66,19 @@ final class BidLog {
     return entry(assignment).filter(entry -> now.isBefore(entry.until())).map(Entry::bid);
   }
 
-  /** The attempt is over, and must not begin again. */
+  /** The attempt has run, and must not begin again. */
   void end(Assignment assignment) {
-    if (entry(assignment).filter(entry -> entry.ended().add(assignment.attempt())).isPresent()) {
+    end(assignment, true);
+  }
+
+  /** The attempt has not begun, and never must. */
+  void forbid(Assignment assignment) {
+    end(assignment, false);
+  }
+
+  private void end(Assignment assignment, boolean hasRun) {
+    Entry entry = entry(assignment).orElse(null);
+    if (entry != null && entry.ended().putIfAbsent(assignment.attempt(), hasRun) == null) {
       endedInAll++;
     }
     while (endedInAll > ENDED_MAX) {
@@ -77,7 +89,14 @@ final class BidLog {
   /** Whether the attempt is known to be over. */
   boolean isEnded(Assignment assignment) {
     return entry(assignment)
-        .filter(entry -> entry.ended().contains(assignment.attempt()))
+        .filter(entry -> entry.ended().containsKey(assignment.attempt()))
+        .isPresent();
+  }
+
+  /** Whether the attempt is known to have been {@linkplain #forbid forbidden}. */
+  boolean isForbidden(Assignment assignment) {
+    return entry(assignment)
+        .filter(entry -> !entry.ended().getOrDefault(assignment.attempt(), true))
         .isPresent();
   }
 

@@ -92,7 +92,7 @@ final class HeldJobs {
   /** Tells the requester that the job has not begun, and makes sure that it never does. */
   private void giveBack(Assignment assignment) {
     jobs.remove(assignment);
-    context.bids.end(assignment);
+    context.bids.forbid(assignment);
     Failure failure =
         Failure.transientFailure(FailureCode.WORK_FAILED, "no slot became free for the job");
     context.emit(new WorkerEffect.SendFailure(assignment, failure, false, Duration.ZERO));

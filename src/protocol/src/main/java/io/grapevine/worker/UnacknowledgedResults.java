@@ -152,6 +152,11 @@ final class UnacknowledgedResults {
       context.emit(new WorkerEffect.SendFailure(assignment, failure, true, Duration.ZERO));
       return true;
     }
+    if (context.bids.isForbidden(assignment)) {
+      // This reason tells the requester that even a job which runs at most once may go elsewhere.
+      context.decline(assignment, DeclineReason.NO_CAPACITY, "the attempt had not begun");
+      return true;
+    }
     if (context.bids.isEnded(assignment)) {
       context.decline(
           assignment, DeclineReason.ALREADY_ENDED, "it ran here, and its result is gone");

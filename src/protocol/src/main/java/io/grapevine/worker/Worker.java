@@ -254,7 +254,7 @@ public final class Worker {
     } else if (!(event.mayWait() && bidder.isServing(bid.get()) && held.add(event, bid.get()))) {
       // The attempt must never start later, because the requester now turns to other workers.
       context.decline(assignment, DeclineReason.NO_CAPACITY, "every slot is taken");
-      context.bids.end(assignment);
+      context.bids.forbid(assignment);
     }
   }
 
@@ -281,7 +281,7 @@ public final class Worker {
             || context.bids.isEnded(assignment);
     if (!isKnown && context.bids.find(assignment, context.now()).isPresent()) {
       // The successor will award the job anew, so the first requester must not begin it any more.
-      context.bids.end(assignment);
+      context.bids.forbid(assignment);
       context.decline(assignment, DeclineReason.NO_CAPACITY, "the attempt had not begun");
     } else {
       context.decline(assignment, DeclineReason.NO_BID, "this worker has no such attempt");
@@ -418,7 +418,7 @@ public final class Worker {
 
   private void cancel(Assignment assignment) {
     if (held.remove(assignment)) {
-      context.bids.end(assignment);
+      context.bids.forbid(assignment);
     } else {
       find(assignment).ifPresentOrElse(this::stop, () -> results.expire(assignment));
     }
@@ -501,8 +501,10 @@ public final class Worker {
   /** Ends an attempt for good. Its slot is not kept, since no message would tell the requester. */
   private void stop(LiveAttempt attempt) {
     remove(attempt);
-    context.bids.end(attempt.assignment);
-    if (attempt.isRunning()) {
+    if (!attempt.isRunning()) {
+      context.bids.forbid(attempt.assignment);
+    } else {
+      context.bids.end(attempt.assignment);
       context.emit(new WorkerEffect.StopRun(attempt.assignment));
       context.report(new WorkerReport.RunEnded(attempt.assignment, false));
     }

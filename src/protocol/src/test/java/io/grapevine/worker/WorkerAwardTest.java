@@ -72,7 +72,7 @@ class WorkerAwardTest {
     fixture.completed(OTHER, 2).after(Duration.ofMinutes(1));
     assertThat(fixture.award(1).lines())
         .as("its requester uses another worker")
-        .containsExactly("decline #1 ALREADY_ENDED");
+        .containsExactly("decline #1 NO_CAPACITY");
   }
 
   @Test
@@ -173,7 +173,7 @@ class WorkerAwardTest {
   @Test
   void attemptThatWasReportedAsNotStartedNeverStarts() {
     WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1).award(1).whenDue();
-    assertThat(fixture.award(1).lines()).containsExactly("decline #1 ALREADY_ENDED");
+    assertThat(fixture.award(1).lines()).containsExactly("decline #1 NO_CAPACITY");
     assertThat(fixture.payload(1, 1).lines()).isEmpty();
   }
 
@@ -220,7 +220,7 @@ class WorkerAwardTest {
         .containsExactly("decline #1 ALREADY_ENDED");
     assertThat(WorkerFixture.withSlots(1).offer(1).award(1).cancelled(1).award(1).lines())
         .as("before its payload came")
-        .containsExactly("decline #1 ALREADY_ENDED");
+        .containsExactly("decline #1 NO_CAPACITY");
     assertThat(WorkerFixture.running().failed(1).award(1, 2).lines())
         .as("another attempt")
         .containsExactly("confirm #1.2");
@@ -274,7 +274,7 @@ class WorkerAwardTest {
       assertThat(fixture.payload(1, 1).runs()).isZero();
       assertThat(fixture.award(1).lines())
           .as("the first requester cannot begin it either")
-          .containsExactly("decline #1 ALREADY_ENDED");
+          .containsExactly("decline #1 NO_CAPACITY");
     }
   }
 
