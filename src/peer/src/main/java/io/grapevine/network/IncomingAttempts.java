@@ -170,7 +170,12 @@ final class IncomingAttempts {
             forget(attempt);
           }
         });
-    attempt.begin();
+    if (channel.isFinishing()) {
+      // An answer to an earlier copy of the award has ended the channel before it had a receiver.
+      forget(attempt);
+    } else {
+      attempt.begin();
+    }
   }
 
   /** Checks who presents an award, and returns its attempt; null if the award was declined. */
