@@ -11,10 +11,12 @@ import io.grapevine.job.JobId;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +39,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
   private final Map<JobId, Thread> open = new ConcurrentHashMap<>();
 
   /**
-   * A job of a transaction. It may have been rolled back to a savepoint.
+   * A job of a transaction. It may have been rolled back to a savepoint that Spring does not know.
    *
    * @param afterCommit tells the store of the job
    */
@@ -118,8 +120,11 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
   }
 
   private final class Transaction implements TransactionSynchronization {
-    private final Map<JobId, Added> jobs = new LinkedHashMap<>();
+    private final SequencedMap<JobId, Added> jobs = new LinkedHashMap<>();
     private final Map<String, Added> byKey = new HashMap<>();
+
+    /** The number of jobs at each savepoint. */
+    private final Map<Object, Integer> savepoints = new IdentityHashMap<>();
 
     boolean isOf(JobTransactions owner) {
       return JobTransactions.this == owner;
@@ -129,6 +134,23 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
     @Override
     public int getOrder() {
       return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public void savepoint(Object savepoint) {
+      savepoints.put(savepoint, jobs.size());
+    }
+
+    /** A savepoint that is unknown here was set before the first job. */
+    @Override
+    public void savepointRollback(Object savepoint) {
+      while (jobs.size() > savepoints.getOrDefault(savepoint, 0)) {
+        Added undone = jobs.pollLastEntry().getValue();
+        open.remove(undone.entry().job());
+        if (undone.key() != null) {
+          byKey.remove(undone.key().value());
+        }
+      }
     }
 
     @Override

@@ -52,6 +52,8 @@ import org.springframework.util.function.SingletonSupplier;
  *
  * <p>A row may be relayed twice, by two instances or after a crash. It still makes one job, because
  * the id is the primary key in the store, and nothing starts before the job is claimed from there.
+ * Only if all instances stay down until the store has deleted the finished job, and that has no
+ * idempotency key, does it run again.
  */
 final class TransactionalOutbox extends JobTransactions implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionalOutbox.class);

@@ -378,20 +378,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         .or(() -> callbackRefusal(request));
   }
 
-  /** Creates the first history entry of a new job from a valid request. */
-  JobEvent.Submitted entryOf(JobRequest request) {
-    return entryOf(id -> admission.spec(request, id));
-  }
-
   /** Creates the first history entry of a job that the function builds from a new id. */
   JobEvent.Submitted entryOf(Function<JobId, JobSpec> job) {
-    JobId id = ids.next();
-    return new JobEvent.Submitted(id, clock.instant(), job.apply(id), components.network().self());
-  }
-
-  /** Reports a job that a schedule has put into the store. */
-  void scheduled(JobEvent.Submitted entry) {
-    scheduler.enqueued(List.of(entry));
+    return entry(job.apply(ids.next()));
   }
 
   private Optional<Submission> callbackRefusal(JobRequest request) {

@@ -81,7 +81,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     Map<String, String> labels = new HashMap<>(job.options().labels());
     labels.put(Schedule.LABEL, name);
     JobEvent.Submitted template =
-        peer.entryOf(job.withOptions(job.options().toBuilder().labels(labels).build()));
+        peer.entry(peer.jobFor(job.withOptions(job.options().toBuilder().labels(labels).build())));
     Schedule schedule = new Schedule(name, cron, template.spec(), cron.next(now), null);
     if (!store.put(schedule, template, isAdministrator)) {
       return new NameTaken();
@@ -150,7 +150,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
           peer.entryOf(
               id -> new JobSpec(id, job.type(), job.payload(), options, null, job.client()));
       if (store.advance(schedule, now, schedule.cron().next(now), entry)) {
-        peer.scheduled(entry);
+        peer.stored(List.of(entry));
       }
     }
     Instant next = store.nextRunAt().orElse(now);

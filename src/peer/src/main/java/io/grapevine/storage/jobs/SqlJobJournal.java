@@ -385,9 +385,7 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public void requestCancellation(CancelRequested request) {
-    String sql =
-        "INSERT INTO job_cancellations (job, signal, reason) VALUES (?, ?, ?) ON CONFLICT DO"
-            + " NOTHING";
+    String sql = tables.sql("cancel_job");
     String signal = request.signal() == null ? "" : request.signal().name();
     JournalFailures.await(
         writer.submit(batch -> batch.add(sql, Columns.id(request.job()), signal, request.reason())),

@@ -18,7 +18,7 @@ ON CONFLICT (id) DO UPDATE SET version = jobs.version WHERE jobs.submitted_at = 
 
 -- name: insert_key
 INSERT INTO job_keys (name, fingerprint, job, client, submitted_at) VALUES (?, ?, ?, ?, ?)
-ON CONFLICT (name) DO UPDATE SET job = excluded.job WHERE job_keys.job = excluded.job
+ON CONFLICT (name) DO UPDATE SET job = excluded.job WHERE job_keys.job = excluded.job AND job_keys.outcome IS NULL
 
 -- name: insert_predecessor
 INSERT INTO job_predecessors (predecessor, job) VALUES (?, ?) ON CONFLICT DO NOTHING
@@ -144,7 +144,7 @@ WHERE id IN (SELECT job FROM job_predecessors WHERE predecessor = ?) AND coalesc
   AND NOT EXISTS (SELECT 1 FROM job_predecessors WHERE job = jobs.id AND predecessor <> ?)
 
 -- name: cancel_job
-INSERT INTO job_cancellations (job, signal, reason) VALUES (?, '', ?) ON CONFLICT DO NOTHING
+INSERT INTO job_cancellations (job, signal, reason) VALUES (?, ?, ?) ON CONFLICT DO NOTHING
 
 -- name: cancel_successors
 INSERT INTO job_cancellations (job, signal, reason)
