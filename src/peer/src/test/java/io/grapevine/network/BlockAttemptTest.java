@@ -239,7 +239,7 @@ class BlockAttemptTest implements JobFiles {
   }
 
   private FutureTask<?> serve(IncomingAttempt attempt) throws Exception {
-    FutureTask<?> served = new FutureTask<>(attempt::serve);
+    FutureTask<?> served = new FutureTask<>(() -> attempt.serve(worker));
     Thread.startVirtualThread(served);
     assertThat(events.nextOfWorker()).isInstanceOf(WorkerEvent.AwardReceived.class);
     attempt.confirm(true);

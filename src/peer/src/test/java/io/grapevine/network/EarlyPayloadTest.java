@@ -13,7 +13,6 @@ import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.MalformedException;
-import io.grapevine.network.wire.SignedSubmitter;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.worker.Assignment;
@@ -67,13 +66,10 @@ class EarlyPayloadTest {
   }
 
   @Test
-  void awardWithAForgedSubmitterEndsTheStream() throws Exception {
+  void submitterOfAnAwardIsReported() throws Exception {
     Content payload = Content.of("text/plain", new byte[1]);
-    var forged = new SignedSubmitter("admin", Bytes.wrap(new byte[64]));
-
-    RawPeer.send(stream, requester.award(ATTEMPT, RawPeer.NEVER_BID, 1, payload, forged));
-
-    assertThatThrownBy(() -> served.get(20, TimeUnit.SECONDS)).hasMessageContaining("did not sign");
+    RawPeer.send(stream, requester.award(ATTEMPT, RawPeer.NEVER_BID, 1, payload, "ada"));
+    assertThat(((WorkerEvent.AwardReceived) events.nextOfWorker()).submitter()).isEqualTo("ada");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -257,7 +258,7 @@ abstract class HostilePeersContract {
     assertThat(RawPeer.read(second)).isEqualTo(new WorkMessage.Confirmation(false));
     WorkMessage.Result result = (WorkMessage.Result) RawPeer.read(second);
     assertThat(second.input().readNBytes((int) result.size())).isEqualTo(PAYLOAD.bytes().array());
-    Receipt receipt = ReceiptCodec.open(result.receipt().array());
+    Receipt receipt = requireNonNull(ReceiptCodec.open(result.receipt().array()).get(award.attempt().job()));
     assertThat(receipt.worker()).isEqualTo(worker.id());
     assertThat(receipt.result())
         .isEqualTo(JobSamples.keyedDigest(award.digestKey(), PAYLOAD.bytes()));

@@ -52,15 +52,15 @@ final class MessageSizes {
               keys.peerId(), 1, nCopies(2, Multiaddr.ofTcp(InetAddress.getLoopbackAddress(), 4001)))
           .seal(keys)
           .encoded();
-  private final Receipt receipt = receipt(keys);
+  private final Receipt receipt = receipt(keys, 1);
   private final String submitter = "ada";
 
   /** What GossipSub adds to a message, apart from its topic. */
   private final int gossipHeader = new MessageSigner(keys).sign(1, "t", new byte[200]).size() - 201;
 
   private final int firstOutcome = envelope(receipt);
-  private final int ofOneWorker = envelope(receipt, receipt);
-  private final int ofTwoWorkers = envelope(receipt, receipt(TestKeys.pair(2)));
+  private final int ofOneWorker = envelope(receipt, receipt(keys, 2));
+  private final int ofTwoWorkers = envelope(receipt, receipt(TestKeys.pair(2), 2));
 
   /** The attributes that a usual machine states in its bids and announcements. */
   static Attributes attributes(PeerId peer, int cores) {
@@ -106,10 +106,10 @@ final class MessageSizes {
         Topics.OUTCOMES, OutcomeCodec.seal(keys, outcomes).getFirst().signed().array().length);
   }
 
-  private Receipt receipt(KeyPair worker) {
+  private Receipt receipt(KeyPair worker, int job) {
     return ReceiptCodec.seal(
         worker,
-        new AttemptId(JobSamples.job(1), 1),
+        new AttemptId(JobSamples.job(job), 1),
         keys.peerId(),
         content.digest(),
         new Usage(Duration.ofSeconds(4), 1_024, 1_024));

@@ -80,8 +80,8 @@ class LedgerSyncTest {
     heard(theirs, 1_000, Instant.now());
     OutcomeEnvelope known = Messages.sealed(REQUESTER, outcomes(theirs).get(5));
     own.append(known, Instant.now().minusSeconds(5));
-    try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE);
-        LedgerSync _ = LedgerSync.start(away, own, CLOCK, NetworkObserver.NONE)) {
+    try (LedgerSync _ = served(neighbour, theirs);
+        LedgerSync _ = served(away, own)) {
       away.host()
           .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
       await().atMost(Duration.ofSeconds(30)).until(() -> outcomes(own).size() == 1_000);
@@ -93,7 +93,7 @@ class LedgerSyncTest {
   void fetchReadsOnlyOutcomesOfTheWindow() throws Exception {
     heard(theirs, 40, Instant.now().minus(DAY));
     heard(theirs, 40, Instant.now());
-    try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
+    try (LedgerSync _ = served(neighbour, theirs)) {
       away.host()
           .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
       client().fetch(neighbour.host().peerId(), Duration.ofHours(1));
@@ -138,9 +138,9 @@ class LedgerSyncTest {
     List<byte[]> few = envelopes(2);
     lie(request -> answer(0, few.get(0), few.get(1)));
     heard(theirs, 300, Instant.now());
-    try (LedgerSync _ = LedgerSync.start(away, own, CLOCK, NetworkObserver.NONE)) {
+    try (LedgerSync _ = served(away, own)) {
       await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 2);
-      try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
+      try (LedgerSync _ = served(neighbour, theirs)) {
         away.host()
             .connect(
                 neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
@@ -155,7 +155,7 @@ class LedgerSyncTest {
     InstantSource processor = InstantSource.fixed(evening);
     AtomicReference<Instant> wall = new AtomicReference<>(evening);
     heard(theirs, 10, evening);
-    try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE);
+    try (LedgerSync _ = served(neighbour, theirs);
         LedgerSync _ =
             new LedgerSync(
                 away,
@@ -188,7 +188,7 @@ class LedgerSyncTest {
     heard(theirs, 30, Instant.now());
     try (LedgerSync _ = LedgerSync.start(away, own, CLOCK, counts)) {
       await().atMost(Duration.ofSeconds(30)).until(() -> counts.malformed.get() == 1);
-      try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
+      try (LedgerSync _ = served(neighbour, theirs)) {
         away.host()
             .connect(
                 neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
@@ -217,10 +217,25 @@ class LedgerSyncTest {
     try (LedgerSync _ =
             new LedgerSync(
                 away, own, CLOCK, CLOCK, NetworkObserver.NONE, Duration.ofMillis(500), TICK);
-        LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
+        LedgerSync _ = served(neighbour, theirs)) {
       away.host()
           .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
       await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 30);
+    }
+  }
+
+  @Test
+  void ledgerThatIsNotServedCannotBeFetched() throws Exception {
+    heard(theirs, 3, Instant.now());
+    try (LedgerSync sync = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
+      away.host()
+          .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
+      LedgerClient client = new LedgerClient(away, own, CLOCK, Duration.ofSeconds(30));
+      assertThatThrownBy(() -> client.fetch(neighbour.host().peerId(), DAY))
+          .isInstanceOf(IOException.class);
+      sync.serve();
+      client.fetch(neighbour.host().peerId(), DAY);
+      await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 3);
     }
   }
 
@@ -307,12 +322,18 @@ class LedgerSyncTest {
   }
 
   private OutcomeLedger ledger(KeyPair owner) {
-    return SqlOutcomeLedger.open(database, owner.peerId(), 10_000, OutcomeCodec::read);
+    return SqlOutcomeLedger.open(database, owner.peerId(), 10_000, _ -> true, OutcomeCodec::read);
   }
 
   private static List<Outcome> outcomes(OutcomeLedger ledger) {
     return ledger.page(new OutcomeQuery(Long.MAX_VALUE, OutcomeQuery.LIMIT_MAX)).outcomes().stream()
         .map(entry -> entry.outcome())
         .toList();
+  }
+
+  private static LedgerSync served(PeerNetwork network, OutcomeLedger ledger) {
+    LedgerSync sync = LedgerSync.start(network, ledger, CLOCK, NetworkObserver.NONE);
+    sync.serve();
+    return sync;
   }
 }

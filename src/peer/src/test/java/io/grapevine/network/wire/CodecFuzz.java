@@ -120,8 +120,9 @@ public final class CodecFuzz {
 
   private static void receipt(byte[] input) throws MalformedException {
     byte[] envelope = envelope(input, ReceiptCodec.DOMAIN, "/grapevine/1/receipt");
-    var receipt = ReceiptCodec.open(envelope);
-    Claims.same(envelope, receipt.envelope().array(), "envelope");
+    var receipts = ReceiptCodec.open(envelope).values();
+    Claims.that(receipts.size() <= ReceiptCodec.RECEIPTS_MAX, "too many receipts");
+    receipts.forEach(receipt -> Claims.same(envelope, receipt.envelope().array(), "envelope"));
   }
 
   private static void outcome(byte[] input) throws MalformedException {

@@ -1,5 +1,7 @@
 package io.grapevine.network.wire;
 
+import static java.util.Collections.nCopies;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -77,6 +79,38 @@ class CodecsTest {
   }
 
   @Test
+  void groupsSurviveEncodingAndDecoding() {
+    Randomised.runs(100)
+        .check(
+            random -> {
+              WorkMessage.Group group = new RandomValues(random).group();
+              assertThat(WorkCodec.decode(WorkCodec.encode(group))).isEqualTo(group);
+            });
+  }
+
+  @Test
+  void groupInAGroupOrWithTooManyPartsIsMalformed() throws MalformedException {
+    Bytes nothing = Bytes.wrap(new byte[0]);
+    var reset = new WorkMessage.Group.Part(1, null, nothing);
+    var full = new WorkMessage.Group(nCopies(WorkCodec.PARTS_MAX, reset), nothing);
+    assertThat(WorkCodec.decode(WorkCodec.encode(full))).isEqualTo(full);
+    var nested = new WorkMessage.Group.Part(1, WorkMessage.Group.OPENING, nothing);
+    for (var parts : List.of(List.of(nested), nCopies(WorkCodec.PARTS_MAX + 1, reset))) {
+      byte[] encoded = WorkCodec.encode(new WorkMessage.Group(parts, nothing));
+      assertThatThrownBy(() -> WorkCodec.decode(encoded)).isInstanceOf(MalformedException.class);
+    }
+  }
+
+  @Test
+  void submitterThatIsNoNameOfAClientIsMalformed() throws MalformedException {
+    byte[] award = WorkCodec.encode(new RandomValues(Randomised.ofSeed(16)).award());
+    WorkFrame.Builder frame = WireFields.parse(WorkFrame.parser(), award).toBuilder();
+    frame.getAwardBuilder().setSubmitter("ada\nadmin");
+    assertThatThrownBy(() -> WorkCodec.decode(frame.build().toByteArray()))
+        .isInstanceOf(MalformedException.class);
+  }
+
+  @Test
   void malformedTraceOfAPayloadIsIgnored() {
     Randomised.runs(200)
         .check(
@@ -98,7 +132,9 @@ class CodecsTest {
             random -> {
               Outcome outcome = new RandomValues(random).outcome(REQUESTER.peerId(), WORKER);
               OutcomeEnvelope sealed = Messages.sealed(REQUESTER, outcome);
-              assertThat(OutcomeCodec.open(sealed.signed().array())).isEqualTo(sealed);
+OutcomeEnvelope opened = OutcomeCodec.open(sealed.signed().array());
+assertThat(opened).isEqualTo(sealed);
+assertThat(Messages.receiptEnvelopes(opened.outcomes())).isEqualTo(Messages.receiptEnvelopes(List.of(outcome)));
             });
   }
 
@@ -126,6 +162,7 @@ class CodecsTest {
               byte[] bid = BidCodec.encode(values.bidMessage(SENDER));
               harmless(bid, encoded -> BidCodec.decode(encoded, SENDER));
               harmless(WorkCodec.encode(values.workMessage()), WorkCodec::decode);
+harmless(WorkCodec.encode(values.group()), WorkCodec::decode);
               byte[] announcement =
                   AnnouncementCodec.encode(
                       values.announcement(SENDER), Randomised.bytes(random, 0, 50));
@@ -196,7 +233,7 @@ class CodecsTest {
     byte[] envelope = Messages.sealed(REQUESTER, boast).signed().array();
     assertThatThrownBy(() -> OutcomeCodec.open(envelope))
         .isInstanceOf(MalformedException.class)
-        .hasMessageContaining("another requester");
+        .hasMessageContaining("another job or requester");
   }
 
   @Test

@@ -1,5 +1,8 @@
 package io.grapevine.network.wire;
 
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.Receipt;
+import java.util.stream.Stream;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -8,6 +11,14 @@ import java.util.List;
 /** Signs outcomes for tests. */
 public final class Messages {
   private Messages() {}
+
+  /** The signed forms of the receipts, which the equality of outcomes does not compare. */
+  static List<Bytes> receiptEnvelopes(List<Outcome> outcomes) {
+    return outcomes.stream()
+        .flatMap(outcome -> Stream.ofNullable(outcome.receipt()))
+        .map(Receipt::envelope)
+        .toList();
+  }
 
   /** An outcome in an envelope of its own. */
   public static OutcomeEnvelope sealed(KeyPair requester, Outcome outcome) {

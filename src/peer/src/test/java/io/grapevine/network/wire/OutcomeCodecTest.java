@@ -1,5 +1,8 @@
 package io.grapevine.network.wire;
 
+import static io.grapevine.network.wire.Messages.receiptEnvelopes;
+import io.grapevine.job.data.Bytes;
+import java.util.stream.Stream;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -41,76 +44,94 @@ class OutcomeCodecTest {
     List<OutcomeEnvelope> sealed = OutcomeCodec.seal(REQUESTER, outcomes);
 
     assertThat(sealed)
-        .hasSizeBetween(2, 3)
+        .hasSizeBetween(2, 4)
         .flatExtracting(OutcomeEnvelope::outcomes)
         .extracting(Outcome::job)
         .containsExactlyElementsOf(outcomes.stream().map(Outcome::job).toList());
     for (OutcomeEnvelope envelope : sealed) {
       assertThat(OutcomeCodec.open(envelope.signed().array())).isEqualTo(envelope);
-      assertThat(OutcomeCodec.read(envelope.signed())).isEqualTo(envelope);
+      OutcomeEnvelope read = OutcomeCodec.read(envelope.signed());
+      assertThat(read).isEqualTo(envelope);
+      assertThat(receiptEnvelopes(read.outcomes())).isEqualTo(receiptEnvelopes(envelope.outcomes()));
     }
   }
 
   @Test
-  void usualOutcomesFillOneEnvelopeAndTheirReceiptsStayCheckable() throws IOException {
-    List<Outcome> outcomes =
-        IntStream.range(0, OutcomeCodec.OUTCOMES_MAX).mapToObj(OutcomeCodecTest::usual).toList();
-
+  void outcomesOfGroupsFillOneEnvelopeAndTheirReceiptsStayCheckable() throws IOException {
+    List<Outcome> outcomes = new ArrayList<>();
+    for (int first = 0; first < OutcomeCodec.OUTCOMES_MAX; first += 20) {
+      outcomes.addAll(group(first, 20));
+    }
     List<OutcomeEnvelope> sealed = OutcomeCodec.seal(REQUESTER, outcomes);
-
     assertThat(sealed).hasSize(1);
     List<Outcome> heard = OutcomeCodec.open(sealed.getFirst().signed().array()).outcomes();
     assertThat(heard).isEqualTo(outcomes);
+    assertThat(receiptEnvelopes(heard)).isEqualTo(receiptEnvelopes(outcomes));
     Receipt last = requireNonNull(heard.getLast().receipt());
-    assertThat(ReceiptCodec.open(last.envelope().array())).isEqualTo(last);
+    assertThat(ReceiptCodec.open(last.envelope().array())).containsValue(last);
   }
 
   @Test
-  void shortReceiptWithAnotherRunTimeHasAWrongSignature() throws IOException {
-    var statement = statementOfTwo();
-    statement.getAlsoBuilder(0).getShortReceiptBuilder().setRunTimeNs(1);
-
-    Outcome forged = OutcomeCodec.open(sealed(statement.build())).outcomes().getLast();
-
-    byte[] receipt = requireNonNull(forged.receipt()).envelope().array();
-    assertThatThrownBy(() -> ReceiptCodec.open(receipt)).hasMessageContaining("wrong signature");
+  void listOfReceiptsAppearsOnceInEachEnvelope() throws IOException {
+    List<Outcome> outcomes = new ArrayList<>();
+    for (int first = 0; first < 600; first += 60) {
+      outcomes.addAll(group(first, 60));
+    }
+    List<OutcomeEnvelope> sealed = OutcomeCodec.seal(REQUESTER, outcomes);
+    assertThat(sealed).hasSize(2);
+    for (OutcomeEnvelope envelope : sealed) {
+      var first = statementOf(envelope).build();
+      List<Bytes> lists =
+          Stream.concat(Stream.of(first), first.getAlsoList().stream())
+              .map(each -> Bytes.wrap(each.getReceipt().toByteArray()))
+              .filter(list -> list.size() > 0)
+              .toList();
+      assertThat(lists).isEqualTo(receiptEnvelopes(envelope.outcomes()).stream().distinct().toList());
+      assertThat(OutcomeCodec.open(envelope.signed().array())).isEqualTo(envelope);
+    }
   }
 
   @Test
-  void shortFormThatIsAmbiguousOrIncompleteIsMalformed() throws IOException {
+  void referenceThatIsAmbiguousOrLeadsNowhereIsMalformed() throws IOException {
     List<Consumer<io.grapevine.network.wire.Outcome.Builder>> faults =
         List.of(
             further -> further.setLike(2),
             further -> further.setLike(-1),
             further -> further.setWorkType("other"),
             further -> further.setReceipt(ByteString.copyFromUtf8("another")),
-            further -> further.clearReceiptSignature());
+            further -> further.setReceiptLike(2),
+            further -> further.setReceiptLike(-1),
+            further -> further.clearReceiptLike(),
+            further -> further.setJobId(WireFields.jobId(JobId.at(7, 0, 0))));
     for (var fault : faults) {
-      var statement = statementOfTwo();
+      var statement = statementOf(OutcomeCodec.seal(REQUESTER, group(0, 2)).getFirst());
       fault.accept(statement.getAlsoBuilder(0));
       byte[] envelope = sealed(statement.build());
       assertThatThrownBy(() -> OutcomeCodec.open(envelope)).isInstanceOf(MalformedException.class);
     }
   }
 
-  private static io.grapevine.network.wire.Outcome.Builder statementOfTwo() throws IOException {
-    byte[] envelope =
-        OutcomeCodec.seal(REQUESTER, List.of(usual(0), usual(1))).getFirst().signed().array();
-    byte[] statement = SignedEnvelope.open(envelope, OutcomeCodec.DOMAIN).payload();
+  private static io.grapevine.network.wire.Outcome.Builder statementOf(OutcomeEnvelope envelope)
+      throws IOException {
+    byte[] statement = SignedEnvelope.read(envelope.signed().array(), OutcomeCodec.BYTES_MAX).payload();
     return io.grapevine.network.wire.Outcome.parseFrom(statement).toBuilder();
   }
 
-  private static Outcome usual(int number) {
-    JobId job = JobId.at(number, 0, 0);
-    Receipt receipt =
-        ReceiptCodec.seal(
-            WORKER,
-            new AttemptId(job, 1),
-            REQUESTER.peerId(),
-            Digest.of(new byte[0]),
-            new Usage(Duration.ofSeconds(1), 1_024, 1_024));
+  /** The outcomes of jobs whose results came together. */
+  private static List<Outcome> group(int first, int count) throws MalformedException {
+    Usage usage = new Usage(Duration.ofMillis(1), 1_024, 1_024);
+    List<ReceiptCodec.Statement> statements =
+        IntStream.range(first, first + count)
+            .mapToObj(number -> new AttemptId(JobId.at(number, 0, 0), 1))
+            .map(attempt -> new ReceiptCodec.Statement(attempt, Digest.of(new byte[0]), usage))
+            .toList();
+    Bytes list = ReceiptCodec.seal(WORKER, REQUESTER.peerId(), statements);
+    return ReceiptCodec.read(list.array()).values().stream().map(OutcomeCodecTest::usual).toList();
+  }
+
+  private static Outcome usual(Receipt receipt) {
     return new Outcome(
-        job,
+        receipt.attempt().job(),
         new WorkType("echo"),
         JobStatus.SUCCEEDED,
         REQUESTER.peerId(),

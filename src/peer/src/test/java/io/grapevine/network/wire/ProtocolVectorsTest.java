@@ -193,6 +193,20 @@ class ProtocolVectorsTest {
         content);
     work("acknowledgement", new WorkMessage.Acknowledgement(), new byte[0]);
     vectors.put("receipt", HEX.formatHex(receipt.envelope().array()));
+    groups(receipt);
+  }
+
+  /** The worker's answers to the same job, if it is a short one. */
+  private void groups(Receipt receipt) throws IOException {
+    Bytes nothing = Bytes.wrap(new byte[0]);
+    var result =
+        new WorkMessage.Result(PAYLOAD.mediaType(), PAYLOAD.size(), nothing, SLOT_TIME, false);
+    var parts =
+        List.of(
+            new WorkMessage.Group.Part(1, new WorkMessage.Confirmation(false), nothing),
+            new WorkMessage.Group.Part(1, result, PAYLOAD.bytes()));
+    work("openingGroup", WorkMessage.Group.OPENING, new byte[0]);
+    work("resultGroup", new WorkMessage.Group(parts, receipt.envelope()), new byte[0]);
   }
 
   private static Receipt receipt(KeyPair requester, KeyPair worker) {

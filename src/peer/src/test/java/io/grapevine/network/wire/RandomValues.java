@@ -1,5 +1,6 @@
 package io.grapevine.network.wire;
 
+import java.util.ArrayList;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.AwardCredential;
 import io.grapevine.job.AwardToken;
@@ -198,6 +199,18 @@ public final class RandomValues {
               : new WorkMessage.Signal(
                   random.nextBoolean() ? StopSignal.INTERRUPT : StopSignal.KILL);
     };
+  }
+
+  WorkMessage.Group group() {
+    List<WorkMessage.Group.Part> parts = new ArrayList<>();
+    for (int i = random.nextInt(8); i > 0; i--) {
+      parts.add(
+          new WorkMessage.Group.Part(
+              random.nextLong(),
+              random.nextInt(5) == 0 ? null : workMessage(),
+              Bytes.wrap(Randomised.bytes(random, 0, 50))));
+    }
+    return new WorkMessage.Group(parts, Bytes.wrap(Randomised.bytes(random, 0, 100)));
   }
 
   Failure failure() {

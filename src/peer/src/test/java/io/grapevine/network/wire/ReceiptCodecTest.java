@@ -1,5 +1,10 @@
 package io.grapevine.network.wire;
 
+import static io.grapevine.scheduler.SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
+import io.grapevine.job.data.Bytes;
+import java.util.stream.IntStream;
+import static java.util.Collections.nCopies;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,32 +30,76 @@ class ReceiptCodecTest {
   private static final KeyPair REQUESTER = KeyPair.generate(new SecureRandom());
   private static final KeyPair WORKER = KeyPair.generate(new SecureRandom());
   private static final JobId JOB = JobId.at(1, 0, 0);
+  private static final int BYTES_MAX = 6_144;
 
   @Test
   void receiptThatLeavesNoRoomForItsOutcomeIsMalformed() {
-    assertThatThrownBy(() -> ReceiptCodec.open(padded(SignedEnvelope.MAX_BYTES)))
+    assertThatThrownBy(() -> ReceiptCodec.open(padded(BYTES_MAX + 1)))
         .isInstanceOf(MalformedException.class);
   }
 
   @Test
   void longestReceiptFitsIntoAnOutcome() throws MalformedException {
-    Receipt receipt = ReceiptCodec.open(padded(4096));
-    Outcome outcome =
-        new Outcome(
-            JOB,
-            new WorkType("echo"),
-            JobStatus.SUCCEEDED,
-            REQUESTER.peerId(),
-            WORKER.peerId(),
-            1,
-            null,
-            receipt);
+    Receipt receipt = requireNonNull(ReceiptCodec.open(padded(BYTES_MAX)).get(JOB));
+    List<Outcome> outcomes =
+        List.of(
+            new Outcome(
+                JOB,
+                new WorkType("e".repeat(64)),
+                JobStatus.SUCCEEDED,
+                REQUESTER.peerId(),
+                WORKER.peerId(),
+                1,
+                null,
+                receipt));
+    byte[] sealed = OutcomeCodec.seal(REQUESTER, outcomes).getFirst().signed().array();
+    List<Outcome> heard = OutcomeCodec.open(sealed).outcomes();
+    assertThat(heard).isEqualTo(outcomes);
+    assertThat(Messages.receiptEnvelopes(heard)).containsExactly(receipt.envelope());
+  }
 
-    // As a further outcome too, it must keep the field that the short form would lose.
-    List<Outcome> twice = List.of(outcome, outcome);
-    byte[] sealed = OutcomeCodec.seal(REQUESTER, twice).getFirst().signed().array();
+  @Test
+  void fullListOfTheLargestEntriesFits() throws MalformedException {
+    List<ReceiptCodec.Statement> statements = largest(ReceiptCodec.RECEIPTS_MAX);
+    Bytes envelope = ReceiptCodec.seal(WORKER, REQUESTER.peerId(), statements);
+    assertThat(ReceiptCodec.open(envelope.array()).values())
+        .allSatisfy(
+            receipt -> {
+              assertThat(receipt.requester()).isEqualTo(REQUESTER.peerId());
+              assertThat(receipt.worker()).isEqualTo(WORKER.peerId());
+              assertThat(receipt.envelope()).isEqualTo(envelope);
+            })
+        .map(it -> new ReceiptCodec.Statement(it.attempt(), it.result(), it.usage()))
+        .isEqualTo(statements);
+  }
 
-    assertThat(OutcomeCodec.open(sealed).outcomes()).isEqualTo(twice);
+  @Test
+  void listThatIsTooLongOrNamesAJobTwiceIsMalformed() {
+    byte[] tooLong = sealed(largest(ReceiptCodec.RECEIPTS_MAX + 1));
+    assertThatThrownBy(() -> ReceiptCodec.open(tooLong)).hasMessageContaining("too many");
+    byte[] twice = sealed(nCopies(2, largest(1).getFirst()));
+    assertThatThrownBy(() -> ReceiptCodec.open(twice)).hasMessageContaining("for one job");
+  }
+
+  @Test
+  void signatureCoversTheLastEntry() {
+    byte[] envelope = sealed(largest(3));
+    // The signature takes the last 66 bytes, and the size of the last result stands before it.
+    envelope[envelope.length - 67] ^= 1;
+    assertThatThrownBy(() -> ReceiptCodec.open(envelope)).hasMessageContaining("wrong signature");
+  }
+
+  private static byte[] sealed(List<ReceiptCodec.Statement> statements) {
+    return ReceiptCodec.seal(WORKER, REQUESTER.peerId(), statements).array();
+  }
+
+  /** The longest entries that a group can have, since its contents are small. */
+  private static List<ReceiptCodec.Statement> largest(int count) {
+    Usage usage = new Usage(Duration.ofNanos(Long.MAX_VALUE), EARLY_SIZE_MAX, EARLY_SIZE_MAX);
+    return IntStream.range(0, count)
+        .mapToObj(number -> new AttemptId(JobId.at(number, 0, 0), WireFields.ATTEMPT_MAX))
+        .map(attempt -> new ReceiptCodec.Statement(attempt, Digest.of(new byte[0]), usage))
+        .toList();
   }
 
   /** A valid receipt with an unknown field at the end of its envelope. */
