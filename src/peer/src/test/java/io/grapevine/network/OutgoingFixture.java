@@ -74,7 +74,17 @@ final class OutgoingFixture implements AutoCloseable {
     attempts.sendPayload(attempt, payload, null);
   }
 
+  /** Awards a short attempt, which goes in a group if the stream for groups is open. */
+  void awardShort(AttemptId attempt) {
+    dial(attempt, PAYLOAD, PATIENT, true);
+    attempts.sendPayload(attempt, PAYLOAD, null);
+  }
+
   void dial(AttemptId attempt, Content payload, Duration limit) {
+    dial(attempt, payload, limit, false);
+  }
+
+  private void dial(AttemptId attempt, Content payload, Duration limit, boolean isShort) {
     JobSpec job =
         new JobSpec(
             attempt.job(),
@@ -94,8 +104,7 @@ final class OutgoingFixture implements AutoCloseable {
             limit,
             Duration.ofSeconds(30),
             Duration.ofSeconds(2),
-            false,
-            false));
+isShort, false));
   }
 
   /** The next stream that the requester opens. */

@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import java.util.ArrayList;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.data.Bytes;
@@ -97,7 +98,16 @@ public final class RawPeer implements AutoCloseable {
 
   static WorkMessage read(Stream stream) throws IOException {
     stream.readTimeout(Duration.ofSeconds(10));
-    return WorkCodec.decode(LengthPrefixed.read(stream.input(), WorkCodec.FRAME_MAX));
+    return WorkCodec.decode(LengthPrefixed.read(stream.input(), WorkCodec.GROUP_MAX));
+  }
+
+  /** Reads groups until they have brought at least so many parts. */
+  static List<WorkMessage.Group.Part> readParts(Stream stream, int count) throws IOException {
+    List<WorkMessage.Group.Part> parts = new ArrayList<>();
+    while (parts.size() < count) {
+      parts.addAll(((WorkMessage.Group) read(stream)).parts());
+    }
+    return parts;
   }
 
   WorkMessage.Award award(

@@ -54,6 +54,9 @@ public final class TestPeer implements AutoCloseable {
   /** When dials of discovery failed, by {@link System#nanoTime}. */
   final List<Long> unreached = new CopyOnWriteArrayList<>();
 
+  /** The number of receipts in each group that it has sent. */
+  final List<Integer> groups = new CopyOnWriteArrayList<>();
+
   /** Whether it takes all payloads for secret. */
   public volatile boolean hasSecrets;
 
@@ -182,6 +185,11 @@ public final class TestPeer implements AutoCloseable {
     @Override
     public void streamMalformed(String protocol) {
       complaints.add(protocol);
+    }
+
+    @Override
+    public void groupSent(int messages, int receipts) {
+      groups.add(receipts);
     }
 
     @Override

@@ -17,6 +17,10 @@ final class Network {
   private static final double BREAK_IS_NOTICED = 0.8;
 
   private final World world;
+
+  /** Whether most jobs take only milliseconds, so that workers hold some. */
+  boolean hasShortJobs;
+
   private final Map<PeerId, SimulatedPeer> peers = new LinkedHashMap<>();
   private final Set<Set<Integer>> partitions = new LinkedHashSet<>();
 

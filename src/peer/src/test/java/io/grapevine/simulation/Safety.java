@@ -1,5 +1,6 @@
 package io.grapevine.simulation;
 
+import java.util.Objects;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Delivery;
@@ -321,6 +322,10 @@ final class Safety {
       case JobEvent.Awarded awarded -> {
         awards.put(awarded.attempt(), awarded);
         require(
+            !awarded.held() || mayBeHeld(watched.job.spec(), awarded.attempt()),
+            "only the first attempt of a single job that may run twice is held",
+            awarded);
+        require(
             watched.live.size() < leasesMax(watched.job.spec()),
             "never two live leases, save for long-running jobs",
             awarded,
@@ -335,6 +340,7 @@ final class Safety {
         long starts =
             watched.job.attempts().stream()
                 .filter(one -> one.startedAt() != null && one.end() != AttemptEnd.NOT_BEGUN)
+                .filter(one -> !isHeldAndLost(one))
                 .count();
         require(
             starts <= watched.job.spec().maxAttempts(),
@@ -351,6 +357,33 @@ final class Safety {
       }
       default -> {}
     }
+  }
+
+  private static boolean mayBeHeld(JobSpec spec, AttemptId attempt) {
+    return attempt.number() == 1
+        && spec.batch() == null
+        && spec.maxAttempts() > 1
+        && spec.options().delivery() == Delivery.AT_LEAST_ONCE;
+  }
+
+  /** Such an attempt is not charged, because its requester cannot know whether it has begun. */
+  private boolean isHeldAndLost(Job.Attempt attempt) {
+    JobEvent.Awarded award = awards.get(attempt.id());
+    return award != null
+        && award.held()
+        && (attempt.end() == AttemptEnd.CONNECTION_LOST
+            || attempt.end() == AttemptEnd.HEARTBEATS_MISSED
+            || attempt.end() == AttemptEnd.DECLINED);
+  }
+
+  /** The ends of the attempts that a worker was allowed to hold. */
+  List<AttemptEnd> endsOfHeld() {
+    return jobs.values().stream()
+        .flatMap(watched -> watched.job.attempts().stream())
+        .filter(one -> awards.containsKey(one.id()) && awards.get(one.id()).held())
+        .map(Job.Attempt::end)
+        .filter(Objects::nonNull)
+        .toList();
   }
 
   private static long unanswered(Job job) {
@@ -425,10 +458,10 @@ final class Safety {
         "at most once is at most once",
         spec.id());
     JobSpec whole = spec.batch() == null ? spec : observed(spec.batch()).job.spec();
-    boolean mayHaveRunUnheard = whole.maxAttempts() > 1 && unanswered(watched.job) > 0;
+    boolean mayHaveRunUnheard = whole.maxAttempts() > 1 && (unanswered(watched.job) > 0 || watched.job.attempts().stream().anyMatch(this::isHeldAndLost));
     require(
         watched.runs <= spec.maxAttempts() + (mayHaveRunUnheard ? 1 : 0),
-        "a job runs no more often than it has attempts, and once unheard",
+        "a job runs no more often than it has attempts, and once unheard or held",
         spec.id());
   }
 

@@ -1,5 +1,6 @@
 package io.grapevine.simulation;
 
+import io.grapevine.job.data.Bytes;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
@@ -165,10 +166,10 @@ final class SimulatedWorker {
       case WorkerEffect.SendResult(
               Assignment assignment,
               Content result,
-              Usage _,
+              Usage usage,
               Duration slotFor,
               var failure) ->
-          deliver(assignment, result, slotFor, failure);
+          deliver(assignment, result, usage, slotFor, failure);
       case WorkerEffect.SendFailure failure ->
           close(
               failure.assignment(),
@@ -274,10 +275,12 @@ final class SimulatedWorker {
       shares.add(assignment);
     }
     long longest = behaviour == Behaviour.SLOW ? 40_000 : 2_000;
-    Duration needed = world.upTo(longest);
+    // Even among short jobs a few are long, so that those behind them go back.
+    boolean isShort = network.hasShortJobs && behaviour != Behaviour.SLOW && !world.chance(0.03);
+    Duration needed = world.upTo(isShort ? 15 : longest);
     boolean inTime = behaviour != Behaviour.SILENT && needed.compareTo(start.limit()) < 0;
     later(inTime ? needed.dividedBy(2) : start.limit().dividedBy(2), progress(assignment));
-    WorkerEvent ending = inTime ? ending(start) : late(assignment);
+    WorkerEvent ending = inTime ? ending(start, needed) : late(assignment);
     later(inTime ? needed : start.limit(), ending);
     if (ShareFormat.isShare(start.payload()) && ending instanceof WorkerEvent.RunCompleted done) {
       sendAhead(assignment, done.result(), needed);
@@ -314,7 +317,7 @@ final class SimulatedWorker {
     }
   }
 
-  private WorkerEvent ending(WorkerEffect.StartRun start) {
+  private WorkerEvent ending(WorkerEffect.StartRun start, Duration needed) {
     Assignment assignment = start.assignment();
     AttemptId attempt = assignment.attempt();
     if (ShareFormat.isShare(start.payload())) {
@@ -338,7 +341,7 @@ final class SimulatedWorker {
           assignment, Failure.transientFailure(FailureCode.WORK_FAILED, "clumsy"));
     }
     Content result = Simulation.resultOf(attempt.job());
-    return new WorkerEvent.RunCompleted(assignment, result, JobSamples.usage(result));
+    return new WorkerEvent.RunCompleted(assignment, result, new Usage(needed, 0, result.size()));
   }
 
   /** Most items succeed; some fail, and some are left for another share. */
@@ -396,9 +399,9 @@ final class SimulatedWorker {
   }
 
   private void deliver(
-      Assignment assignment, Content result, Duration slotFor, @Nullable Failure failure) {
+      Assignment assignment, Content result, Usage usage, Duration slotFor, @Nullable Failure failure) {
     AttemptId attempt = assignment.attempt();
-    Receipt receipt = JobSamples.receipt(attempt, holders.of(assignment), peer.id(), result);
+    Receipt receipt = new Receipt(attempt, holders.of(assignment), peer.id(), result.digest(), usage, Bytes.wrap(new byte[0]));
     Receipt stolen =
         JobSamples.receipt(attempt, holders.of(assignment), JobSamples.peer(999), result);
     switch (behaviour) {

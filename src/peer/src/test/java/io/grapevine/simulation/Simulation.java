@@ -149,6 +149,12 @@ final class Simulation {
     for (int count = 3 + random.nextInt(10); count > 0; count--) {
       world.after(world.upTo(10_000), this::submitAny);
     }
+    if (random.nextInt(3) == 0) {
+      network.hasShortJobs = true;
+      for (int count = 0; count < 3; count++) {
+        world.after(world.upTo(10_000), this::submitBurst);
+      }
+    }
     world.after(Duration.ofMillis(100), this::misfortune);
     world.runFor(STORM);
     heal();
@@ -204,6 +210,9 @@ final class Simulation {
 
   private Safety failRequesters() {
     world.turn(FaultRates.calm());
+    if (random.nextBoolean()) {
+      network.hasShortJobs = true;
+    }
     SimulatedStore shared = new SimulatedStore(world, safety);
     for (int number = 1; number <= 5; number++) {
       boolean isRequester = number > 2;
@@ -342,15 +351,27 @@ final class Simulation {
   }
 
   private void submitAny() {
-    JobSpec spec = anySpec();
+    submit(anySpec(), anyRequester(), 5_000);
+  }
+
+  /** Submits more short jobs than there are slots, so that workers hold some. */
+  private void submitBurst() {
     SimulatedPeer requester = anyRequester();
+    for (int count = 0; count < 15; count++) {
+      Delivery delivery = random.nextInt(10) == 0 ? Delivery.AT_MOST_ONCE : Delivery.AT_LEAST_ONCE;
+      submit(spec(ECHO, STORM, 2 + random.nextInt(2), delivery), requester, 1_000);
+    }
+  }
+
+  /** Submits a job, and sometimes cancels it within so many milliseconds. */
+  private void submit(JobSpec spec, SimulatedPeer requester, int cancelMillis) {
     requester.requester().submit(spec);
     if (random.nextInt(6) == 0) {
       int choice = random.nextInt(StopSignal.values().length + 1);
       var cancel =
           new SchedulerEvent.CancelRequested(
               spec.id(), "", choice == 0 ? null : List.of(StopSignal.values()).get(choice - 1));
-      world.after(world.upTo(5_000), () -> requester.requester().cancel(cancel));
+      world.after(world.upTo(cancelMillis), () -> requester.requester().cancel(cancel));
     }
   }
 

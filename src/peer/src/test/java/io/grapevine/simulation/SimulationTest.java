@@ -48,11 +48,13 @@ class SimulationTest {
     Set<JobStatus> outcomes = EnumSet.noneOf(JobStatus.class);
     Set<AttemptEnd> ends = EnumSet.noneOf(AttemptEnd.class);
     Set<Class<?>> seen = new LinkedHashSet<>();
+    Set<AttemptEnd> endsOfHeld = EnumSet.noneOf(AttemptEnd.class);
     long recovered = 0;
     for (long seed = 0; seed < 300; seed++) {
       Safety world = Simulation.run(seed);
       outcomes.addAll(world.outcomes().keySet());
       ends.addAll(world.ends().keySet());
+      endsOfHeld.addAll(world.endsOfHeld());
       seen.addAll(world.seen());
       recovered += world.recovered();
     }
@@ -64,6 +66,7 @@ class SimulationTest {
             JobStatus.CANCELLED,
             JobStatus.EXPIRED);
     assertThat(ends).containsExactlyInAnyOrder(AttemptEnd.values());
+    assertThat(endsOfHeld).contains(AttemptEnd.SUCCEEDED, AttemptEnd.NOT_BEGUN, AttemptEnd.CONNECTION_LOST);
     assertThat(seen).containsAll(eventsAndEffectsWithoutDefects());
     assertThat(recovered).as("results that outlived their worker").isPositive();
   }

@@ -128,6 +128,14 @@ final class JobFixture {
     return step(() -> attempts.award(known, List.of(), 0, JobSamples.TOKEN));
   }
 
+  /** This worker has no free slot, and gets the job to hold it. */
+  JobFixture hold(int worker) {
+    KnownWorker known = registry.worker(peer(worker));
+    Slot used = new Slot(JobSamples.reservation(worker), JobSamples.SLOT_ORIGIN);
+    known.pipeline().succeeded(used, JobSamples.usage(content("result")));
+    return step(() -> attempts.award(known, List.of(), 0, JobSamples.TOKEN));
+  }
+
   JobFixture confirmed(int attempt) {
     return send(new AttemptEvent.AwardConfirmed(attempt(attempt)));
   }

@@ -1,5 +1,8 @@
 package io.grapevine.scheduler;
 
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.Receipt;
+import io.grapevine.job.Usage;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.job;
@@ -111,6 +114,10 @@ final class SchedulerFixture {
     final int slots;
     final Duration runTime;
     private int used;
+
+    /** The attempts that wait for a slot. */
+    private final Queue<AttemptId> held = new ArrayDeque<>();
+
     private @Nullable String refusedClient;
     private @Nullable WorkType onlyType;
     private boolean isGone;
@@ -403,13 +410,17 @@ final class SchedulerFixture {
           LATENCY,
           () ->
               news(new AttemptEvent.AwardDeclined(dial.attempt(), DeclineReason.NOT_ALLOWED, "")));
-    } else if (machine.used >= machine.slots) {
+    } else if (machine.used >= machine.slots && !dial.mayWait()) {
       later(
           LATENCY,
           () ->
               news(new AttemptEvent.AwardDeclined(dial.attempt(), DeclineReason.NO_CAPACITY, "")));
     } else {
-      machine.used++;
+      if (machine.used < machine.slots) {
+machine.used++;
+} else {
+machine.held.add(dial.attempt());
+}
       running.put(dial.attempt(), machine);
       specs.put(dial.attempt(), dial.job());
       later(LATENCY, () -> news(new AttemptEvent.AwardConfirmed(dial.attempt())));
@@ -418,7 +429,7 @@ final class SchedulerFixture {
 
   private void work(AttemptId attempt) {
     Machine machine = running.get(attempt);
-    if (machine == null || !started.add(attempt)) {
+    if (machine == null || machine.held.contains(attempt) || !started.add(attempt)) {
       return;
     }
     Failure failure = machine.failure.get();
@@ -435,11 +446,12 @@ final class SchedulerFixture {
         Duration.between(now, end),
         () -> {
           if (running.containsKey(attempt) && !machine.isStalled) {
+            Duration slotFor = machine.held.isEmpty() ? HELD : Duration.ZERO;
             free(attempt);
             Content result = content("result");
-            news(
-                new AttemptEvent.ResultReceived(
-                    attempt, result, receipt(attempt, SELF, peer(machine.number), result), HELD));
+            Usage usage = new Usage(machine.runTime.multipliedBy(items), 0, result.size());
+            Receipt receipt = new Receipt(attempt, SELF, peer(machine.number), result.digest(), usage, Bytes.wrap(new byte[0]));
+            news(new AttemptEvent.ResultReceived(attempt, result, receipt, slotFor));
           }
         });
   }
@@ -453,8 +465,14 @@ final class SchedulerFixture {
 
   private void free(AttemptId attempt) {
     Machine machine = running.remove(attempt);
-    if (machine != null) {
+    if (machine == null || machine.held.remove(attempt)) {
+      return;
+    }
+    AttemptId next = machine.held.poll();
+    if (next == null) {
       machine.used--;
+    } else {
+      later(Duration.ZERO, () -> work(next));
     }
   }
 

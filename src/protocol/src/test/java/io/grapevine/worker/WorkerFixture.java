@@ -174,6 +174,18 @@ final class WorkerFixture {
     return send(award(assign(REQUESTER, job, 1, ECHO), ECHO, 0, timeLeft, lease));
   }
 
+  /** Attempt 1 of a short job is awarded, which may wait here for a slot. */
+  WorkerFixture hold(int job) {
+    return hold(job, PAYLOAD.size(), TIME_LEFT);
+  }
+
+  WorkerFixture hold(int job, long payloadSize, Duration timeLeft) {
+    Assignment assignment = assign(REQUESTER, job, 1, ECHO);
+    return send(
+        new WorkerEvent.AwardReceived(
+            assignment, ECHO, 100, payloadSize, PAYLOAD.digest(), timeLeft, LEASE, null, true));
+  }
+
   /** The assignment of an attempt on the latest bid. */
   Assignment assign(int requester, int job, int attempt, WorkType type) {
     AttemptId id = new AttemptId(job(job), attempt);

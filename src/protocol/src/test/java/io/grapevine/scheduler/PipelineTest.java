@@ -1,0 +1,199 @@
+package io.grapevine.scheduler;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static io.grapevine.testing.JobSamples.job;
+import io.grapevine.job.message.Bid;
+import io.grapevine.job.Concurrency;
+import io.grapevine.job.Delivery;
+import java.time.Duration;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.testing.JobSamples;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
+import java.util.List;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.api.Test;
+import java.util.function.UnaryOperator;
+import io.grapevine.job.Usage;
+import org.junit.jupiter.params.provider.ValueSource;
+
+
+/** How many short jobs a worker may hold, and which jobs those are. */
+class PipelineTest {
+  private static final Duration SHORT = Duration.ofNanos(250_000);
+  private static final Duration SECOND = Duration.ofSeconds(1);
+  private static final Slot SLOT = new Slot(JobSamples.reservation(1), JobSamples.SLOT_ORIGIN);
+
+  private final SchedulerFixture fixture = new SchedulerFixture();
+
+  // Depth
+
+  @Test
+  void workerHoldsAsManyJobsAsItFinishesDuringAnAward() {
+    Pipeline pipeline = pipeline(Duration.ofMillis(1), 10);
+    assertThat(pipeline.room(2)).isEqualTo(10);
+    assertThat(pipeline.room(12)).isZero();
+    assertThat(pipeline.room(0)).as("no slot would become free").isZero();
+    assertThat(pipeline(Duration.ZERO, 10).room(2)).isEqualTo(Bid.HELD_MAX);
+  }
+
+  @Test
+  void longRunsLargeResultsAndAStopLeaveNoRoom() {
+    assertThat(new Pipeline().room(1)).isZero();
+    assertThat(pipeline(Duration.ofMillis(21), 10).room(2)).isZero();
+    assertThat(pipeline(Duration.ofMillis(1), 65_537).room(2)).isZero();
+    Pipeline stopped = pipeline(Duration.ofMillis(1), 10);
+    stopped.stop();
+    assertThat(stopped.room(2)).isZero();
+  }
+
+  /** The pipeline of a worker with two slots, whose awards take 5 ms. */
+  private static Pipeline pipeline(Duration runTime, int resultSize) {
+    Pipeline pipeline = new Pipeline();
+    pipeline.granted(2);
+    pipeline.confirmed(Duration.ofMillis(5));
+    pipeline.succeeded(SLOT, new Usage(runTime, 0, resultSize));
+    return pipeline;
+  }
+
+  // Which jobs are held
+
+  @Test
+  void shortJobsAreHeldSoThatTheSlotNeverWaits() {
+    fixture.worker(1, 1, SHORT);
+    submit(1, 200, options -> options);
+    // A job that goes singly takes 1.25 ms.
+    fixture.run(Duration.ofMillis(100));
+    assertThat(fixture.succeeded()).isEqualTo(200);
+    assertThat(dials()).hasSize(200);
+    assertThat(dials().getFirst()).matches(dial -> !dial.isShort() && !dial.mayWait());
+    assertThat(heldJobs()).hasSizeGreaterThan(150);
+  }
+
+  @Test
+  void longJobsAreNeitherHeldNorGrouped() {
+    fixture.worker(1, 1, Duration.ofMillis(25));
+    submit(1, 20, options -> options);
+    fixture.run(SECOND);
+    assertThat(fixture.succeeded()).isEqualTo(20);
+    assertThat(dials()).noneMatch(dial -> dial.isShort() || dial.mayWait());
+  }
+
+  @ParameterizedTest
+  @MethodSource("optionsThatForbidHolding")
+  void jobThatMustNotWaitAtAWorkerIsNeverHeld(UnaryOperator<JobOptions.Builder> change) {
+    fixture.worker(1, 1, SHORT);
+    submit(1, 30, change);
+    fixture.run(SECOND);
+    assertThat(fixture.succeeded()).isEqualTo(30);
+    assertThat(heldJobs()).isEmpty();
+  }
+
+  static List<UnaryOperator<JobOptions.Builder>> optionsThatForbidHolding() {
+    return List.of(
+        options -> options.delivery(Delivery.AT_MOST_ONCE),
+        options -> options.maxAttempts(1),
+        options -> options.concurrency(new Concurrency("key", 100)),
+        options -> options.attemptTimeout(SECOND),
+        options -> options.preferredWorker(JobSamples.peer(1)));
+  }
+
+  @Test
+  void workerThatHasReportedARateLimitHoldsNothing() {
+    SchedulerFixture.Machine worker = fixture.worker(1, 1, SHORT);
+    worker.failing(new Failure(FailureCode.THROTTLED, "", true, Duration.ofMillis(50)));
+    submit(1, 30, options -> options);
+    fixture.run(Duration.ofMillis(20));
+    worker.failing(null);
+    fixture.run(Duration.ofSeconds(25));
+    assertThat(fixture.succeeded()).isEqualTo(30);
+    assertThat(heldJobs()).isEmpty();
+  }
+
+  @Test
+  void jobThatNeedsAFreeSlotIsNotStarvedByHeldOnes() {
+    fixture.worker(1, 1, SHORT);
+    submit(1, 30, options -> options);
+    submit(31, 31, options -> options.delivery(Delivery.AT_MOST_ONCE));
+    submit(32, 300, options -> options);
+    fixture.run(SECOND);
+    assertThat(fixture.succeeded()).isEqualTo(300);
+    assertThat(fixture.awards.indexOf("31 at 1")).isBetween(0, 40);
+    assertThat(heldJobs()).doesNotContain(job(31)).hasSizeGreaterThan(200);
+  }
+
+  @Test
+  void jobsThatAreLostWithTheirHolderGoSinglyToAnotherWorker() {
+    SchedulerFixture.Machine first = fixture.worker(1, 1, SHORT);
+    submit(1, 100, options -> options);
+    fixture.run(Duration.ofMillis(10));
+    fixture.lose(first);
+    fixture.worker(2, 1, SHORT);
+    fixture.run(Duration.ofSeconds(25));
+    assertThat(fixture.succeeded()).isEqualTo(100);
+    assertThat(dials())
+        .filteredOn(dial -> dial.attempt().number() > 1)
+        .hasSizeGreaterThan(1)
+        .noneMatch(SchedulerEffect.Dial::mayWait);
+  }
+
+  // Attempts
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void heldJobThatIsLostSpendsNoAttempt(boolean isReplayed) {
+    JobFixture job = held();
+    job.during(Duration.ofSeconds(10));
+    if (isReplayed) {
+      job = job.restarted(Duration.ZERO);
+    }
+    assertThat(job.attempts.mayBeHeld()).isFalse();
+    job.award(2).confirmed(2).workFailed(2, true);
+    assertThat(job.wantsSlot()).as("the second of two attempts is left").isTrue();
+    job.award(3).confirmed(3).workFailed(3, true);
+    assertThat(job.outcome().status()).isEqualTo(JobStatus.FAILED);
+  }
+
+  @Test
+  void heldJobThatFailsSpendsAnAttempt() {
+    JobFixture job = held().workFailed(1, true).award(2).confirmed(2).workFailed(2, true);
+    assertThat(job.outcome().status()).isEqualTo(JobStatus.FAILED);
+  }
+
+  @Test
+  void heldJobThatComesBackSpendsNoAttempt() {
+    Failure noSlot = Failure.transientFailure(FailureCode.WORK_FAILED, "no slot");
+    JobFixture job = held().workFailed(1, noSlot, false).award(2).confirmed(2).workFailed(2, true);
+    assertThat(job.wantsSlot()).isTrue();
+  }
+
+  /** A job with two attempts, which worker 1 holds. */
+  private static JobFixture held() {
+    JobFixture job = JobFixture.of(2, Delivery.AT_LEAST_ONCE).hold(1);
+    assertThat(job.dial().mayWait()).isTrue();
+    return job.confirmed(1);
+  }
+
+  private void submit(int first, int last, UnaryOperator<JobOptions.Builder> change) {
+    for (int number = first; number <= last; number++) {
+      JobSpec plain = JobSamples.spec(number, 3, Delivery.AT_LEAST_ONCE);
+      JobOptions options = change.apply(plain.options().toBuilder()).build();
+      fixture.submit(new JobSpec(plain.id(), plain.type(), plain.payload(), options, null, "ada"));
+    }
+  }
+
+  private List<SchedulerEffect.Dial> dials() {
+    return fixture.effects.stream()
+        .filter(SchedulerEffect.Dial.class::isInstance)
+        .map(SchedulerEffect.Dial.class::cast)
+        .toList();
+  }
+
+  private List<JobId> heldJobs() {
+    return dials().stream().filter(SchedulerEffect.Dial::mayWait).map(it -> it.job().id()).toList();
+  }
+}

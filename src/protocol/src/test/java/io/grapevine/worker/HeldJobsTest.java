@@ -1,0 +1,124 @@
+package io.grapevine.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static io.grapevine.worker.WorkerFixture.OTHER;
+import static io.grapevine.worker.WorkerFixture.LEASE;
+import static io.grapevine.worker.WorkerFixture.TIME_LEFT;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import io.grapevine.testing.JobSamples;
+import org.junit.jupiter.api.Test;
+
+
+/** Short jobs that wait at a worker whose only slot runs job 1. */
+class HeldJobsTest {
+  private static final String GIVEN_BACK = "failure #2 WORK_FAILED, not started";
+
+  private final WorkerFixture fixture = WorkerFixture.running();
+
+  @Test
+  void heldJobsBeginInOrderAsTheSlotIsFreed() {
+    assertThat(fixture.hold(2).lines()).containsExactly("confirm #2");
+    assertThat(fixture.hold(3).payload(3, 1).lines()).isEmpty();
+    assertThat(fixture.payload(2, 1).lines()).isEmpty();
+    assertThat(fixture.runs()).isEqualTo(1);
+
+    assertThat(fixture.completed(1).lines()).containsExactlyInAnyOrder("start #2", "result #1");
+    assertThat(fixture.failed(2).lines())
+        .containsExactlyInAnyOrder("start #3", "failure #2 WORK_FAILED");
+    assertThat(fixture.completed(3).lines()).containsExactly("result #3 and keep the slot");
+    assertThat(fixture.runs()).isZero();
+  }
+
+  @Test
+  void heldJobThatGetsTheSlotWaitsForItsPayload() {
+    assertThat(fixture.hold(2).completed(1).lines()).containsExactly("result #1");
+    assertThat(fixture.payload(2, 1).lines()).containsExactly("start #2");
+  }
+
+  @Test
+  void heldJobWithAWrongPayloadDoesNotRunAndLosesNoSlot() {
+    fixture.hold(2).payload(2, 1, JobSamples.content("changed")).completed(1);
+    assertThat(fixture.lines()).doesNotContain("start #2").anyMatch(it -> it.startsWith("failure #2"));
+    assertThat(fixture.runs()).isZero();
+  }
+
+  @Test
+  void timeThatAJobIsHeldCountsTowardsItsLimit() {
+    Duration wait = Duration.ofMillis(300);
+    fixture.hold(2).payload(2, 1).after(wait).completed(1);
+    assertThat(fixture.only(WorkerEffect.StartRun.class).limit()).isEqualTo(TIME_LEFT.minus(wait));
+  }
+
+  @Test
+  void heldJobGoesBackAfterHalfASecondAndNeverRuns() {
+    fixture.hold(2).payload(2, 1);
+    assertThat(fixture.worker.nextDeadline()).contains(fixture.now.plusMillis(500));
+    assertThat(fixture.whenDue().lines()).containsExactly(GIVEN_BACK);
+    assertThat(fixture.completed(1).lines()).doesNotContain("start #2");
+    assertThat(fixture.hold(2).lines()).containsExactly("decline #2 ALREADY_ENDED");
+  }
+
+  @Test
+  void drainGivesHeldJobsBackAndHoldsNoMore() {
+    assertThat(fixture.hold(2).payload(2, 1).drain().lines()).containsExactly(GIVEN_BACK);
+    assertThat(fixture.hold(3).lines()).singleElement().asString().startsWith("decline #3");
+    assertThat(fixture.completed(1).lines()).containsExactly("result #1");
+  }
+
+  @Test
+  void cancelledJobNeverRuns() {
+    assertThat(fixture.hold(2).payload(2, 1).cancelled(2).lines()).isEmpty();
+    assertThat(fixture.completed(1).lines()).doesNotContain("start #2");
+    assertThat(fixture.hold(2).lines()).containsExactly("decline #2 ALREADY_ENDED");
+  }
+
+  @Test
+  void jobOfALostRequesterBeginsOnlyIfItsAwardIsPresentedAgain() {
+    fixture.hold(2).payload(2, 1).lost(2);
+    assertThat(fixture.completed(1).lines()).doesNotContain("start #2");
+    assertThat(fixture.award(2).lines()).contains("confirm #2");
+    assertThat(fixture.payload(2, 1).lines()).containsExactly("start #2");
+  }
+
+  @Test
+  void repeatedAwardOfAHeldJobRunsItOnce() {
+    fixture.hold(2).payload(2, 1).hold(2).payload(2, 1);
+    assertThat(fixture.completed(1).lines()).contains("start #2");
+    assertThat(fixture.completed(2).lines()).containsExactly("result #2 and keep the slot");
+  }
+
+  @Test
+  void successorEndsAHeldJobForWhichNoSlotIsFree() {
+    fixture.hold(2).payload(2, 1);
+    var again = WorkerFixture.award(fixture.assignment(2, 1), JobSamples.ECHO, 0, TIME_LEFT, LEASE);
+    assertThat(fixture.send(new WorkerEvent.SuccessorArrived(again, true)).lines())
+        .containsExactly("decline #2 NO_CAPACITY");
+    assertThat(fixture.completed(1).lines()).doesNotContain("start #2");
+  }
+
+  @Test
+  void jobIsHeldOnlyIfItsAwardAllowsItAndItIsSmallAndHasTime() {
+    assertThat(fixture.award(2).lines()).containsExactly("decline #2 NO_CAPACITY");
+    assertThat(fixture.hold(3, 1, HeldJobs.WAIT_MAX).lines())
+        .containsExactly("decline #3 NO_CAPACITY");
+    assertThat(fixture.hold(4, 65_537, TIME_LEFT).lines())
+        .singleElement().asString().startsWith("decline #4");
+  }
+
+  @Test
+  void numberOfHeldJobsIsLimited() {
+    IntStream.range(2, 257).forEach(fixture::hold);
+    assertThat(fixture.hold(257).lines()).containsExactly("confirm #257");
+    assertThat(fixture.hold(258).lines()).containsExactly("decline #258 NO_CAPACITY");
+  }
+
+  @Test
+  void heldJobsDoNotKeepAnotherRequesterFromItsShare() {
+    WorkerFixture shared = WorkerFixture.withSlots(2).offer(100).start(1).start(2);
+    shared.hold(3).payload(3, 1).hold(4).payload(4, 1).offer(OTHER, 100);
+    assertThat(shared.completed(1).lines())
+        .containsExactlyInAnyOrder("result #1", "bid 1 for another");
+    assertThat(shared.completed(2).lines()).contains("start #3");
+  }
+}
