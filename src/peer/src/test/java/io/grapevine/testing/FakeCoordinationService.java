@@ -1,10 +1,10 @@
 package io.grapevine.testing;
 
-import io.grapevine.coordination.BulkSubmission;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.Activity;
+import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Cancellation;
 import io.grapevine.coordination.CoordinationService.Watch;

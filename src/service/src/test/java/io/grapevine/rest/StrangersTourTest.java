@@ -45,6 +45,7 @@ class StrangersTourTest extends RestTest {
       Set.of(
           "getCallbackSecret",
           "submitJob",
+          "submitJobs",
           "runJob",
           "cancelJob",
           "submitBatch",

@@ -1,8 +1,8 @@
 package io.grapevine.observability;
 
-import ch.qos.logback.classic.Level;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
@@ -46,6 +46,7 @@ class JobLogTest {
 
   @BeforeEach
   void listen() {
+    logger.setLevel(Level.DEBUG);
     lines.start();
     logger.addAppender(lines);
   }
@@ -53,12 +54,11 @@ class JobLogTest {
   @AfterEach
   void stopListening() {
     logger.detachAppender(lines);
- logger.setLevel(null);
+    logger.setLevel(null);
   }
 
   @Test
   void successfulJobHasOnlyDebugLines() {
- logger.setLevel(Level.DEBUG);
     service.names().heard(Peers.numbered(1), "gpu-box", null);
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "{}");
@@ -86,7 +86,9 @@ class JobLogTest {
     log.summarise();
     log.summarise();
 
-    assertThat(texts()).containsExactly("INFO Jobs that succeeded in the last minute: 1 of type echo, 2 of type resize");
+    assertThat(texts())
+        .containsExactly(
+            "INFO Jobs that succeeded in the last minute: 1 of type echo, 2 of type resize");
   }
 
   @Test

@@ -1,23 +1,15 @@
 package io.grapevine.starter;
 
-import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.PlatformTransactionManager;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Phaser;
-import io.grapevine.job.JobStatus;
-import io.grapevine.client.JobFailedException;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobClient;
+import io.grapevine.client.JobFailedException;
 import io.grapevine.client.JobHandler;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.work.JobContext;
@@ -25,13 +17,19 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Phaser;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionTemplate;
 
 @Tag("slow")
 class DirectInsertionTest extends TransactionsContract {
@@ -55,34 +53,55 @@ class DirectInsertionTest extends TransactionsContract {
   void databaseHasNoOutbox() {
     var tables = context.getBean(JdbcClient.class).sql("SELECT tablename FROM pg_tables");
 
-    assertThat(tables.query(String.class).list()).contains("jobs").doesNotContain("grapevine_outbox");
+    assertThat(tables.query(String.class).list())
+        .contains("jobs")
+        .doesNotContain("grapevine_outbox");
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {TransactionDefinition.ISOLATION_READ_COMMITTED, TransactionDefinition.ISOLATION_REPEATABLE_READ, TransactionDefinition.ISOLATION_SERIALIZABLE})
-  void overlappingTransactionsShareAPredecessorAndKeysWithoutConflict(int isolation) throws Exception {
+  @ValueSource(
+      ints = {
+        TransactionDefinition.ISOLATION_READ_COMMITTED,
+        TransactionDefinition.ISOLATION_REPEATABLE_READ,
+        TransactionDefinition.ISOLATION_SERIALIZABLE
+      })
+  void overlappingTransactionsShareAPredecessorAndKeysWithoutConflict(int isolation)
+      throws Exception {
     TransactionTemplate isolated = with(TransactionDefinition.PROPAGATION_REQUIRED);
     isolated.setIsolationLevel(isolation);
     String name = "isolation " + isolation;
     JobId predecessor = jobs.submit("letter", "predecessor");
-    Supplier<List<JobId>> submit = () -> List.of(
-        jobs.job("letter", "successor").after(predecessor).concurrencyKey(name).submit(),
-        jobs.job("letter", name).idempotencyKey(name).submit());
+    Supplier<List<JobId>> submit =
+        () ->
+            List.of(
+                jobs.job("letter", "successor").after(predecessor).concurrencyKey(name).submit(),
+                jobs.job("letter", name).idempotencyKey(name).submit());
     var allHaveInserted = new Phaser(3);
 
     List<List<JobId>> ids;
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      Supplier<List<JobId>> overlapping = () -> isolated.execute(_ -> {
-        List<JobId> own = submit.get();
-        int phase = allHaveInserted.arrive();
-        await().atMost(PATIENCE).until(() -> allHaveInserted.getPhase() > phase);
-        return own;
-      });
-      ids = Stream.generate(() -> CompletableFuture.supplyAsync(overlapping, threads)).limit(3).toList().stream().map(CompletableFuture::join).toList();
+      Supplier<List<JobId>> overlapping =
+          () ->
+              isolated.execute(
+                  _ -> {
+                    List<JobId> own = submit.get();
+                    int phase = allHaveInserted.arrive();
+                    await().atMost(PATIENCE).until(() -> allHaveInserted.getPhase() > phase);
+                    return own;
+                  });
+      ids =
+          Stream.generate(() -> CompletableFuture.supplyAsync(overlapping, threads))
+              .limit(3)
+              .toList()
+              .stream()
+              .map(CompletableFuture::join)
+              .toList();
     }
 
     assertThat(ids).map(own -> end(own.getFirst())).containsOnly(JobStatus.SUCCEEDED);
-    assertThat(ids).map(own -> end(own.getLast())).containsExactlyInAnyOrder(JobStatus.SUCCEEDED, JobStatus.CANCELLED, JobStatus.CANCELLED);
+    assertThat(ids)
+        .map(own -> end(own.getLast()))
+        .containsExactlyInAnyOrder(JobStatus.SUCCEEDED, JobStatus.CANCELLED, JobStatus.CANCELLED);
     assertThat(context.getBean(Letters.class).written).containsOnlyOnce(name);
     assertThat(letter(isolated.execute(_ -> submit.get()).getLast())).isEqualTo("Dear " + name);
   }
@@ -90,9 +109,13 @@ class DirectInsertionTest extends TransactionsContract {
   @Test
   void duplicateIsCancelledAfterItsCommit() throws Exception {
     Supplier<JobId> submit = () -> jobs.job("letter", "raced").idempotencyKey("raced").submit();
-    List<JobId> ids = transaction.execute(_ -> List.of(submit.get(), CompletableFuture.supplyAsync(submit).join()));
+    List<JobId> ids =
+        transaction.execute(
+            _ -> List.of(submit.get(), CompletableFuture.supplyAsync(submit).join()));
 
-    assertThatExceptionOfType(JobFailedException.class).isThrownBy(() -> letter(ids.getFirst())).withMessageContainingAll("CANCELLED", "idempotency key");
+    assertThatExceptionOfType(JobFailedException.class)
+        .isThrownBy(() -> letter(ids.getFirst()))
+        .withMessageContainingAll("CANCELLED", "idempotency key");
     assertThat(letter(ids.getLast())).isEqualTo("Dear raced");
     assertThat(submit.get()).isEqualTo(ids.getLast());
   }
@@ -100,12 +123,14 @@ class DirectInsertionTest extends TransactionsContract {
   @Test
   void successorIsCancelledIfItsPredecessorFailsBeforeTheCommit() {
     JobId predecessor = jobs.submit("unserved", 1);
-    JobId successor = transaction.execute(_ -> {
-      JobId id = jobs.job("letter", "too late").after(predecessor).submit();
-      jobs.cancel(predecessor);
-      assertThat(end(predecessor)).isEqualTo(JobStatus.CANCELLED);
-      return id;
-    });
+    JobId successor =
+        transaction.execute(
+            _ -> {
+              JobId id = jobs.job("letter", "too late").after(predecessor).submit();
+              jobs.cancel(predecessor);
+              assertThat(end(predecessor)).isEqualTo(JobStatus.CANCELLED);
+              return id;
+            });
 
     assertThat(end(successor)).isEqualTo(JobStatus.CANCELLED);
   }
@@ -113,9 +138,16 @@ class DirectInsertionTest extends TransactionsContract {
   @Test
   void successorIsCancelledIfItsPredecessorWasRolledBack() {
     TransactionTemplate nested = with(TransactionDefinition.PROPAGATION_NESTED);
-    JobId successor = transaction.execute(_ -> jobs.job("letter", "orphan").after(rolledBack(nested, () -> jobs.submit("letter", "gone"))).submit());
+    JobId successor =
+        transaction.execute(
+            _ ->
+                jobs.job("letter", "orphan")
+                    .after(rolledBack(nested, () -> jobs.submit("letter", "gone")))
+                    .submit());
 
-    assertThatExceptionOfType(JobFailedException.class).isThrownBy(() -> letter(successor)).withMessageContainingAll("CANCELLED", "rolled back");
+    assertThatExceptionOfType(JobFailedException.class)
+        .isThrownBy(() -> letter(successor))
+        .withMessageContainingAll("CANCELLED", "rolled back");
   }
 
   @Test
@@ -123,15 +155,21 @@ class DirectInsertionTest extends TransactionsContract {
     var settings = TestApplications.instance(data, freshUrl(), "grapevine.storage.schema=queue");
     try (var other = applications.start(settings, WithDatabase.class)) {
       JobClient client = other.getBean(JobClient.class);
-      JobId id = new TransactionTemplate(other.getBean(PlatformTransactionManager.class)).execute(_ -> client.job("echo", 7).idempotencyKey("key").submit());
+      JobId id =
+          new TransactionTemplate(other.getBean(PlatformTransactionManager.class))
+              .execute(_ -> client.job("echo", 7).idempotencyKey("key").submit());
 
       assertThat(client.await(id, PATIENCE).as(Integer.class)).isEqualTo(7);
-      assertThat(other.getBean(JdbcClient.class).sql("SELECT id FROM queue.jobs").query().listOfRows()).hasSize(1);
+      assertThat(
+              other.getBean(JdbcClient.class).sql("SELECT id FROM queue.jobs").query().listOfRows())
+          .hasSize(1);
     }
   }
 
   private JobStatus end(JobId id) {
-    return await().atMost(PATIENCE).until(() -> jobs.find(id).orElseThrow().status(), JobStatus::isFinal);
+    return await()
+        .atMost(PATIENCE)
+        .until(() -> jobs.find(id).orElseThrow().status(), JobStatus::isFinal);
   }
 
   @Test
@@ -153,7 +191,8 @@ class DirectInsertionTest extends TransactionsContract {
       assertThat(withoutHandler.await(remote, PATIENCE).as(String.class)).isEqualTo("Dear remote");
 
       var ofSecond = new TransactionTemplate(second.getBean(PlatformTransactionManager.class));
-      assertThat(letter(ofSecond.execute(_ -> withoutHandler.submit("letter", "afar")))).isEqualTo("Dear afar");
+      assertThat(letter(ofSecond.execute(_ -> withoutHandler.submit("letter", "afar"))))
+          .isEqualTo("Dear afar");
     }
   }
 

@@ -1,67 +1,62 @@
 package io.grapevine.starter;
 
-import io.grapevine.coordination.peer.PeerCoordination;
-import org.springframework.test.util.ReflectionTestUtils;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
-import java.util.Map;
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.client.JobClient;
-import io.grapevine.client.JobHandler;
-import io.grapevine.client.JobRejectedException;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
-import io.grapevine.starter.TestApplications.WithDatabase;
 import io.grapevine.work.WorkResult;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
-import java.util.NoSuchElementException;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Supplier;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.io.TempDir;
-import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.event.TransactionalEventListener;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /** What only the outbox does, on every database. */
 abstract class OutboxContract extends TransactionsContract {
   @Override
-  boolean isStoreInDatabase() { return false; }
+  boolean isStoreInDatabase() {
+    return false;
+  }
 
   @Test
   void commitDoesNotWaitForTheStore() throws Exception {
     var held = new CompletableFuture<Void>();
     var release = new CompletableFuture<Void>();
-    var _ = context.getBean(Store.class).database().writer().submitNew(_ -> { held.complete(null); release.join(); }, 0);
+    var _ =
+        context
+            .getBean(Store.class)
+            .database()
+            .writer()
+            .submitNew(
+                _ -> {
+                  held.complete(null);
+                  release.join();
+                },
+                0);
     JobId id;
     try {
       held.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
       id = transaction.execute(_ -> jobs.submit("letter", "patient"));
 
       // A thread that waited would have returned only when the relay had timed out.
-      assertThat((Map<?, ?>) ReflectionTestUtils.getField(context.getBean(TransactionalOutbox.class), "relaying")).hasSize(1);
+      assertThat(
+              (Map<?, ?>)
+                  ReflectionTestUtils.getField(
+                      context.getBean(TransactionalOutbox.class), "relaying"))
+          .hasSize(1);
       assertThat(ownTable().idsAfter(null)).contains(id);
     } finally {
       release.complete(null);
@@ -87,10 +82,12 @@ abstract class OutboxContract extends TransactionsContract {
   @Test
   void refusedRowsHoldUpNoOthers() throws Exception {
     // The store refuses a job as long as its predecessor is in a transaction that is still open.
-    JobId last = transaction.execute(_ -> {
-      JobId open = jobs.submit("letter", "open");
-      return CompletableFuture.supplyAsync(() -> leaveRowsAndAwaitTheLast(open)).join();
-    });
+    JobId last =
+        transaction.execute(
+            _ -> {
+              JobId open = jobs.submit("letter", "open");
+              return CompletableFuture.supplyAsync(() -> leaveRowsAndAwaitTheLast(open)).join();
+            });
 
     assertThat(letter(last)).isEqualTo("Dear refused");
     awaitArrivals();
@@ -99,7 +96,10 @@ abstract class OutboxContract extends TransactionsContract {
   /** Leaves more than a page of successors and one other job. Returns the last successor. */
   private JobId leaveRowsAndAwaitTheLast(JobId predecessor) {
     JobOptions after = JobOptions.builder().after(List.of(predecessor)).build();
-    List<JobId> refused = IntStream.rangeClosed(0, OutboxTable.PAGE).mapToObj(_ -> leaveRow(ownTable(), jobForLetter("refused", after))).toList();
+    List<JobId> refused =
+        IntStream.rangeClosed(0, OutboxTable.PAGE)
+            .mapToObj(_ -> leaveRow(ownTable(), jobForLetter("refused", after)))
+            .toList();
     JobId behind = leaveRow(ownTable(), "behind");
 
     await().atMost(PATIENCE).until(() -> jobs.find(behind).isPresent());
@@ -132,9 +132,11 @@ abstract class OutboxContract extends TransactionsContract {
     return job.id();
   }
 
-  JobSpec jobForLetter(String name) { return jobForLetter(name, JobOptions.DEFAULTS); }
+  JobSpec jobForLetter(String name) {
+    return jobForLetter(name, JobOptions.DEFAULTS);
+  }
 
- private JobSpec jobForLetter(String name, JobOptions options) {
+  private JobSpec jobForLetter(String name, JobOptions options) {
     Content payload = WorkResult.json(name).content();
     var request = new JobRequest(new WorkType("letter"), payload, options, "a", null);
     return context.getBean(Peer.class).coordination().jobFor(request);
@@ -152,5 +154,4 @@ abstract class OutboxContract extends TransactionsContract {
   void awaitArrivals() {
     await().atMost(PATIENCE).until(() -> ownTable().idsAfter(null).isEmpty());
   }
-
 }

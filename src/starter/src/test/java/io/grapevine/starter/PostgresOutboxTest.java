@@ -15,6 +15,10 @@ class PostgresOutboxTest extends OutboxContract {
 
   @Override
   List<String> settings(Path data) {
-    return TestApplications.instance(data, url, "grapevine.storage.url=jdbc:sqlite:" + data.resolve("store.db"), "grapevine.outbox.initialize-schema=always");
+    return TestApplications.instance(
+        data,
+        url,
+        "grapevine.storage.url=jdbc:sqlite:" + data.resolve("store.db"),
+        "grapevine.outbox.initialize-schema=always");
   }
 }

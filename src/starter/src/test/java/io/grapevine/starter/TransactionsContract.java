@@ -1,34 +1,23 @@
 package io.grapevine.starter;
 
-import java.util.stream.IntStream;
-import java.util.ArrayList;
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
-import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobRejectedException;
-import io.grapevine.coordination.JobRequest;
-import io.grapevine.job.Content;
-import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
-import io.grapevine.job.JobSpec;
-import io.grapevine.job.WorkType;
 import io.grapevine.starter.TestApplications.WithDatabase;
-import io.grapevine.work.WorkResult;
 import java.nio.file.Path;
-import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
-import javax.sql.DataSource;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -42,7 +31,10 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** What transactions promise, both with direct insertion and with the outbox. The tests share one application. */
+/**
+ * What transactions promise, both with direct insertion and with the outbox. The tests share one
+ * application.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class TransactionsContract {
   final TestApplications applications = new TestApplications();
@@ -80,13 +72,14 @@ abstract class TransactionsContract {
   /** Waits until the store has taken over all committed jobs with their keys. */
   abstract void awaitArrivals();
 
-  List<String> settings(Path data) { return TestApplications.instance(data, url); }
+  List<String> settings(Path data) {
+    return TestApplications.instance(data, url);
+  }
 
   @BeforeAll
   void start(@TempDir Path data) {
     url = freshUrl();
-    context =
-        applications.start(settings(data), WithDatabase.class, Letters.class);
+    context = applications.start(settings(data), WithDatabase.class, Letters.class);
     jobs = context.getBean(JobClient.class);
     transaction = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
   }
@@ -204,7 +197,12 @@ abstract class TransactionsContract {
   void keyOfAJobThatWasRolledBackToASavepointCanBeUsedAgain() throws Exception {
     TransactionTemplate nested = with(TransactionDefinition.PROPAGATION_NESTED);
     Supplier<JobId> submit = () -> jobs.job("letter", "again").idempotencyKey("again").submit();
-    JobId id = transaction.execute(_ -> { rolledBack(nested, submit); return submit.get(); });
+    JobId id =
+        transaction.execute(
+            _ -> {
+              rolledBack(nested, submit);
+              return submit.get();
+            });
 
     assertThat(letter(id)).isEqualTo("Dear again");
     assertThat(context.getBean(Letters.class).written).containsOnlyOnce("again");

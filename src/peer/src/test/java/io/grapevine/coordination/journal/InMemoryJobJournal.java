@@ -78,12 +78,14 @@ public final class InMemoryJobJournal implements JobJournal {
 
   @Override
   public CompletableFuture<Boolean> enqueueAll(List<JobEvent.Submitted> events, List<Key> keys) {
-if (!keys.isEmpty()) { throw new UnsupportedOperationException("only the SQL journal has keys for several jobs"); }
+    if (!keys.isEmpty()) {
+      throw new UnsupportedOperationException("only the SQL journal has keys for several jobs");
+    }
     events.forEach(event -> enqueue(event, null).join());
     return CompletableFuture.completedFuture(true);
-}
+  }
 
-@Override
+  @Override
   public CompletableFuture<Submission> enqueue(JobEvent.Submitted event, @Nullable Key key) {
     waiting.add(event.job());
     return admit(event, key, null);

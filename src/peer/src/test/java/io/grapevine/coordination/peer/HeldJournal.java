@@ -139,10 +139,10 @@ final class HeldJournal implements JobJournal {
 
   @Override
   public CompletableFuture<Boolean> enqueueAll(List<JobEvent.Submitted> events, List<Key> keys) {
-return kept.enqueueAll(events, keys);
-}
+    return kept.enqueueAll(events, keys);
+  }
 
-@Override
+  @Override
   public CompletableFuture<Submission> enqueue(JobEvent.Submitted event, @Nullable Key key) {
     return store(() -> kept.enqueue(event, key));
   }

@@ -1,11 +1,10 @@
 package io.grapevine.storage.jobs;
 
-import static java.util.Objects.requireNonNull;
-import io.grapevine.job.Receipt;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,8 +23,10 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.Outcome;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Progress;
+import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.StopSignal;
@@ -40,6 +41,7 @@ import io.grapevine.job.selection.ReservationId;
 import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.storage.sql.StoreException;
+import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.io.InputStream;
@@ -100,7 +102,8 @@ class EventCodecTest {
 
   @Test
   void receiptIsEncodedWithoutItsEnvelope() {
-    var end = (JobEvent.Concluded) StoredJobs.success(8, JobSamples.content("done")).getLast();
+    Outcome outcome = CoordinationSamples.succeeded(job(8), peer(2), JobSamples.content("done"));
+    var end = new JobEvent.Concluded(job(8), START, outcome);
     Receipt signed = requireNonNull(end.outcome().receipt());
 
     var decoded = (JobEvent.Concluded) EventCodec.decode(EventCodec.encode(end));

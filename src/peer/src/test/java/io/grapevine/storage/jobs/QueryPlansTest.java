@@ -82,6 +82,9 @@ class QueryPlansTest {
       statements.remove(tables.sql("cancellations_of_owner"));
       assertThat(plan(database, tables.sql("cancellations_of_owner")))
           .noneMatch(SCAN.asPredicate());
+      // This one sorts only the uses of one key.
+      statements.remove(tables.sql("key_use"));
+      assertThat(plan(database, tables.sql("key_use"))).noneMatch(step -> step.startsWith("SCAN"));
       assertThat(statements)
           .allSatisfy(
               sql ->

@@ -1,6 +1,5 @@
 package io.grapevine.storage.ledger;
 
-import java.util.function.Predicate;
 import static io.grapevine.testing.CoordinationSamples.ECHO;
 import static io.grapevine.testing.CoordinationSamples.SELF;
 import static io.grapevine.testing.CoordinationSamples.T0;
@@ -33,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -252,7 +252,10 @@ abstract class SqlOutcomeLedgerContract {
     append(seal(succeeded(3, 2), succeeded(4, 1), succeeded(5, 2)));
     awaitEntry(2);
 
-    assertThat(entries()).isEqualTo(appended).extracting(entry -> entry.outcome().job()).containsExactly(job(4));
+    assertThat(entries())
+        .isEqualTo(appended)
+        .extracting(entry -> entry.outcome().job())
+        .containsExactly(job(4));
     assertThat(ledger.find(SELF, job(3))).isEmpty();
     assertThat(ledger.totals(WorkRole.WORKER)).extracting(WorkTotal::jobs).containsExactly(1L);
     assertThat(database.writer().stats().groups()).isOne();
@@ -268,7 +271,7 @@ abstract class SqlOutcomeLedgerContract {
             database,
             self,
             KEPT,
- isKept,
+            isKept,
             signed -> Optional.ofNullable(sealed.get(signed)).orElseThrow(IOException::new));
     opened.subscribe(appended::addAll);
     return opened;

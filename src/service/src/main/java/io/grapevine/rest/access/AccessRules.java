@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /** The right that each HTTP call needs: the service's own rules, and those of its features. */
 public final class AccessRules {
   private static final Pattern SUBMISSION =
-      Pattern.compile("/api/v1/(jobs/(live|bulk|retry|[^/]+/retry)|(jobs|batches)(/[^/]+/cancel)?)");
+      Pattern.compile(
+          "/api/v1/(jobs/(live|bulk|retry|[^/]+/retry)|(jobs|batches)(/[^/]+/cancel)?)");
   private static final Pattern SCHEDULE = Pattern.compile("/api/v1/schedules/[^/]+");
 
   private static final String CALLBACK_SECRET = "/api/v1/session/callback-secret";

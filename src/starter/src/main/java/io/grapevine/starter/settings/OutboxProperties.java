@@ -4,7 +4,8 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The table in an application's own database that holds the jobs of its transactions, unless that database is the store.
+ * The table in an application's own database that holds the jobs of its transactions, unless that
+ * database is the store.
  *
  * @param initializeSchema when Grapevine creates the table: always, never, or embedded, which means
  *     in an embedded database such as H2

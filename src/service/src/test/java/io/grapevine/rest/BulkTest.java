@@ -1,0 +1,273 @@
+package io.grapevine.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.service.GrapevineService;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.SpringApplication;
+import org.springframework.context.ConfigurableApplicationContext;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Bulk submissions over HTTP, with one real peer. Bodies have single quotes for double ones. */
+@Tag("slow")
+class BulkTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final String ECHO = "{'type':'echo','payload':1}";
+  private static final String LATER = "{'type':'echo','payload':1,'delay':'2h'}";
+  private static final ContractSchemas SCHEMAS =
+      new ContractSchemas(Contract.json("/", Set.of()).toString());
+  private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+  private static ConfigurableApplicationContext peer;
+
+  /** Tests of the limits have clients of their own, so that they use up nothing of the others. */
+  @BeforeAll
+  static void start(@TempDir Path data) {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "--server.port=0",
+                "--grapevine.access.key-file=" + data.resolve("access.key"),
+                "--grapevine.identity.key-file=" + data.resolve("peer.key"),
+                "--grapevine.storage.url=jdbc:sqlite:" + data.resolve("store.db"),
+                "--grapevine.jobs.client-waiting-max=1000",
+                "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+                "--grapevine.network.mdns=false",
+                "--grapevine.network.port-mapping=false"));
+    for (String client : List.of("ada", "bob", "wrong", "full", "greedy")) {
+      arguments.add("--grapevine.access.keys.%s.key=%s".formatted(client, key(client)));
+      arguments.add("--grapevine.access.keys.%s.right=submit".formatted(client));
+    }
+    peer = SpringApplication.run(GrapevineService.class, arguments.toArray(String[]::new));
+  }
+
+  @AfterAll
+  static void stop() {
+    peer.close();
+  }
+
+  @Test
+  void answerHasTheJobsInTheirOrderAndEachRuns() {
+    List<String> jobs =
+        IntStream.range(0, 20).mapToObj("{'type':'echo','payload':%d}"::formatted).toList();
+
+    JsonNode answer = expect(202, post("ada", "jobs/bulk", bulk(jobs)));
+
+    assertThat(SCHEMAS.errors("Bulk", answer.toString())).isEmpty();
+    assertThat(ids(answer))
+        .map(id -> result(id).asInt())
+        .isEqualTo(IntStream.range(0, 20).boxed().toList());
+  }
+
+  @Test
+  void jobsMayDifferInEverything() {
+    String earlier = expect(202, post("ada", "jobs", ECHO)).path("id").asString();
+    String large = "x".repeat(300_000);
+    List<String> jobs =
+        List.of(
+            "{'type':'unserved','payload':{},'priority':'HIGH','labels':{'a':'b'},'timeout':'1h'}",
+            LATER,
+            "{'type':'echo','payload':2,'after':['%s'],'concurrencyKey':'k'}".formatted(earlier),
+            "{'type':'echo','payload':'%s','delivery':'AT_MOST_ONCE'}".formatted(large));
+
+    JsonNode answer = expect(202, post("ada", "jobs/bulk", bulk(jobs)));
+
+    List<String> ids = ids(answer);
+    assertThat(answer.findValuesAsString("type"))
+        .containsExactly("unserved", "echo", "echo", "echo");
+    assertThat(answer.findValuesAsString("status"))
+        .containsExactly("QUEUED", "SCHEDULED", "SCHEDULED", "QUEUED");
+    JsonNode first = get("ada", "jobs/" + ids.getFirst());
+    assertThat(Stream.of("/priority", "/labels/a", "/timeout"))
+        .map(pointer -> first.at(pointer).asString())
+        .containsExactly("HIGH", "b", "PT1H");
+    assertThat(result(ids.get(2)).asInt()).isEqualTo(2);
+    assertThat(large.equals(result(ids.get(3)).asString())).isTrue();
+    assertThat(get("ada", "jobs/" + ids.get(1)).path("status").asString()).isEqualTo("SCHEDULED");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          {'payload':1}                                                               | /jobs/1/type
+          {'type':'echo','payload':1,'timeout':'soon'}                                | /jobs/1/timeout
+          {'type':'echo','payload':1,'maxAttempts':26}                                | /jobs/1/maxAttempts
+          {'type':'echo','payload':1,'when':1}                                        | /jobs/1/when
+          {'type':'echo','payload':{'delay':1}}                                       | /jobs/1/payload/delay
+          {'type':'echo','payload':1,'after':['00000000-0000-7000-8000-000000000007']} | /jobs/1/after
+          {'type':'echo','type':'echo','payload':1}                                   | /jobs/1
+          7                                                                           | /jobs/1
+          null                                                                        | /jobs/1
+          []                                                                          | /jobs/1
+          """)
+  void wrongJobIsNamedByItsIndexAndNoneIsStored(String job, String pointer) {
+    JsonNode problem = expect(400, post("wrong", "jobs/bulk", bulk(List.of(ECHO, job, ECHO))));
+
+    assertThat(problem.findValuesAsString("pointer"))
+        .as(problem.toString())
+        .containsExactly(pointer);
+    assertThat(ids(get("wrong", "jobs"))).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "[]",
+        "{}",
+        "{'jobs':{}}",
+        "{'jobs':[{'type':}]}",
+        "{'jobs':[" + ECHO + "],'x':1}"
+      })
+  void bodyThatIsNoListOfJobsIsRefused(String body) {
+    expect(400, post("wrong", "jobs/bulk", body));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1_001})
+  void callHasOneToAThousandJobs(int count) {
+    JsonNode problem = expect(400, post("wrong", "jobs/bulk", copies(count, ECHO)));
+
+    assertThat(problem.findValuesAsString("pointer")).containsExactly("/jobs");
+    assertThat(ids(get("wrong", "jobs"))).isEmpty();
+  }
+
+  @Test
+  void idempotencyKeyCoversTheWholeCall() {
+    String body = bulk(List.of(ECHO, LATER, ECHO));
+    List<String> ids = ids(expect(202, keyed("ada", "jobs/bulk", body, "whole")));
+
+    assertThat(ids(expect(202, keyed("ada", "jobs/bulk", body, "whole"))))
+        .isEqualTo(ids)
+        .doesNotHaveDuplicates();
+    expect(409, keyed("ada", "jobs/bulk", bulk(List.of(ECHO, LATER, LATER)), "whole"));
+    expect(409, keyed("ada", "jobs/bulk", bulk(List.of(ECHO, LATER)), "whole"));
+    assertThat(ids(expect(202, keyed("bob", "jobs/bulk", body, "whole"))))
+        .doesNotContainAnyElementsOf(ids);
+  }
+
+  @Test
+  void concurrentCallsWithOneKeyStoreTheJobsOnce() {
+    String body = copies(10, "{'type':'echo','payload':1,'labels':{'test':'race'}}");
+
+    var calls = Stream.generate(() -> keyed("ada", "jobs/bulk", body, "race")).limit(8).toList();
+
+    List<String> ids = ids(expect(202, calls.getFirst()));
+    assertThat(calls).map(call -> ids(expect(202, call))).containsOnly(ids);
+    assertThat(ids(get("ada", "jobs?label=test=race"))).containsExactlyInAnyOrderElementsOf(ids);
+  }
+
+  @Test
+  void keyOfASingleJobConflictsWithABulkOfThatJob() {
+    expect(202, keyed("ada", "jobs", ECHO, "single first"));
+    expect(409, keyed("ada", "jobs/bulk", copies(1, ECHO), "single first"));
+
+    expect(202, keyed("ada", "jobs/bulk", copies(1, ECHO), "bulk first"));
+    expect(409, keyed("ada", "jobs", ECHO, "bulk first"));
+  }
+
+  @Test
+  void thousandJobsFillAQuotaOfAThousandAndCanStillBeRepeated() {
+    List<String> ids = ids(expect(202, keyed("full", "jobs/bulk", copies(1_000, LATER), "all")));
+
+    assertThat(ids).hasSize(1_000).isSorted();
+    expect(429, post("full", "jobs/bulk", copies(1, LATER)));
+    assertThat(ids(expect(202, keyed("full", "jobs/bulk", copies(1_000, LATER), "all"))))
+        .isEqualTo(ids);
+  }
+
+  @Test
+  void callThatWouldExceedTheQuotaStoresNothing() {
+    expect(202, post("greedy", "jobs", LATER));
+
+    expect(429, post("greedy", "jobs/bulk", copies(1_000, LATER)));
+
+    assertThat(ids(get("greedy", "jobs"))).hasSize(1);
+  }
+
+  private static String bulk(List<String> jobs) {
+    return "{'jobs':[" + String.join(",", jobs) + "]}";
+  }
+
+  private static String copies(int count, String job) {
+    return bulk(Collections.nCopies(count, job));
+  }
+
+  private static List<String> ids(JsonNode page) {
+    return page.path("items").valueStream().map(item -> item.path("id").asString()).toList();
+  }
+
+  private static JsonNode result(String id) {
+    await()
+        .atMost(PATIENCE)
+        .pollDelay(Duration.ZERO)
+        .until(() -> get("ada", "jobs/" + id).path("status").asString(), "SUCCEEDED"::equals);
+    return get("ada", "jobs/" + id + "/result");
+  }
+
+  private static JsonNode expect(int status, CompletableFuture<HttpResponse<String>> call) {
+    HttpResponse<String> answer = call.join();
+    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
+    return JsonMapper.shared().readTree(answer.body());
+  }
+
+  private static JsonNode get(String client, String path) {
+    return expect(200, send(to(client, path)));
+  }
+
+  private static CompletableFuture<HttpResponse<String>> post(
+      String client, String path, String body) {
+    return send(to(client, path).POST(json(body)));
+  }
+
+  private static CompletableFuture<HttpResponse<String>> keyed(
+      String client, String path, String body, String key) {
+    return send(to(client, path).header("Idempotency-Key", key).POST(json(body)));
+  }
+
+  private static HttpRequest.BodyPublisher json(String body) {
+    return BodyPublishers.ofString(body.replace('\'', '"'));
+  }
+
+  private static CompletableFuture<HttpResponse<String>> send(HttpRequest.Builder request) {
+    return HTTP.sendAsync(request.build(), BodyHandlers.ofString());
+  }
+
+  private static HttpRequest.Builder to(String client, String path) {
+    String port = peer.getEnvironment().getProperty("local.server.port");
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/api/v1/" + path))
+        .headers("Authorization", "Bearer " + key(client), "Content-Type", "application/json")
+        .timeout(PATIENCE);
+  }
+
+  private static String key(String client) {
+    return client + "-0123456789abcdef";
+  }
+}
