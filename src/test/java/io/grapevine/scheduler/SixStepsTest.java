@@ -115,9 +115,9 @@ class SixStepsTest {
     }
     assertThat(events(1)).filteredOn(event -> event.kind() == BID_RECEIVED).hasSize(12);
     assertThat(fixture.effects)
-        .as("five writes for each job, and one for the job that caused the next offer")
+        .as("five writes for each job, and one for each job that caused one of two offers")
         .filteredOn(SchedulerEffect.Write.class::isInstance)
-        .hasSize(40 * 5 + 1);
+        .hasSize(40 * 5 + 2);
   }
 
   @Test

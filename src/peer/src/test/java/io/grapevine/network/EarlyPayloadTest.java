@@ -8,7 +8,6 @@ import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
-import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;

@@ -1,34 +1,34 @@
 package io.grapevine.network;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static java.util.Objects.requireNonNull;
-import static org.awaitility.Awaitility.await;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.grapevine.network.OutgoingFixture.attempt;
 import static io.grapevine.network.OutgoingFixture.PAYLOAD;
-import org.junit.jupiter.api.AfterEach;
-import io.grapevine.worker.Assignment;
-import org.junit.jupiter.api.BeforeEach;
-import io.grapevine.job.data.Bytes;
-import io.grapevine.job.Content;
-import java.time.Duration;
-import java.io.IOException;
-import java.util.stream.IntStream;
-import io.grapevine.job.JobId;
-import io.grapevine.testing.JobSamples;
+import static io.grapevine.network.OutgoingFixture.attempt;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
 import io.grapevine.coordination.monitoring.JobTracing;
-import java.util.List;
-import java.util.Map;
-import io.grapevine.network.wire.WorkMessage.Group.Part;
+import io.grapevine.job.Content;
+import io.grapevine.job.JobId;
 import io.grapevine.job.Receipt;
-import io.grapevine.network.wire.ReceiptCodec;
-import java.util.concurrent.Semaphore;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.host.Stream;
-import org.junit.jupiter.api.Test;
+import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.network.wire.WorkMessage.Group.Part;
+import io.grapevine.testing.JobSamples;
+import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
-
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /** The worker's end of a stream for groups, with a requester whose messages are written by hand. */
 class GroupStreamTest {
@@ -75,7 +75,8 @@ class GroupStreamTest {
     writes.drainPermits();
     attempts.with(assignment(1), attempt -> attempt.confirm(true));
     await().until(writes::hasQueuedThreads);
-    IntStream.rangeClosed(2, 100).forEach(job -> attempts.with(assignment(job), attempt -> attempt.confirm(true)));
+    IntStream.rangeClosed(2, 100)
+        .forEach(job -> attempts.with(assignment(job), attempt -> attempt.confirm(true)));
     IntStream.rangeClosed(1, 100).forEach(job -> deliver(job, PAYLOAD));
     writes.release(1_000);
 
@@ -83,7 +84,8 @@ class GroupStreamTest {
     assertThat(nextReceipts()).hasSize(ReceiptCodec.RECEIPTS_MAX);
     Receipt last = requireNonNull(nextReceipts().get(attempt(100).job()));
     assertThat(last.requester()).isEqualTo(requester.id());
-    assertThat(last.result()).isEqualTo(JobSamples.keyedDigest(awardOf(100).digestKey(), PAYLOAD.bytes()));
+    assertThat(last.result())
+        .isEqualTo(JobSamples.keyedDigest(awardOf(100).digestKey(), PAYLOAD.bytes()));
   }
 
   @Test
@@ -95,7 +97,9 @@ class GroupStreamTest {
       deliver(job, Content.of("text/plain", new byte[GroupStream.CONTENT_MAX]));
     }
     writes.release(1_000);
-    assertThat(RawPeer.readParts(stream, 40)).filteredOn(part -> part.content().size() == GroupStream.CONTENT_MAX).hasSize(20);
+    assertThat(RawPeer.readParts(stream, 40))
+        .filteredOn(part -> part.content().size() == GroupStream.CONTENT_MAX)
+        .hasSize(20);
   }
 
   @Test
@@ -111,15 +115,21 @@ class GroupStreamTest {
   void payloadOfAWrongSizeResetsOnlyItsChannel() throws Exception {
     award(2);
     var payload = new WorkMessage.Payload(PAYLOAD.mediaType(), PAYLOAD.size(), null, false);
-    send(List.of(new Part(1, payload, PAYLOAD.bytes().slice(0, 1)), new Part(1, payload, PAYLOAD.bytes()), new Part(2, payload, PAYLOAD.bytes())));
+    send(
+        List.of(
+            new Part(1, payload, PAYLOAD.bytes().slice(0, 1)),
+            new Part(1, payload, PAYLOAD.bytes()),
+            new Part(2, payload, PAYLOAD.bytes())));
     assertThat(RawPeer.readParts(stream, 1)).containsExactly(reset(1));
     assertThat(events.nextOfWorker()).isEqualTo(new WorkerEvent.RequesterLost(assignment(1)));
-    assertThat(events.nextOfWorker()).isEqualTo(new WorkerEvent.PayloadReceived(assignment(2), PAYLOAD));
+    assertThat(events.nextOfWorker())
+        .isEqualTo(new WorkerEvent.PayloadReceived(assignment(2), PAYLOAD));
   }
 
   @Test
   void awardOfALargePayloadIsReset() throws Exception {
-    var award = requester.award(attempt(1), RawPeer.NEVER_BID, GroupStream.CONTENT_MAX + 1, PAYLOAD);
+    var award =
+        requester.award(attempt(1), RawPeer.NEVER_BID, GroupStream.CONTENT_MAX + 1, PAYLOAD);
     send(List.of(new Part(1, award, NOTHING)));
     assertThat(RawPeer.readParts(stream, 1)).containsExactly(reset(1));
     assertThat(events.workerEvents).isEmpty();
@@ -130,7 +140,10 @@ class GroupStreamTest {
     award(GroupStream.CHANNELS_MAX);
     send(List.of(new Part(1_000, awardOf(1_000), NOTHING)));
     assertThat(RawPeer.readParts(stream, 1)).containsExactly(reset(1_000));
-    send(List.of(new Part(1, new WorkMessage.Cancel(""), NOTHING), new Part(1_001, awardOf(1_001), NOTHING)));
+    send(
+        List.of(
+            new Part(1, new WorkMessage.Cancel(""), NOTHING),
+            new Part(1_001, awardOf(1_001), NOTHING)));
     assertThat(events.nextOfWorker()).isEqualTo(new WorkerEvent.CancelReceived(assignment(1)));
     assertThat(events.nextOfWorker()).isInstanceOf(WorkerEvent.AwardReceived.class);
   }
@@ -140,9 +153,13 @@ class GroupStreamTest {
     award(2);
     RawPeer.send(stream, new WorkMessage.Acknowledgement());
     assertThat(List.of(events.nextOfWorker(), events.nextOfWorker()))
-        .containsExactlyInAnyOrder(new WorkerEvent.RequesterLost(assignment(1)), new WorkerEvent.RequesterLost(assignment(2)));
+        .containsExactlyInAnyOrder(
+            new WorkerEvent.RequesterLost(assignment(1)),
+            new WorkerEvent.RequesterLost(assignment(2)));
     assertThatThrownBy(() -> RawPeer.read(stream)).isInstanceOf(IOException.class);
-    await().until(() -> attempts.find(assignment(1)).isEmpty() && attempts.find(assignment(2)).isEmpty());
+    await()
+        .until(
+            () -> attempts.find(assignment(1)).isEmpty() && attempts.find(assignment(2)).isEmpty());
   }
 
   @Test
@@ -154,14 +171,20 @@ class GroupStreamTest {
 
   /** Awards the jobs from 1 to this number, each on the channel of its number. */
   private void award(int count) throws Exception {
-    send(IntStream.rangeClosed(1, count).mapToObj(job -> new Part(job, awardOf(job), NOTHING)).toList());
+    send(
+        IntStream.rangeClosed(1, count)
+            .mapToObj(job -> new Part(job, awardOf(job), NOTHING))
+            .toList());
     for (int job = 1; job <= count; job++) {
-      assertThat(((WorkerEvent.AwardReceived) events.nextOfWorker()).assignment()).isEqualTo(assignment(job));
+      assertThat(((WorkerEvent.AwardReceived) events.nextOfWorker()).assignment())
+          .isEqualTo(assignment(job));
     }
   }
 
   private void deliver(int job, Content result) {
-    var done = new WorkerEffect.SendResult(assignment(job), result, JobSamples.usage(result), Duration.ZERO, null);
+    var done =
+        new WorkerEffect.SendResult(
+            assignment(job), result, JobSamples.usage(result), Duration.ZERO, null);
     attempts.with(assignment(job), attempt -> attempt.sendResult(done));
   }
 

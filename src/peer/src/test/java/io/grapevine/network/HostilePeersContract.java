@@ -258,7 +258,8 @@ abstract class HostilePeersContract {
     assertThat(RawPeer.read(second)).isEqualTo(new WorkMessage.Confirmation(false));
     WorkMessage.Result result = (WorkMessage.Result) RawPeer.read(second);
     assertThat(second.input().readNBytes((int) result.size())).isEqualTo(PAYLOAD.bytes().array());
-    Receipt receipt = requireNonNull(ReceiptCodec.open(result.receipt().array()).get(award.attempt().job()));
+    Receipt receipt =
+        requireNonNull(ReceiptCodec.open(result.receipt().array()).get(award.attempt().job()));
     assertThat(receipt.worker()).isEqualTo(worker.id());
     assertThat(receipt.result())
         .isEqualTo(JobSamples.keyedDigest(award.digestKey(), PAYLOAD.bytes()));

@@ -104,7 +104,8 @@ final class OutgoingFixture implements AutoCloseable {
             limit,
             Duration.ofSeconds(30),
             Duration.ofSeconds(2),
-isShort, false));
+            isShort,
+            false));
   }
 
   /** The next stream that the requester opens. */

@@ -1,31 +1,31 @@
 package io.grapevine.network;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static java.util.Objects.requireNonNull;
-import static io.grapevine.network.OutgoingFixture.attempt;
 import static io.grapevine.network.OutgoingFixture.PAYLOAD;
-import org.junit.jupiter.api.AfterEach;
-import java.util.ArrayList;
-import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
-import org.junit.jupiter.api.BeforeEach;
+import static io.grapevine.network.OutgoingFixture.attempt;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.job.Usage;
 import io.grapevine.job.data.Bytes;
-import java.time.Duration;
-import java.util.HashMap;
-import java.io.IOException;
-import java.util.stream.IntStream;
-import io.grapevine.testing.JobSamples;
+import io.grapevine.libp2p.fuzz.TestKeys;
+import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.network.wire.ReceiptCodec;
+import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.network.wire.WorkMessage.Group.Part;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.testing.JobSamples;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import io.grapevine.network.wire.WorkMessage.Group.Part;
-import io.grapevine.network.wire.ReceiptCodec;
-import io.grapevine.libp2p.host.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import io.grapevine.libp2p.fuzz.TestKeys;
-import io.grapevine.job.Usage;
-import io.grapevine.network.wire.WorkMessage;
-
 
 /** The requester's end of a stream for groups, with a worker whose messages are written by hand. */
 class OutgoingGroupsTest {
@@ -47,7 +47,10 @@ class OutgoingGroupsTest {
     assertThat(streams).hasSize(2);
     groups = requireNonNull(streams.get(true));
     // The requester resets a channel with an award of the worker, once it serves the stream.
-    send(List.of(new Part(0, fixture.worker.award(attempt(0), RawPeer.NEVER_BID, 0, PAYLOAD), NOTHING)), NOTHING);
+    send(
+        List.of(
+            new Part(0, fixture.worker.award(attempt(0), RawPeer.NEVER_BID, 0, PAYLOAD), NOTHING)),
+        NOTHING);
     assertThat(RawPeer.readParts(groups, 1)).containsExactly(new Part(0, null, NOTHING));
   }
 
@@ -80,7 +83,8 @@ class OutgoingGroupsTest {
     send(results(awards.subList(0, 2), PAYLOAD.bytes()), Bytes.wrap(changed));
     send(results(awards.subList(2, 4), PAYLOAD.bytes()), receipts(TestKeys.pair(1), awards));
     for (int i = 0; i < awards.size(); i++) {
-      assertThat(fixture.events.nextOfAttempt()).isInstanceOf(AttemptEvent.InvalidResultReceived.class);
+      assertThat(fixture.events.nextOfAttempt())
+          .isInstanceOf(AttemptEvent.InvalidResultReceived.class);
     }
     assertThat(RawPeer.readParts(groups, awards.size())).isEqualTo(each(awards, null, NOTHING));
   }
@@ -91,8 +95,10 @@ class OutgoingGroupsTest {
     List<Part> parts = new ArrayList<>(results(awards, PAYLOAD.bytes()));
     parts.set(1, results(awards, PAYLOAD.bytes().slice(0, 1)).get(1));
     send(parts, receipts(fixture.worker.host.keyPair(), awards.subList(1, 3)));
-    assertThat(fixture.events.nextOfAttempt()).isInstanceOf(AttemptEvent.InvalidResultReceived.class);
-    assertThat(fixture.events.nextOfAttempt()).isInstanceOf(AttemptEvent.InvalidResultReceived.class);
+    assertThat(fixture.events.nextOfAttempt())
+        .isInstanceOf(AttemptEvent.InvalidResultReceived.class);
+    assertThat(fixture.events.nextOfAttempt())
+        .isInstanceOf(AttemptEvent.InvalidResultReceived.class);
     assertThat(fixture.result(attempt(3))).isEqualTo(PAYLOAD);
   }
 
@@ -103,7 +109,9 @@ class OutgoingGroupsTest {
     RawPeer.readParts(groups, 2);
     groups.reset();
     assertThat(fixture.events.nextOfAttempt())
-        .isInstanceOfSatisfying(AttemptEvent.ConnectionLost.class, lost -> assertThat(lost.attempt()).isEqualTo(attempt(1)));
+        .isInstanceOfSatisfying(
+            AttemptEvent.ConnectionLost.class,
+            lost -> assertThat(lost.attempt()).isEqualTo(attempt(1)));
     Stream own = fixture.stream();
     fixture.deliver(own, OutgoingFixture.readAward(own), PAYLOAD, Duration.ZERO);
     assertThat(fixture.result(attempt(2))).isEqualTo(PAYLOAD);
@@ -125,7 +133,8 @@ class OutgoingGroupsTest {
             .toList();
     send(each(awards, new WorkMessage.Confirmation(false), NOTHING), NOTHING);
     for (int number = 1; number <= count; number++) {
-      assertThat(fixture.events.nextOfAttempt()).isEqualTo(new AttemptEvent.AwardConfirmed(attempt(number)));
+      assertThat(fixture.events.nextOfAttempt())
+          .isEqualTo(new AttemptEvent.AwardConfirmed(attempt(number)));
     }
     return awards;
   }
@@ -137,7 +146,12 @@ class OutgoingGroupsTest {
         fixture.network.host().peerId(),
         awards.stream()
             .map(OutgoingGroupsTest::awardOf)
-            .map(it -> new ReceiptCodec.Statement(it.attempt(), JobSamples.keyedDigest(it.digestKey(), PAYLOAD.bytes()), usage))
+            .map(
+                it ->
+                    new ReceiptCodec.Statement(
+                        it.attempt(),
+                        JobSamples.keyedDigest(it.digestKey(), PAYLOAD.bytes()),
+                        usage))
             .toList());
   }
 
@@ -146,7 +160,8 @@ class OutgoingGroupsTest {
   }
 
   private static List<Part> results(List<Part> awards, Bytes content) {
-    var result = new WorkMessage.Result(PAYLOAD.mediaType(), PAYLOAD.size(), NOTHING, Duration.ZERO, false);
+    var result =
+        new WorkMessage.Result(PAYLOAD.mediaType(), PAYLOAD.size(), NOTHING, Duration.ZERO, false);
     return each(awards, result, content);
   }
 

@@ -1,6 +1,5 @@
 package io.grapevine.network;
 
-import java.util.ArrayList;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.data.Bytes;
@@ -27,6 +26,7 @@ import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;

@@ -1,33 +1,33 @@
 package io.grapevine.network;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static java.util.Objects.requireNonNull;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import org.junit.jupiter.api.AfterEach;
+
 import io.grapevine.job.AttemptEnd;
-import org.junit.jupiter.api.BeforeEach;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import io.grapevine.job.Content;
-import java.util.concurrent.CountDownLatch;
-import java.time.Duration;
-import java.io.IOException;
-import java.util.stream.IntStream;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import io.grapevine.job.Outcome;
-import java.util.Queue;
 import io.grapevine.job.Receipt;
 import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.testing.Settings;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-
 
 /** Short jobs between real peers on loopback. */
 @Tag("slow")
@@ -60,7 +60,9 @@ class ShortJobsTest {
   @BeforeEach
   void openTheStreamForGroups() throws IOException {
     requester.connect(worker);
-    await().atMost(PATIENCE).until(() -> requester.echo("first") != null && !worker.groups.isEmpty());
+    await()
+        .atMost(PATIENCE)
+        .until(() -> requester.echo("first") != null && !worker.groups.isEmpty());
     runs.clear();
   }
 

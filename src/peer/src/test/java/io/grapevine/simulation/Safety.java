@@ -1,6 +1,5 @@
 package io.grapevine.simulation;
 
-import java.util.Objects;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Delivery;
@@ -30,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -458,7 +458,10 @@ final class Safety {
         "at most once is at most once",
         spec.id());
     JobSpec whole = spec.batch() == null ? spec : observed(spec.batch()).job.spec();
-    boolean mayHaveRunUnheard = whole.maxAttempts() > 1 && (unanswered(watched.job) > 0 || watched.job.attempts().stream().anyMatch(this::isHeldAndLost));
+    boolean mayHaveRunUnheard =
+        whole.maxAttempts() > 1
+            && (unanswered(watched.job) > 0
+                || watched.job.attempts().stream().anyMatch(this::isHeldAndLost));
     require(
         watched.runs <= spec.maxAttempts() + (mayHaveRunUnheard ? 1 : 0),
         "a job runs no more often than it has attempts, and once unheard or held",

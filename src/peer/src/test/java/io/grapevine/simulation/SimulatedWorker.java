@@ -1,6 +1,5 @@
 package io.grapevine.simulation;
 
-import io.grapevine.job.data.Bytes;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
@@ -13,6 +12,7 @@ import io.grapevine.job.Refusal;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.selection.Attributes;
@@ -399,9 +399,20 @@ final class SimulatedWorker {
   }
 
   private void deliver(
-      Assignment assignment, Content result, Usage usage, Duration slotFor, @Nullable Failure failure) {
+      Assignment assignment,
+      Content result,
+      Usage usage,
+      Duration slotFor,
+      @Nullable Failure failure) {
     AttemptId attempt = assignment.attempt();
-    Receipt receipt = new Receipt(attempt, holders.of(assignment), peer.id(), result.digest(), usage, Bytes.wrap(new byte[0]));
+    Receipt receipt =
+        new Receipt(
+            attempt,
+            holders.of(assignment),
+            peer.id(),
+            result.digest(),
+            usage,
+            Bytes.wrap(new byte[0]));
     Receipt stolen =
         JobSamples.receipt(attempt, holders.of(assignment), JobSamples.peer(999), result);
     switch (behaviour) {

@@ -66,7 +66,8 @@ class SimulationTest {
             JobStatus.CANCELLED,
             JobStatus.EXPIRED);
     assertThat(ends).containsExactlyInAnyOrder(AttemptEnd.values());
-    assertThat(endsOfHeld).contains(AttemptEnd.SUCCEEDED, AttemptEnd.NOT_BEGUN, AttemptEnd.CONNECTION_LOST);
+    assertThat(endsOfHeld)
+        .contains(AttemptEnd.SUCCEEDED, AttemptEnd.NOT_BEGUN, AttemptEnd.CONNECTION_LOST);
     assertThat(seen).containsAll(eventsAndEffectsWithoutDefects());
     assertThat(recovered).as("results that outlived their worker").isPositive();
   }

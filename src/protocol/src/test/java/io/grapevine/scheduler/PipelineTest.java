@@ -1,26 +1,26 @@
 package io.grapevine.scheduler;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.grapevine.testing.JobSamples.job;
-import io.grapevine.job.message.Bid;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Delivery;
-import java.time.Duration;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
-import io.grapevine.testing.JobSamples;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
-import java.util.List;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.Test;
-import java.util.function.UnaryOperator;
 import io.grapevine.job.Usage;
+import io.grapevine.job.message.Bid;
+import io.grapevine.testing.JobSamples;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
-
 
 /** How many short jobs a worker may hold, and which jobs those are. */
 class PipelineTest {

@@ -1,8 +1,5 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.job.data.Bytes;
-import io.grapevine.job.Receipt;
-import io.grapevine.job.Usage;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.job;
@@ -24,13 +21,16 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.Usage;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.message.Offer;
@@ -417,10 +417,10 @@ final class SchedulerFixture {
               news(new AttemptEvent.AwardDeclined(dial.attempt(), DeclineReason.NO_CAPACITY, "")));
     } else {
       if (machine.used < machine.slots) {
-machine.used++;
-} else {
-machine.held.add(dial.attempt());
-}
+        machine.used++;
+      } else {
+        machine.held.add(dial.attempt());
+      }
       running.put(dial.attempt(), machine);
       specs.put(dial.attempt(), dial.job());
       later(LATENCY, () -> news(new AttemptEvent.AwardConfirmed(dial.attempt())));
@@ -450,7 +450,14 @@ machine.held.add(dial.attempt());
             free(attempt);
             Content result = content("result");
             Usage usage = new Usage(machine.runTime.multipliedBy(items), 0, result.size());
-            Receipt receipt = new Receipt(attempt, SELF, peer(machine.number), result.digest(), usage, Bytes.wrap(new byte[0]));
+            Receipt receipt =
+                new Receipt(
+                    attempt,
+                    SELF,
+                    peer(machine.number),
+                    result.digest(),
+                    usage,
+                    Bytes.wrap(new byte[0]));
             news(new AttemptEvent.ResultReceived(attempt, result, receipt, slotFor));
           }
         });

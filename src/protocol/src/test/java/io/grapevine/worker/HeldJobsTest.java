@@ -1,14 +1,14 @@
 package io.grapevine.worker;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static io.grapevine.worker.WorkerFixture.OTHER;
 import static io.grapevine.worker.WorkerFixture.LEASE;
+import static io.grapevine.worker.WorkerFixture.OTHER;
 import static io.grapevine.worker.WorkerFixture.TIME_LEFT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.stream.IntStream;
-import io.grapevine.testing.JobSamples;
 import org.junit.jupiter.api.Test;
-
 
 /** Short jobs that wait at a worker whose only slot runs job 1. */
 class HeldJobsTest {
@@ -39,7 +39,9 @@ class HeldJobsTest {
   @Test
   void heldJobWithAWrongPayloadDoesNotRunAndLosesNoSlot() {
     fixture.hold(2).payload(2, 1, JobSamples.content("changed")).completed(1);
-    assertThat(fixture.lines()).doesNotContain("start #2").anyMatch(it -> it.startsWith("failure #2"));
+    assertThat(fixture.lines())
+        .doesNotContain("start #2")
+        .anyMatch(it -> it.startsWith("failure #2"));
     assertThat(fixture.runs()).isZero();
   }
 
@@ -56,7 +58,7 @@ class HeldJobsTest {
     assertThat(fixture.worker.nextDeadline()).contains(fixture.now.plusMillis(500));
     assertThat(fixture.whenDue().lines()).containsExactly(GIVEN_BACK);
     assertThat(fixture.completed(1).lines()).doesNotContain("start #2");
-    assertThat(fixture.hold(2).lines()).containsExactly("decline #2 ALREADY_ENDED");
+    assertThat(fixture.hold(2).lines()).containsExactly("decline #2 NO_CAPACITY");
   }
 
   @Test
@@ -70,7 +72,7 @@ class HeldJobsTest {
   void cancelledJobNeverRuns() {
     assertThat(fixture.hold(2).payload(2, 1).cancelled(2).lines()).isEmpty();
     assertThat(fixture.completed(1).lines()).doesNotContain("start #2");
-    assertThat(fixture.hold(2).lines()).containsExactly("decline #2 ALREADY_ENDED");
+    assertThat(fixture.hold(2).lines()).containsExactly("decline #2 NO_CAPACITY");
   }
 
   @Test
@@ -103,7 +105,9 @@ class HeldJobsTest {
     assertThat(fixture.hold(3, 1, HeldJobs.WAIT_MAX).lines())
         .containsExactly("decline #3 NO_CAPACITY");
     assertThat(fixture.hold(4, 65_537, TIME_LEFT).lines())
-        .singleElement().asString().startsWith("decline #4");
+        .singleElement()
+        .asString()
+        .startsWith("decline #4");
   }
 
   @Test

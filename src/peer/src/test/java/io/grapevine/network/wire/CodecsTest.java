@@ -1,7 +1,6 @@
 package io.grapevine.network.wire;
 
 import static java.util.Collections.nCopies;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -132,9 +132,10 @@ class CodecsTest {
             random -> {
               Outcome outcome = new RandomValues(random).outcome(REQUESTER.peerId(), WORKER);
               OutcomeEnvelope sealed = Messages.sealed(REQUESTER, outcome);
-OutcomeEnvelope opened = OutcomeCodec.open(sealed.signed().array());
-assertThat(opened).isEqualTo(sealed);
-assertThat(Messages.receiptEnvelopes(opened.outcomes())).isEqualTo(Messages.receiptEnvelopes(List.of(outcome)));
+              OutcomeEnvelope opened = OutcomeCodec.open(sealed.signed().array());
+              assertThat(opened).isEqualTo(sealed);
+              assertThat(Messages.receiptEnvelopes(opened.outcomes()))
+                  .isEqualTo(Messages.receiptEnvelopes(List.of(outcome)));
             });
   }
 
@@ -162,7 +163,7 @@ assertThat(Messages.receiptEnvelopes(opened.outcomes())).isEqualTo(Messages.rece
               byte[] bid = BidCodec.encode(values.bidMessage(SENDER));
               harmless(bid, encoded -> BidCodec.decode(encoded, SENDER));
               harmless(WorkCodec.encode(values.workMessage()), WorkCodec::decode);
-harmless(WorkCodec.encode(values.group()), WorkCodec::decode);
+              harmless(WorkCodec.encode(values.group()), WorkCodec::decode);
               byte[] announcement =
                   AnnouncementCodec.encode(
                       values.announcement(SENDER), Randomised.bytes(random, 0, 50));

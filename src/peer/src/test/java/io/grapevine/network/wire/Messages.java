@@ -1,12 +1,12 @@
 package io.grapevine.network.wire;
 
-import io.grapevine.job.data.Bytes;
-import io.grapevine.job.Receipt;
-import java.util.stream.Stream;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.Receipt;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.libp2p.identity.KeyPair;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Signs outcomes for tests. */
 public final class Messages {

@@ -1,8 +1,6 @@
 package io.grapevine.network.wire;
 
 import static io.grapevine.network.wire.Messages.receiptEnvelopes;
-import io.grapevine.job.data.Bytes;
-import java.util.stream.Stream;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -16,6 +14,7 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -30,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class OutcomeCodecTest {
@@ -52,7 +52,8 @@ class OutcomeCodecTest {
       assertThat(OutcomeCodec.open(envelope.signed().array())).isEqualTo(envelope);
       OutcomeEnvelope read = OutcomeCodec.read(envelope.signed());
       assertThat(read).isEqualTo(envelope);
-      assertThat(receiptEnvelopes(read.outcomes())).isEqualTo(receiptEnvelopes(envelope.outcomes()));
+      assertThat(receiptEnvelopes(read.outcomes()))
+          .isEqualTo(receiptEnvelopes(envelope.outcomes()));
     }
   }
 
@@ -86,7 +87,8 @@ class OutcomeCodecTest {
               .map(each -> Bytes.wrap(each.getReceipt().toByteArray()))
               .filter(list -> list.size() > 0)
               .toList();
-      assertThat(lists).isEqualTo(receiptEnvelopes(envelope.outcomes()).stream().distinct().toList());
+      assertThat(lists)
+          .isEqualTo(receiptEnvelopes(envelope.outcomes()).stream().distinct().toList());
       assertThat(OutcomeCodec.open(envelope.signed().array())).isEqualTo(envelope);
     }
   }
@@ -113,7 +115,8 @@ class OutcomeCodecTest {
 
   private static io.grapevine.network.wire.Outcome.Builder statementOf(OutcomeEnvelope envelope)
       throws IOException {
-    byte[] statement = SignedEnvelope.read(envelope.signed().array(), OutcomeCodec.BYTES_MAX).payload();
+    byte[] statement =
+        SignedEnvelope.read(envelope.signed().array(), OutcomeCodec.BYTES_MAX).payload();
     return io.grapevine.network.wire.Outcome.parseFrom(statement).toBuilder();
   }
 

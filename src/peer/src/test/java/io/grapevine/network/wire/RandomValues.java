@@ -1,6 +1,5 @@
 package io.grapevine.network.wire;
 
-import java.util.ArrayList;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.AwardCredential;
 import io.grapevine.job.AwardToken;
@@ -34,6 +33,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.Randomised;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;

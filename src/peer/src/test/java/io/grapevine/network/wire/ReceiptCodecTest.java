@@ -1,8 +1,6 @@
 package io.grapevine.network.wire;
 
 import static io.grapevine.scheduler.SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
-import io.grapevine.job.data.Bytes;
-import java.util.stream.IntStream;
 import static java.util.Collections.nCopies;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,14 +13,15 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.identity.KeyPair;
-import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** A worker must not be able to make the outcome that has its receipt invalid for other peers. */
