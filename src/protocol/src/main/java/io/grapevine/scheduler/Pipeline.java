@@ -43,9 +43,11 @@ final class Pipeline {
   }
 
   void succeeded(Slot used, Usage usage) {
-    runTimes.add(usage.runTime().toNanos() / 1e9);
+    double seconds = usage.runTime().toNanos() / 1e9;
+    runTimes.add(seconds);
     isShort = runTimes.expected() <= SHORT_SECONDS && usage.resultSize() <= RESULT_SIZE_MAX;
-    slot = used;
+    // The median follows too late when the jobs become long, so one long run stops the holding.
+    slot = seconds <= SHORT_SECONDS ? used : null;
   }
 
   /** Lets the worker hold no more jobs until its next success. */

@@ -51,6 +51,16 @@ class PipelineTest {
     assertThat(stopped.room(2)).isZero();
   }
 
+  @Test
+  void oneLongRunStopsTheHoldingUntilTheNextShortOne() {
+    Pipeline pipeline = pipeline(SHORT, 10);
+    pipeline.succeeded(SLOT, new Usage(SHORT, 0, 10));
+    pipeline.succeeded(SLOT, new Usage(SECOND, 0, 10));
+    assertThat(pipeline.room(2)).isZero();
+    pipeline.succeeded(SLOT, new Usage(SHORT, 0, 10));
+    assertThat(pipeline.room(2)).isPositive();
+  }
+
   /** The pipeline of a worker with two slots, whose awards take 5 ms. */
   private static Pipeline pipeline(Duration runTime, int resultSize) {
     Pipeline pipeline = new Pipeline();
