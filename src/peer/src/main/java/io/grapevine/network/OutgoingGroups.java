@@ -8,7 +8,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,13 +26,16 @@ final class OutgoingGroups {
   /** The idle timeout, in lease periods. The scheduler gives a silent attempt up before that. */
   private static final int SILENCE_LEASES = 5;
 
+  /** A worker may not know groups. If a stream ends at once, the next one waits for this long. */
+  private static final Duration RETRY_PAUSE = Duration.ofSeconds(5);
+
   private static final String PURPOSE = "groups";
 
   private final NetworkContext context;
   private final OutgoingAttempts.ChannelOpener opener;
   private final OutgoingAttempts owner;
 
-  /** The streams by their workers. One that is being opened is empty. */
+  /** The streams by their workers. One that is being opened, or has just failed, is empty. */
   private final Map<PeerId, Optional<GroupStream>> streams = new ConcurrentHashMap<>();
 
   private final AtomicLong channels = new AtomicLong();
@@ -58,6 +63,7 @@ final class OutgoingGroups {
 
   private void run(SchedulerEffect.Dial first) {
     PeerId worker = first.worker();
+    long retryAt = System.nanoTime() + RETRY_PAUSE.toNanos();
     context.host().protect(worker, PURPOSE);
     try {
       AttemptExchange exchange = opener.open(worker, first.timeout());
@@ -73,7 +79,9 @@ final class OutgoingGroups {
       LOG.debug("The stream for groups to {} has ended: {}", worker, ended.toString());
     } finally {
       context.host().unprotect(worker, PURPOSE);
-      streams.remove(worker);
+      streams.put(worker, Optional.empty());
+      CompletableFuture.delayedExecutor(retryAt - System.nanoTime(), TimeUnit.NANOSECONDS)
+          .execute(() -> streams.remove(worker));
     }
   }
 

@@ -16,8 +16,15 @@ import org.jspecify.annotations.Nullable;
  * durable and confirmed. Each slot would be idle for 5 of 6 ms. With ten held jobs it never is.
  */
 final class Pipeline {
-  /** A kind is short at a worker if the median of its latest runs is no longer than this. */
-  private static final double SHORT_SECONDS = 0.02;
+  /** A worker holds jobs only if their runs take no longer than this. */
+  private static final double HELD_SECONDS = 0.02;
+
+  /**
+   * Jobs travel in groups if the median of their latest runs is no longer than this. That costs
+   * them nothing, so the limit is generous: an overloaded worker, whose runs are slow, needs groups
+   * most.
+   */
+  private static final double SHORT_SECONDS = 1;
 
   /** Both ends keep a result of this size in memory, and send it without pausing for the reader. */
   private static final int RESULT_SIZE_MAX = SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
@@ -47,7 +54,7 @@ final class Pipeline {
     runTimes.add(seconds);
     isShort = runTimes.expected() <= SHORT_SECONDS && usage.resultSize() <= RESULT_SIZE_MAX;
     // The median follows too late when the jobs become long, so one long run stops the holding.
-    slot = seconds <= SHORT_SECONDS ? used : null;
+    slot = Math.max(seconds, runTimes.expected()) <= HELD_SECONDS ? used : null;
   }
 
   /** Lets the worker hold no more jobs until its next success. */
@@ -61,7 +68,7 @@ final class Pipeline {
 
   /** Whether so many jobs of a short kind are more than the worker has slots for. */
   boolean exceeds(int attempts) {
-    return isShort && attempts > slots;
+    return isShort && runTimes.expected() <= HELD_SECONDS && attempts > slots;
   }
 
   /** How many more jobs the worker may get without a free slot, if it has so many already. */

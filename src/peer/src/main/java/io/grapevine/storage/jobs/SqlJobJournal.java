@@ -41,13 +41,13 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -87,8 +87,11 @@ public final class SqlJobJournal implements JobJournal {
 
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
 
-  /** How long an event that nothing waits for may stay unwritten. A short job ends before that. */
+  /** How long an event that nothing waits for may stay unwritten. */
   private static final Duration LAZY_DELAY = Duration.ofMillis(25);
+
+  /** The same for the start of a short attempt, which then is written with its end. */
+  private static final Duration SHORT_JOB_DELAY = Duration.ofMillis(250);
 
   private static final Duration CANCEL_LIMIT = Duration.ofSeconds(8);
 
@@ -109,9 +112,11 @@ public final class SqlJobJournal implements JobJournal {
   private final InstantSource clock;
 
   /**
-   * The jobs with events that wait for {@link #LAZY_DELAY}, the oldest first. Guarded by itself.
+   * The jobs with events that wait for {@link #LAZY_DELAY}, the most urgent first. Guarded by
+   * itself.
    */
-  private final Queue<Lazy> lazy = new ArrayDeque<>();
+  private final Queue<Lazy> lazy =
+      new PriorityQueue<>((a, b) -> Long.signum(a.dueAt() - b.dueAt()));
 
   private final FinishedJobs finished = new FinishedJobs();
 
@@ -446,8 +451,9 @@ public final class SqlJobJournal implements JobJournal {
     if (job.beginWrite(true)) {
       write(job);
     } else if (job.needsWrite()) {
+      Duration delay = job.endsWithin(SHORT_JOB_DELAY) ? SHORT_JOB_DELAY : LAZY_DELAY;
       synchronized (lazy) {
-        lazy.add(new Lazy(job, System.nanoTime() + LAZY_DELAY.toNanos()));
+        lazy.add(new Lazy(job, System.nanoTime() + delay.toNanos()));
         if (lazy.size() == 1) {
           writeLazyLater();
         }

@@ -7,6 +7,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.job.selection.ScoredBid;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -144,6 +145,17 @@ final class UnfinishedJob {
       case JobEvent.AttemptEnded ended -> !ended.end().hasResult();
       default -> true;
     };
+  }
+
+  /** Whether the latest award expects the result within this time. */
+  synchronized boolean endsWithin(Duration time) {
+    return !history.isEmpty()
+        && history.getLast() instanceof JobEvent.Awarded award
+        && (award.held()
+            || award.bids().stream()
+                .limit(1)
+                .map(ScoredBid::expectedIn)
+                .anyMatch(it -> it != null && it.compareTo(time) < 0));
   }
 
   /** Whether entries are pending that no write will take along. */

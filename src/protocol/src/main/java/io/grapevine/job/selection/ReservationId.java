@@ -1,5 +1,6 @@
 package io.grapevine.job.selection;
 
+import java.util.HexFormat;
 import java.util.random.RandomGenerator;
 
 /**
@@ -22,6 +23,6 @@ public record ReservationId(long value) {
   /** Sixteen hexadecimal digits. */
   @Override
   public String toString() {
-    return "%016x".formatted(value);
+    return HexFormat.of().toHexDigits(value);
   }
 }
