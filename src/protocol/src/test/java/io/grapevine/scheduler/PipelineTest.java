@@ -85,10 +85,19 @@ class PipelineTest {
   }
 
   @Test
-  void longJobsAreNeitherHeldNorGrouped() {
+  void jobsOfSomeMillisecondsAreGroupedButNotHeld() {
     fixture.worker(1, 1, Duration.ofMillis(25));
     submit(1, 20, options -> options);
     fixture.run(SECOND);
+    assertThat(fixture.succeeded()).isEqualTo(20);
+    assertThat(dials()).anyMatch(dial -> dial.isShort()).noneMatch(dial -> dial.mayWait());
+  }
+
+  @Test
+  void longJobsAreNeitherHeldNorGrouped() {
+    fixture.worker(1, 1, Duration.ofMillis(1_100));
+    submit(1, 20, options -> options);
+    fixture.run(SECOND.multipliedBy(30));
     assertThat(fixture.succeeded()).isEqualTo(20);
     assertThat(dials()).noneMatch(dial -> dial.isShort() || dial.mayWait());
   }

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.Failure;
+import io.grapevine.testing.RawServer;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.NameResolver;
-import io.grapevine.work.http.RawServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;

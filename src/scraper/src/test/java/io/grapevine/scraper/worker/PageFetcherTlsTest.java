@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.scraper.pace.SharedPace;
+import io.grapevine.testing.RawServer;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.NameResolver;
-import io.grapevine.work.http.RawServer;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.nio.file.Files;

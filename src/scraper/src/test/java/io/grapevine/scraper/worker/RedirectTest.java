@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.testing.RawServer;
 import io.grapevine.work.http.NameResolver;
-import io.grapevine.work.http.RawServer;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.testing.RawServer;
 import io.grapevine.testing.Runners;
 import io.grapevine.work.Runs;
 import io.grapevine.work.http.AllowedTarget;
 import io.grapevine.work.http.NameResolver;
-import io.grapevine.work.http.RawServer;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
 import io.grapevine.worker.WorkerEffect.StartRun;

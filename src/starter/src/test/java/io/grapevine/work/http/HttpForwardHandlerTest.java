@@ -12,6 +12,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.testing.RawServer;
 import io.grapevine.testing.Runners;
 import io.grapevine.work.Runs;
 import io.grapevine.work.TestContext;

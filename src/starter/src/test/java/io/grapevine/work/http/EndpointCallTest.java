@@ -8,6 +8,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Progress;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.testing.RawServer;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkException;

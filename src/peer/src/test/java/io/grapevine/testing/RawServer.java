@@ -1,4 +1,4 @@
-package io.grapevine.work.http;
+package io.grapevine.testing;
 
 import java.io.BufferedReader;
 import java.io.IOException;
