@@ -41,6 +41,10 @@ public final class JsonBody {
    * an array.
    */
   private static final JsonFactory CONTAINERS =
+      JsonFactory.builder().streamReadConstraints(depth(JsonText.DEPTH_MAX + 2)).build();
+
+  /** A payload in a list of jobs is one level deeper still. */
+  private static final JsonFactory JOB_LISTS =
       JsonFactory.builder().streamReadConstraints(depth(JsonText.DEPTH_MAX + 3)).build();
 
   /** The maximum number of top-level members, far more than a valid job has. */
@@ -79,9 +83,18 @@ public final class JsonBody {
    * @throws ProblemException if it is anything else
    */
   public static Map<String, String> members(byte[] body) {
+    return members(body, CONTAINERS);
+  }
+
+  /** Like {@link #members(byte[])}, for an object that has a list of jobs. */
+  public static Map<String, String> membersWithJobs(byte[] body) {
+    return members(body, JOB_LISTS);
+  }
+
+  private static Map<String, String> members(byte[] body, JsonFactory parsers) {
     String text = text(body);
     Map<String, String> members = new LinkedHashMap<>();
-    try (JsonParser parser = CONTAINERS.createParser(ObjectReadContext.empty(), text)) {
+    try (JsonParser parser = parsers.createParser(ObjectReadContext.empty(), text)) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
         throw malformed("The body is not a JSON object", null);
       }

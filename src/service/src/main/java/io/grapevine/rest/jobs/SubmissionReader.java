@@ -144,7 +144,7 @@ final class SubmissionReader {
    */
   List<JobRequest> jobs(byte[] body, String client, @Nullable String idempotencyKey) {
     try (var _ = reserveFor(body, BATCH_COPIES, 0)) {
-      Map<String, String> members = JsonBody.members(body);
+      Map<String, String> members = JsonBody.membersWithJobs(body);
       String list = members.remove("jobs");
       if (!members.isEmpty()) {
         throw invalid("", "must have only the member jobs");
