@@ -136,14 +136,29 @@ class DirectInsertionTest extends TransactionsContract {
   }
 
   @Test
-  void successorIsCancelledIfItsPredecessorWasRolledBack() {
+  void keyIsFreeAgainAfterARollbackToASavepoint() throws Exception {
     TransactionTemplate nested = with(TransactionDefinition.PROPAGATION_NESTED);
+    JobId second =
+        transaction.execute(
+            _ -> {
+              rolledBack(nested, () -> jobs.job("letter", "gone").idempotencyKey("freed").submit());
+              return jobs.job("letter", "instead").idempotencyKey("freed").submit();
+            });
+
+    assertThat(letter(second)).isEqualTo("Dear instead");
+  }
+
+  @Test
+  void successorIsCancelledIfItsPredecessorWasRolledBackWithoutSpring() {
+    JdbcClient sql = context.getBean(JdbcClient.class);
     JobId successor =
         transaction.execute(
-            _ ->
-                jobs.job("letter", "orphan")
-                    .after(rolledBack(nested, () -> jobs.submit("letter", "gone")))
-                    .submit());
+            _ -> {
+              sql.sql("SAVEPOINT own").update();
+              JobId gone = jobs.submit("letter", "gone");
+              sql.sql("ROLLBACK TO SAVEPOINT own").update();
+              return jobs.job("letter", "orphan").after(gone).submit();
+            });
 
     assertThatExceptionOfType(JobFailedException.class)
         .isThrownBy(() -> letter(successor))
