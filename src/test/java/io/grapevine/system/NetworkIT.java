@@ -71,6 +71,7 @@ class NetworkIT {
   @DynamicPropertySource
   static void endpoints(DynamicPropertyRegistry registry) {
     registry.add("grapevine.http.endpoints.http", () -> webAddress() + "/double");
+    registry.add("grapevine.jobs.keep-all-outcomes", () -> true);
     registry.add("grapevine.work-type-jars", NetworkIT::workTypeJar);
     registry.add("grapevine.identity.key-file", () -> "target/network-it/peer.key");
     registry.add("grapevine.storage.url", () -> "jdbc:sqlite:target/network-it/grapevine.db");

@@ -160,10 +160,8 @@ final class GroupStream {
         channel = new Channel(part.channel());
         WireFields.require(add(channel), "too many channels");
         acceptor.accept(channel, award);
-      } else if (channel != null && part.message() == null) {
-        channel.broke(new SocketException("the channel was reset"));
-      } else if (channel != null && channel.receiver != null) {
-        channel.receiver.receive(part.message());
+      } else if (channel != null) {
+        channel.deliver(part.message());
       }
     } catch (IOException failure) {
       queue(new Part(part.channel(), null, NOTHING), null);
@@ -348,6 +346,14 @@ final class GroupStream {
       if (!isFinishing()) {
         close();
         queue(new Part(number, null, NOTHING), null);
+      }
+    }
+
+    private void deliver(@Nullable WorkMessage message) throws IOException {
+      if (message == null) {
+        broke(new SocketException("the channel was reset"));
+      } else if (receiver != null) {
+        receiver.receive(message);
       }
     }
 

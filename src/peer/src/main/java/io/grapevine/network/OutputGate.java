@@ -21,8 +21,7 @@ final class OutputGate {
    * @param isOver whether the channel has ended, so that nothing leaves the queue any more
    * @return a supplier of the message, which releases its permit when the message is dequeued
    */
-  Supplier<AttemptExchange.Outbound> enter(
-      AttemptExchange.Outbound outbound, BooleanSupplier isOver)
+  Supplier<AttemptChannel.Outbound> enter(AttemptChannel.Outbound outbound, BooleanSupplier isOver)
       throws IOException, InterruptedException {
     boolean entered = false;
     while (!entered) {

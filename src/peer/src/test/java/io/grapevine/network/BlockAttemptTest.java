@@ -107,7 +107,7 @@ class BlockAttemptTest implements JobFiles {
     var _ = serve(attempt);
 
     requester.send(new WorkMessage.Heartbeat(null));
-    requester.send(new AttemptExchange.Outbound(IN_BLOCKS, REFERENCE, false));
+    requester.send(new AttemptChannel.Outbound(IN_BLOCKS, REFERENCE, false));
     assertThat(events.nextOfWorker()).isEqualTo(new WorkerEvent.PayloadArriving(ASSIGNMENT));
     assertThat(events.nextOfWorker()).isEqualTo(new WorkerEvent.PayloadArriving(ASSIGNMENT));
 
@@ -135,7 +135,7 @@ class BlockAttemptTest implements JobFiles {
   void payloadOfALiveJobMustNotComeInBlocks() throws Exception {
     FutureTask<?> served = serve(incoming(true));
 
-    requester.send(new AttemptExchange.Outbound(IN_BLOCKS, REFERENCE, false));
+    requester.send(new AttemptChannel.Outbound(IN_BLOCKS, REFERENCE, false));
 
     assertThat(served)
         .failsWithin(LIMIT)
@@ -147,7 +147,7 @@ class BlockAttemptTest implements JobFiles {
   void digestOfAHugePayloadEndsWithItsAttempt() throws Exception {
     fetchesRepeatedBlocks();
     var _ = serve(incoming(false));
-    requester.send(new AttemptExchange.Outbound(IN_BLOCKS, REFERENCE, false));
+    requester.send(new AttemptChannel.Outbound(IN_BLOCKS, REFERENCE, false));
     Thread digesting = reader.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
 
     requester.send(new WorkMessage.Cancel(""));
@@ -160,7 +160,7 @@ class BlockAttemptTest implements JobFiles {
     OutgoingAttempt attempt = confirmedBy(new WorkMessage.Confirmation(false));
     fetchesRepeatedBlocks();
     var result = new WorkMessage.Result("text/plain", LARGE.size(), REFERENCE, Duration.ZERO, true);
-    worker.send(new AttemptExchange.Outbound(result, REFERENCE, false));
+    worker.send(new AttemptChannel.Outbound(result, REFERENCE, false));
     WorkMessage message = requester.read(LIMIT);
     FutureTask<?> received =
         new FutureTask<>(

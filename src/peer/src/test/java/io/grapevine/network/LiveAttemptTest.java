@@ -101,7 +101,7 @@ class LiveAttemptTest {
             .envelope();
     worker.send(OUTPUT);
     worker.send(
-        new AttemptExchange.Outbound(
+        new AttemptChannel.Outbound(
             new WorkMessage.Result("text/plain", PIECE.size(), receipt, Duration.ZERO, false),
             PIECE,
             false));

@@ -27,9 +27,9 @@ class LocalAttemptExchangeTest {
   void messagesArriveInOrderWithTheirContent() throws IOException {
     Bytes content = Bytes.wrap(new byte[1_000_000]);
     WorkMessage payload = new WorkMessage.Payload("text/plain", content.size(), null, false);
-    requester.send(new AttemptExchange.Outbound(payload, content, false));
+    requester.send(new AttemptChannel.Outbound(payload, content, false));
     requester.sendLater(
-        () -> new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, false));
+        () -> new AttemptChannel.Outbound(new WorkMessage.Acknowledgement(), null, false));
     assertThat(worker.read(LIMIT)).isEqualTo(payload);
     assertThat(worker.readContent(content.size(), PeerSettings.spool().open(), () -> {}))
         .isSameAs(content);
@@ -45,7 +45,7 @@ class LocalAttemptExchangeTest {
   @Test
   void lastMessageArrivesAndEndsBothDirections() throws IOException {
     requester.send(new WorkMessage.Heartbeat(null));
-    worker.send(new AttemptExchange.Outbound(new WorkMessage.Confirmation(false), null, true));
+    worker.send(new AttemptChannel.Outbound(new WorkMessage.Confirmation(false), null, true));
     assertThat(worker.isFinishing()).isTrue();
     assertThat(requester.read(LIMIT)).isEqualTo(new WorkMessage.Confirmation(false));
     assertThatThrownBy(() -> requester.read(LIMIT)).isInstanceOf(EOFException.class);

@@ -33,7 +33,7 @@ class StreamAttemptExchangeTest {
   @Test
   void smallMessagesAreWrittenOnTheThreadOfTheSender() throws Exception {
     channel.send(payload(400));
-    channel.send(new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, true));
+    channel.send(new AttemptChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
 
     assertThat(stream.written.get()).isGreaterThan(400);
     assertThat(stream.threads).containsExactly(Thread.currentThread().threadId());
@@ -46,7 +46,7 @@ class StreamAttemptExchangeTest {
     assertThat(stream.waits).containsExactly(Duration.ZERO);
 
     channel.send(payload(ROOM));
-    channel.send(new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, true));
+    channel.send(new AttemptChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
     assertThat(stream.closed.await(10, TimeUnit.SECONDS)).isTrue();
     assertThat(stream.waits).containsExactlyInAnyOrder(Duration.ZERO, Duration.ofSeconds(30));
   }
@@ -55,7 +55,7 @@ class StreamAttemptExchangeTest {
   void largeMessagesAreWrittenOnAnotherThread() throws Exception {
     channel.send(payload(600));
     channel.send(payload(600));
-    channel.send(new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, true));
+    channel.send(new AttemptChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
 
     assertThat(stream.closed.await(10, TimeUnit.SECONDS)).isTrue();
     assertThat(stream.written.get()).isGreaterThan(1_200);
@@ -65,8 +65,8 @@ class StreamAttemptExchangeTest {
   @Test
   void delayedMessagesAreCreatedOnAnotherThread() throws Exception {
     channel.sendLater(
-        () -> new AttemptExchange.Outbound(new WorkMessage.Confirmation(false), null, false));
-    channel.send(new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, true));
+        () -> new AttemptChannel.Outbound(new WorkMessage.Confirmation(false), null, false));
+    channel.send(new AttemptChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
 
     assertThat(stream.closed.await(10, TimeUnit.SECONDS)).isTrue();
     assertThat(stream.writtenBy(Thread.currentThread())).isZero();
@@ -75,7 +75,7 @@ class StreamAttemptExchangeTest {
   @Test
   void outputWaitsForAClientThatPauses() throws Exception {
     channel.sendOutput(new WorkMessage.Output("text/plain", Bytes.wrap(new byte[1])));
-    channel.send(new AttemptExchange.Outbound(new WorkMessage.Acknowledgement(), null, true));
+    channel.send(new AttemptChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
     assertThat(stream.closed.await(10, TimeUnit.SECONDS)).isTrue();
     assertThat(stream.waits).contains(Duration.ofMinutes(10));
   }
@@ -88,8 +88,8 @@ class StreamAttemptExchangeTest {
         .hasMessageContaining("10 of");
   }
 
-  private static AttemptExchange.Outbound payload(int size) {
-    return new AttemptExchange.Outbound(
+  private static AttemptChannel.Outbound payload(int size) {
+    return new AttemptChannel.Outbound(
         new WorkMessage.Payload("application/json", size, null, false),
         Bytes.wrap(new byte[size]),
         false);

@@ -69,7 +69,7 @@ class SuccessorTest {
   private volatile boolean workFails;
   @TempDir private Path directory;
 
-  private enum Exit {
+  enum Exit {
     STOP,
     CRASH
   }

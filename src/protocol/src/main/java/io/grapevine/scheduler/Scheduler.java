@@ -794,7 +794,7 @@ public final class Scheduler {
     if (history.getLast() instanceof JobEvent.Concluded over) {
       cancellations.remove(id);
       effects.add(new SchedulerEffect.Notify(over));
-      if (over.outcome().equals(signed)) {
+      if (signed != null && signed.equals(over.outcome())) {
         effects.add(new SchedulerEffect.Publish(signed));
       }
       return;

@@ -171,7 +171,7 @@ public final class JobLog implements CoordinationListener {
   /** Logs how many jobs have succeeded since the last call, if any have. For any thread. */
   public void summarise() {
     List<String> counts = new ArrayList<>();
-    for (WorkType type : successes.keySet()) {
+    for (WorkType type : List.copyOf(successes.keySet())) {
       counts.add(successes.remove(type) + " of type " + type);
     }
     if (!counts.isEmpty()) {

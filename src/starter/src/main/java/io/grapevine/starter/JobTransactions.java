@@ -124,7 +124,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
     private final Map<String, Added> byKey = new HashMap<>();
 
     /** The number of jobs at each savepoint. */
-    private final Map<Object, Integer> savepoints = new IdentityHashMap<>();
+    private final IdentityHashMap<Object, Integer> savepoints = new IdentityHashMap<>();
 
     boolean isOf(JobTransactions owner) {
       return JobTransactions.this == owner;

@@ -68,7 +68,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   /**
    * @param service is resolved at the first call. The peer depends on its handlers, so a handler
    *     that submits jobs would otherwise be part of a dependency cycle
-   * @param outbox is empty if the application has no database
+   * @param transactions is empty if the application has no database
    * @param beforeWaiting runs when the application asks for a result
    * @param name the submitter of the jobs
    */

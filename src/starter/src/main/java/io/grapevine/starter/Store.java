@@ -18,6 +18,7 @@ import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.StoreException;
 import java.util.List;
+import java.util.Objects;
 
 /** The database of a peer, with the retention limits for jobs and outcomes. */
 record Store(Database database, JournalConfig jobsKept, int outcomesKept) implements AutoCloseable {
@@ -62,7 +63,7 @@ record Store(Database database, JournalConfig jobsKept, int outcomesKept) implem
         database,
         self,
         outcomesKept,
-        it -> keepsAll || self.equals(it.worker()),
+        it -> keepsAll || Objects.equals(self, it.worker()),
         OutcomeCodec::read);
   }
 

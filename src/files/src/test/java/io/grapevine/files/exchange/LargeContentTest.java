@@ -56,6 +56,7 @@ class LargeContentTest {
   private volatile ScriptedRunner.Script work =
       payload -> Content.of("text/plain", payload.digest().toBytes());
 
+  @SuppressWarnings("NullAway.Init") // Each test starts its peers.
   LargeContentTest() throws IOException {}
 
   private void start(boolean requesterHasBlocks, boolean workerHasBlocks) throws IOException {
@@ -76,7 +77,7 @@ class LargeContentTest {
 
   private JobFiles files(Swarm host, LongSupplier free) {
     Path own = folder.resolve(host.peerId().toString());
-    BlockStore store = new BlockStore(own, 1L << 30, free::getAsLong, InstantSource.system());
+    BlockStore store = new BlockStore(own, 1L << 30, free, InstantSource.system());
     var exchange = new BlockExchange(host, store, NetworkObserver.NONE);
     return new BlockJobFiles(host.peerId(), exchange, new TestPeer.EmptyCatalog(), LIMIT);
   }

@@ -140,6 +140,7 @@ public final class EventCodec {
 
   /** The envelope of a receipt has those of up to 63 other jobs, so only the ledger keeps it. */
   private interface Unsigned {
+    @SuppressWarnings("unused") // Jackson copies the annotation to the record.
     @JsonSerialize(converter = Emptying.class)
     Bytes envelope();
   }

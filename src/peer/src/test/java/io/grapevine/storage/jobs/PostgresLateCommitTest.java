@@ -89,7 +89,7 @@ class PostgresLateCommitTest {
               PostgresLateCommitTest.class.getClassLoader(),
               new Class<?>[] {Connection.class},
               (proxy, method, arguments) -> {
-                if (connection == late.get()) {
+                if (connection.equals(late.get())) {
                   throw lost();
                 }
                 if (method.getName().equals("prepareStatement")) {

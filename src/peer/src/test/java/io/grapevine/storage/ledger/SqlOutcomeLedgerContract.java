@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -247,7 +248,7 @@ abstract class SqlOutcomeLedgerContract {
   @Test
   void ledgerOfAWorkerKeepsOnlyItsOwnOutcomes() {
     ledger.close();
-    ledger = open(SELF, outcome -> peer(1).equals(outcome.worker()));
+    ledger = open(SELF, outcome -> Objects.equals(peer(1), outcome.worker()));
     append(seal(succeeded(1, 2), refused(job(2), SELF)));
     append(seal(succeeded(3, 2), succeeded(4, 1), succeeded(5, 2)));
     awaitEntry(2);
