@@ -411,6 +411,15 @@ def plot(results, file):
     figure.savefig(file, metadata={"Creator": None, "Date": None})
 
 
+def is_installed(name):
+    """Whether this machine has all that a system needs. If not, it says what is missing."""
+    system = SYSTEMS[name]
+    missing = [it for it in system.programs if not shutil.which(it)] + [it for it in system.packages if not importlib.util.find_spec(it)]
+    if missing:
+        print(f"{name}: skipped, {', '.join(missing)} is not installed", file=sys.stderr)
+    return not missing
+
+
 def main():
     if sys.argv[1:2] == ["--worker"]:
         await_server()
@@ -422,14 +431,11 @@ def main():
     options = parser.parse_args()
     results = {}
     for name in options.only:
-        system = SYSTEMS[name]
-        missing = [it for it in system.programs if not shutil.which(it)] + [it for it in system.packages if not importlib.util.find_spec(it)]
-        if missing:
-            print(f"{name}: skipped, {', '.join(missing)} is not installed", file=sys.stderr)
+        if not is_installed(name):
             continue
         # A process of its own, since a client cannot leave one cluster and join the next.
         with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as child:
-            results[system.title] = child.submit(measure, name).result()
+            results[SYSTEMS[name].title] = child.submit(measure, name).result()
     print_table(results)
     if options.plot:
         plot(results, options.plot)

@@ -53,7 +53,7 @@ def peer(workers, *settings):
 @contextlib.contextmanager
 def postgres():
     """A server with the default settings, so its commits are durable. Yields its port, and a function that runs a query."""
-    programs = os.path.dirname(shutil.which("initdb") or max(glob.glob("/usr/lib/postgresql/*/bin/initdb")))
+    programs = os.path.dirname(os.path.realpath(shutil.which("initdb") or max(glob.glob("/usr/lib/postgresql/*/bin/initdb"))))
     user, port = "postgres" if os.getuid() == 0 else None, measure.free_port()
 
     def run(program, *arguments):
@@ -106,6 +106,8 @@ def neighbour(name, warm_up):
 def python_rows(warm_up):
     figures = {}
     for title, name in ("Grapevine", "grapevine-server"), ("Ray", "ray"), ("JetStream", "nats"):
+        if not measure.is_installed(name):
+            continue
         with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as child:
             figures[title] = child.submit(neighbour, name, warm_up).result()
     yield "Python clients, jobs/s", {title: found["rate"][0] for title, found in figures.items()}
