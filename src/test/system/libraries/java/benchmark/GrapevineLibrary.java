@@ -52,7 +52,7 @@ final class GrapevineLibrary implements Library {
   @Override
   public String unfinishedQuery() {
     return "SELECT count(*) FROM (SELECT FROM grapevine.jobs WHERE waits_for IS NOT NULL UNION ALL"
-               + " SELECT FROM grapevine.jobs WHERE outcome IS NULL AND owner IS NOT NULL)"
-               + " unfinished";
+        + " SELECT FROM grapevine.jobs WHERE outcome IS NULL AND owner IS NOT NULL)"
+        + " unfinished";
   }
 }
