@@ -54,9 +54,13 @@ final class SchemaDataSource extends DelegatingDataSource {
   }
 
   /** Lets the statements of a connection to the same database find the tables. */
+  @SuppressWarnings("ReferenceEquality") // A proxy is equal to itself only.
   Connection qualifying(Connection connection) {
     InvocationHandler handler =
-        (_, method, arguments) -> {
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("equals")) {
+            return proxy == arguments[0];
+          }
           if (method.getName().equals("prepareStatement")) {
             arguments[0] =
                 qualified.computeIfAbsent((String) arguments[0], sql -> qualify(sql, schema));
