@@ -88,9 +88,9 @@ SELECT id FROM jobs WHERE owner = ? AND outcome IS NULL ORDER BY id
 SELECT ${claimed_columns} FROM jobs WHERE id ${anyOf}
 
 -- name: cancellations_of_owner
--- CROSS JOIN makes SQLite begin with the cancellations, of which there are usually none.
-SELECT job, signal, reason FROM job_cancellations CROSS JOIN jobs
-WHERE id = job AND owner = ? AND outcome IS NULL ORDER BY signal DESC
+-- There are usually no cancellations. With a join, PostgreSQL would read all claimed jobs to find that out.
+SELECT job, signal, reason FROM job_cancellations
+WHERE (SELECT owner = ? AND outcome IS NULL FROM jobs WHERE id = job) ORDER BY signal DESC
 
 -- Looking at the queue -------------------------------------------------------------------------------------------------
 
