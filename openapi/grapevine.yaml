@@ -18,6 +18,8 @@ servers:
 tags:
   - name: jobs
     description: Submit, follow and retry jobs.
+  - name: queues
+    description: The jobs of each work type, with pauses and rate limits.
   - name: schedules
     description: Submit a job at each tick of a cron expression.
   - name: batches
@@ -65,6 +67,8 @@ paths:
           schema: {type: string, format: uuid}
         - $ref: "#/components/parameters/SubmittedAfter"
         - $ref: "#/components/parameters/SubmittedBefore"
+        - $ref: "#/components/parameters/SubmitterFilter"
+        - $ref: "#/components/parameters/ConcurrencyKeyFilter"
         - name: search
           in: query
           description: >-
@@ -388,8 +392,9 @@ paths:
       tags: [jobs]
       summary: Retry a dead job
       description: >-
-        Makes a new job with the payload and options of one that is FAILED, EXPIRED, REFUSED or CANCELLED, but without its
-        runAt and after. The new job has retryOf, and the old one keeps its outcome and gets retriedBy. A repeated call
+        Makes a new job with the payload and options of one that is FAILED, EXPIRED, REFUSED or CANCELLED. It waits for the
+        retries of its predecessors, and is refused if one that has to succeed is dead and has no retry.
+        The new job has retryOf, and the old one keeps its outcome and gets retriedBy. A repeated call
         answers with the same new job. Batches, live jobs and jobs whose secrets were erased cannot be retried.
       security: [{key: [submit]}]
       parameters:
@@ -433,6 +438,8 @@ paths:
         - $ref: "#/components/parameters/WorkerFilter"
         - $ref: "#/components/parameters/SubmittedAfter"
         - $ref: "#/components/parameters/SubmittedBefore"
+        - $ref: "#/components/parameters/SubmitterFilter"
+        - $ref: "#/components/parameters/ConcurrencyKeyFilter"
         - name: limit
           in: query
           description: Most jobs to retry.
@@ -443,12 +450,119 @@ paths:
           description: The new jobs, and the matching jobs that were not retried.
           content:
             application/json:
-              schema: {$ref: "#/components/schemas/Retries"}
+              schema: {$ref: "#/components/schemas/JobChanges"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/jobs/cancel:
+    post:
+      operationId: cancelJobs
+      tags: [jobs]
+      summary: Cancel the unfinished jobs that match a filter
+      description: >-
+        Cancels the newest jobs that match. At least one filter must be given. If the answer has a nextCursor, call again
+        with it for older ones.
+      security: [{key: [submit]}]
+      parameters:
+        - name: status
+          in: query
+          description: "May be repeated, or have several values with commas. Default: all five."
+          schema: {type: array, items: {type: string, enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING]}}
+        - $ref: "#/components/parameters/LabelFilter"
+        - $ref: "#/components/parameters/TypeFilter"
+        - $ref: "#/components/parameters/WorkerFilter"
+        - $ref: "#/components/parameters/SubmittedAfter"
+        - $ref: "#/components/parameters/SubmittedBefore"
+        - $ref: "#/components/parameters/SubmitterFilter"
+        - $ref: "#/components/parameters/ConcurrencyKeyFilter"
+        - name: limit
+          in: query
+          description: Most jobs to cancel.
+          schema: {type: integer, format: int32, default: 1000, maximum: 1000, minimum: 1}
+        - $ref: "#/components/parameters/PageCursor"
+      responses:
+        "202":
+          description: The cancelled jobs, and those that ended in another way first.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/JobChanges"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/queues:
+    get:
+      operationId: listQueues
+      tags: [queues]
+      summary: List the queues
+      description: >-
+        One for each work type that has jobs, workers or rules. The counts are those of all clients and all requesters on
+        this store. In a large store they may be some seconds old.
+      security: [{key: [read]}]
+      parameters:
+        - name: limit
+          in: query
+          description: Most items in the page.
+          schema: {type: integer, format: int32, default: 1000, maximum: 1000, minimum: 1}
+        - name: cursor
+          in: query
+          description: The nextCursor of the page before.
+          schema: {type: string}
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/QueuePage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/queues/{type}:
+    put:
+      operationId: changeQueue
+      tags: [queues]
+      summary: Pause a queue, or limit its rate
+      description: The rules hold for all requesters on this store, and survive restarts. Omitted members stay as they are.
+      security: [{key: [admin]}]
+      parameters:
+        - name: type
+          in: path
+          required: true
+          description: The work type.
+          schema: {type: string, example: report}
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/QueueChange"}
+            examples:
+              pause: {summary: Start no more jobs, value: {paused: true}}
+              limit: {summary: Start at most 100 jobs in any minute, value: {rateLimit: {jobs: 100, per: 1m}}}
+        required: true
+      responses:
+        "200":
+          description: The queue with its new rules.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Queue"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
@@ -587,7 +701,7 @@ paths:
         - name: cursor
           in: query
           description: The nextCursor of the page before.
-          schema: {type: string, pattern: "^([A-Za-z0-9][A-Za-z0-9._-]{0,62})?$"}
+          schema: {type: string, pattern: "^(.*~.*)?$"}
       responses:
         "200":
           description: OK
@@ -608,11 +722,13 @@ paths:
       summary: Create or replace a schedule
       description: >-
         Each tick submits the job once, with the label schedule=NAME. A tick is skipped while the previous job is
-        unfinished, and the ticks that were missed while no requester was on make one job in all. A name exists once in a
-        store. The schedule belongs to the client that put it, and only that client or an administrator can replace it.
+        unfinished, and the ticks that were missed while no requester was on make one job in all. Each client has its own
+        names. If the job changes, the previous one is cancelled unless it has started. A body with only the member paused
+        changes nothing else.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/ScheduleName"
+        - $ref: "#/components/parameters/ScheduleSubmitter"
       requestBody:
         content:
           application/json:
@@ -637,7 +753,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
-        "409": {$ref: "#/components/responses/ScheduleTaken"}
+        "404": {$ref: "#/components/responses/NotFound"}
         "413": {$ref: "#/components/responses/ContentTooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "429": {$ref: "#/components/responses/QuotaExceeded"}
@@ -650,6 +766,7 @@ paths:
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/ScheduleName"
+        - $ref: "#/components/parameters/ScheduleSubmitter"
       responses:
         "200":
           description: OK
@@ -671,6 +788,7 @@ paths:
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/ScheduleName"
+        - $ref: "#/components/parameters/ScheduleSubmitter"
       responses:
         "204":
           description: The schedule is deleted.
@@ -678,6 +796,35 @@ paths:
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/schedules/{name}/run:
+    post:
+      operationId: runSchedule
+      tags: [schedules]
+      summary: Run a schedule now
+      description: Makes its job at once, also during a pause. The next tick stays as it is.
+      security: [{key: [submit]}]
+      parameters:
+        - $ref: "#/components/parameters/ScheduleName"
+        - $ref: "#/components/parameters/ScheduleSubmitter"
+      responses:
+        "202":
+          description: The new job.
+          headers:
+            Location:
+              description: Its address.
+              schema: {type: string}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Job"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/ScheduleNotRun"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
@@ -748,6 +895,7 @@ paths:
         - $ref: "#/components/parameters/BatchConcurrencyKey"
         - $ref: "#/components/parameters/BatchConcurrencyLimit"
         - $ref: "#/components/parameters/BatchAfter"
+        - $ref: "#/components/parameters/BatchAfterAny"
       requestBody:
         content:
           application/json:
@@ -919,6 +1067,7 @@ paths:
         - $ref: "#/components/parameters/BatchConcurrencyKey"
         - $ref: "#/components/parameters/BatchConcurrencyLimit"
         - $ref: "#/components/parameters/BatchAfter"
+        - $ref: "#/components/parameters/BatchAfterAny"
       requestBody:
         content:
           application/json:
@@ -2291,6 +2440,11 @@ components:
       in: query
       description: A job or batch of this client that must succeed first; may be repeated.
       schema: {type: array, items: {type: string, format: uuid}, maxItems: 100}
+    BatchAfterAny:
+      name: afterAny
+      in: query
+      description: A job or batch of this client that must have ended first, with whatever outcome; may be repeated.
+      schema: {type: array, items: {type: string, format: uuid}, maxItems: 100}
     BatchRequirements:
       name: requirements
       in: query
@@ -2432,6 +2586,21 @@ components:
       in: query
       description: Only earlier jobs.
       schema: {type: string, format: date-time}
+    SubmitterFilter:
+      name: submitter
+      in: query
+      description: Only the jobs of this client.
+      schema: {type: string, minLength: 1, maxLength: 255}
+    ConcurrencyKeyFilter:
+      name: concurrencyKey
+      in: query
+      description: Only the jobs with this concurrency key.
+      schema: {type: string, minLength: 1, maxLength: 255}
+    ScheduleSubmitter:
+      name: submitter
+      in: query
+      description: The client whose schedule is meant, if it is not the caller. That needs the right admin.
+      schema: {type: string, minLength: 1, maxLength: 255}
     ScheduleName:
       name: name
       in: path
@@ -2550,16 +2719,16 @@ components:
             title: Not retried
             status: 409
             detail: The job is RUNNING. Only a job that has ended without success can be retried.
-    ScheduleTaken:
-      description: "Schedule is taken: `schedule-taken`."
+    ScheduleNotRun:
+      description: "Schedule was not run: `schedule-not-run`."
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
           example:
-            type: /problems/schedule-taken
-            title: Schedule is taken
+            type: /problems/schedule-not-run
+            title: Schedule was not run
             status: 409
-            detail: Another client has a schedule with this name. Use another name.
+            detail: The schedule has stopped, or its previous job is unfinished.
     ChannelRefused:
       description: "The job refuses the channel, or is over: `channel-refused`, `job-finished`."
       content:
@@ -3444,7 +3613,7 @@ components:
           description: The job starts no earlier; null for at once.
         delay:
           type: [string, "null"]
-          description: Always null, because the requester turns a delay into runAt.
+          description: The delay that was submitted, from which runAt follows.
         backoff:
           anyOf: [{$ref: "#/components/schemas/Backoff"}, {type: "null"}]
         concurrencyKey: {type: [string, "null"]}
@@ -3453,6 +3622,11 @@ components:
           type: array
           description: The jobs and batches that must succeed before it starts.
           items: {type: string, format: uuid}
+        afterAny:
+          type: array
+          description: The jobs and batches that must have ended before it starts.
+          items: {type: string, format: uuid}
+        uniqueKey: {type: [string, "null"]}
         nextAttemptAt:
           type: [string, "null"]
           format: date-time
@@ -3832,6 +4006,20 @@ components:
           items: {type: string, format: uuid, x-errorMessage: must be the id of a job or batch}
           maxItems: 100
           x-errorMessage: {type: must be a list of ids, maxItems: must name at most 100 jobs}
+        afterAny:
+          type: [array, "null"]
+          description: Like after, but the job starts when these have ended, with whatever outcome.
+          items: {type: string, format: uuid, x-errorMessage: must be the id of a job or batch}
+          maxItems: 100
+          x-errorMessage: {type: must be a list of ids, maxItems: must name at most 100 jobs}
+        uniqueKey:
+          type: [string, "null"]
+          description: >-
+            While a job of this client, type and key has not started, a further submission creates nothing and returns
+            that job, with its payload and its due time.
+          minLength: 1
+          maxLength: 255
+          x-errorMessage: must be a text of 1 to 255 characters
       required: [payload, type]
       x-errorMessage:
         type: must be an object
@@ -3863,17 +4051,17 @@ components:
       pattern: ^(?=.*[0-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
       x-errorMessage: must be a time with its unit, such as 30s, 5m, 2h, 3d or PT30S
 
-    Retries:
+    JobChanges:
       type: object
-      description: What a retry by filter has done.
+      description: What a call with a filter has done.
       properties:
         items:
           type: array
-          description: The new jobs, the oldest first.
+          description: The retries or the cancelled jobs, the oldest first.
           items: {$ref: "#/components/schemas/Job"}
         skipped:
           type: array
-          description: The matching jobs that were not retried.
+          description: The matching jobs that were left as they are.
           items:
             type: object
             properties:
@@ -3890,23 +4078,32 @@ components:
       description: A job that is submitted at each tick of a cron expression.
       properties:
         name: {type: string, example: nightly-report}
-        cron: {type: string, example: "0 3 * * *"}
-        zone: {type: string, example: Europe/Berlin}
+        cron: {type: [string, "null"], example: "0 3 * * *"}
+        zone: {type: [string, "null"], example: Europe/Berlin}
         job:
-          $ref: "#/components/schemas/JobSubmission"
-          description: With its defaults filled in, and with *** for secrets.
+          anyOf: [{$ref: "#/components/schemas/JobSubmission"}, {type: "null"}]
+          description: With its defaults filled in, and with *** for secrets. Like cron and zone, it is null if the schedule is damaged.
         submitter:
           type: string
           description: Name of the client that owns the schedule and its jobs.
         nextRunAt:
-          type: string
+          type: [string, "null"]
           format: date-time
-          description: The next tick.
+          description: The next tick; null while it is paused or stopped.
         lastJob:
           type: [string, "null"]
           format: uuid
           description: The latest job that it has made; null before the first.
-      required: [cron, job, lastJob, name, nextRunAt, submitter, zone]
+        lastJobStatus: {type: [string, "null"], description: The status of that job.}
+        paused: {type: boolean}
+        stopped:
+          type: [string, "null"]
+          description: Why it makes no jobs until someone acts, for example because its key was revoked; otherwise null.
+        skippedTurns: {type: integer, format: int64, description: How many ticks outside a pause have made no job.}
+        lastSkippedAt: {type: [string, "null"], format: date-time}
+        lastSkipReason: {type: [string, "null"]}
+      required:
+        [cron, job, lastJob, lastJobStatus, lastSkipReason, lastSkippedAt, name, nextRunAt, paused, skippedTurns, stopped, submitter, zone]
 
     SchedulePage:
       type: object
@@ -3934,8 +4131,62 @@ components:
           examples: [Europe/Berlin]
         job:
           $ref: "#/components/schemas/JobSubmission"
-          description: Without runAt, delay and after, and with a payload of at most 128 KB.
-      required: [cron, job]
+          description: Without runAt, delay, after, afterAny and uniqueKey, and with a payload of at most 128 KB.
+        paused:
+          type: [boolean, "null"]
+          description: Whether it makes no jobs. If this is left out, it stays as it is. Unless it is the only member, cron and job are required.
+
+    Queue:
+      type: object
+      description: The jobs and the rules of one work type. A batch counts as one job.
+      properties:
+        type: {type: string, example: report}
+        waiting: {type: integer, format: int64, description: The jobs that are due and have no worker.}
+        scheduled: {type: integer, format: int64, description: "The jobs that wait for their time, their key or other jobs."}
+        running: {type: integer, format: int64}
+        dead: {type: integer, format: int64, description: "The jobs that are FAILED, EXPIRED or REFUSED, and have no retry."}
+        oldestWaitingFor: {type: [string, "null"], description: The age of the oldest waiting job; null if none waits., example: PT4M}
+        workers: {type: integer, format: int64, description: The number of machines that offer the type.}
+        paused: {type: boolean}
+        rateLimit:
+          anyOf: [{$ref: "#/components/schemas/RateLimit"}, {type: "null"}]
+      required: [dead, oldestWaitingFor, paused, rateLimit, running, scheduled, type, waiting, workers]
+
+    QueuePage:
+      type: object
+      description: Queues, in the order of their types.
+      properties:
+        items: {type: array, items: {$ref: "#/components/schemas/Queue"}}
+        nextCursor:
+          type: [string, "null"]
+          description: The cursor for the next page; null on the last one.
+      required: [items, nextCursor]
+
+    QueueChange:
+      type: object
+      additionalProperties: false
+      description: New rules for a queue. Members that only answers have are ignored, and other unknown ones are refused.
+      x-errorMessage: {additionalProperties: is not a rule of a queue; those are paused and rateLimit}
+      properties:
+        paused:
+          type: boolean
+          description: >-
+            A paused queue accepts jobs and starts none, and live jobs get 503. Waiting jobs do not expire, and their
+            timeouts count anew from the end of the pause.
+          x-errorMessage: must be true or false
+        rateLimit:
+          anyOf: [{$ref: "#/components/schemas/RateLimit"}, {type: "null"}]
+          description: Null removes the limit.
+
+    RateLimit:
+      type: object
+      additionalProperties: false
+      description: At most so many attempts and items of batches start in any period of this length.
+      x-errorMessage: {type: must be an object with jobs and per, required: is missing, additionalProperties: is not a member of a rate limit}
+      properties:
+        jobs: {type: integer, format: int32, minimum: 1, maximum: 1000000000, x-errorMessage: must be a whole number from 1 to 1000000000}
+        per: {type: string, description: A duration from 0.1 seconds to 366 days., examples: [1m], x-errorMessage: must be a duration such as 1m}
+      required: [jobs, per]
 
     LabelPair:
       type: string

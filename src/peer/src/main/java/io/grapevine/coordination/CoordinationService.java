@@ -4,6 +4,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.WaitReason;
 import java.io.IOException;
@@ -59,6 +60,14 @@ public interface CoordinationService {
    *     process ends, the job is still cancelled as soon as the journal works.
    */
   Optional<Cancellation> cancel(JobId id, String reason, @Nullable StopSignal signal);
+
+  /**
+   * Cancels jobs without a stop signal, and waits until that is durable. Their outcomes follow
+   * shortly.
+   *
+   * @throws JournalException if the cancellations are not durable after some seconds
+   */
+  void cancelAll(List<JobSpec> jobs, String reason);
 
   /** The payload; empty if there is no such job. */
   Optional<Content> payload(JobId id);

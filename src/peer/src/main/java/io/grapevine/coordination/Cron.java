@@ -7,8 +7,12 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
+import java.time.zone.ZoneOffsetTransition;
+import java.time.zone.ZoneRules;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.springframework.scheduling.support.CronExpression;
 
 /**
@@ -21,6 +25,11 @@ import org.springframework.scheduling.support.CronExpression;
  */
 public final class Cron {
   private static final int LENGTH_MAX = 200;
+
+  /** The number of values of each field, from the seconds to the day of the week. */
+  private static final List<Integer> SIZES = List.of(60, 60, 24, 31, 12, 7);
+
+  private static final Pattern STEP = Pattern.compile("/([^,]+)");
 
   private final String expression;
   private final ZoneId zone;
@@ -42,9 +51,24 @@ public final class Cron {
     this.expression = expression;
     this.zone = zone;
     this.parsed = CronExpression.parse(String.join(" ", fields));
+    requireFittingSteps(fields);
     this.isHourly = fields.size() == 6 ? fields.get(2).equals("*") : fields.contains("@hourly");
     if (parsed.next(LocalDate.EPOCH.atStartOfDay()) == null) {
       throw new IllegalArgumentException("no such date exists");
+    }
+  }
+
+  /** A step begins anew with each larger unit, so one of 90 minutes would tick every hour. */
+  private static void requireFittingSteps(List<String> fields) {
+    for (int field = 0; field < fields.size(); field++) {
+      Matcher step = STEP.matcher(fields.get(field));
+      while (step.find()) {
+        if (Integer.parseInt(step.group(1)) > SIZES.get(field)) {
+          throw new IllegalArgumentException(
+              "the step in %s is larger than its field, which has %s values"
+                  .formatted(fields.get(field), SIZES.get(field)));
+        }
+      }
     }
   }
 
@@ -59,7 +83,7 @@ public final class Cron {
   /** The first tick after this moment. */
   public Instant next(Instant after) {
     if (isHourly) {
-      return requireNonNull(parsed.next(after.atZone(zone))).toInstant();
+      return nextInRealTime(after);
     }
     // Start an hour early, because a tick that daylight saving time has postponed may have a local
     // time that is already past.
@@ -68,5 +92,29 @@ public final class Cron {
       local = requireNonNull(parsed.next(local));
     } while (!local.atZone(zone).toInstant().isAfter(after));
     return local.atZone(zone).toInstant();
+  }
+
+  /**
+   * Searches each stretch with a fixed offset on its own. Given the zone, Spring can go back in
+   * time where an offset does not change at a full hour.
+   */
+  private Instant nextInRealTime(Instant after) {
+    ZoneRules rules = zone.getRules();
+    Instant from = after.plusNanos(1);
+    while (true) {
+      Instant tick =
+          requireNonNull(parsed.next(from.minusNanos(1).atOffset(rules.getOffset(from))))
+              .toInstant();
+      ZoneOffsetTransition change = rules.nextTransition(from);
+      if (change == null || tick.isBefore(change.getInstant())) {
+        return tick;
+      }
+      from = change.getInstant();
+    }
+  }
+
+  /** Whether both have the same expression and zone. */
+  public boolean isSameAs(Cron other) {
+    return expression.equals(other.expression) && zone.equals(other.zone);
   }
 }

@@ -4,6 +4,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Digest;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
@@ -50,14 +51,15 @@ public interface JobJournal extends JournalReader, AutoCloseable {
    * @param award the second entry of the history, which is stored atomically with the first; absent
    *     if the job has to wait for a slot
    * @return accepted when the job is durable and can be read; repeated or a conflict if the key is
-   *     known; failed with {@link JournalException} when it cannot be kept
+   *     known; failed with {@link JournalException} when it cannot be kept, and with {@link
+   *     AwardRefusedException} when it was stored without its award
    */
   CompletableFuture<Submission> admit(
       JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award);
 
   /**
    * Like {@link #admit}, but leaves the job to whichever requester has a slot for it once it is
-   * due.
+   * due. If another job has its unique key, the answer repeats that job.
    */
   CompletableFuture<Submission> enqueue(JobEvent.Submitted event, @Nullable Key key);
 
@@ -65,9 +67,10 @@ public interface JobJournal extends JournalReader, AutoCloseable {
    * Like {@link #enqueue}, for several jobs that are stored all or not at all.
    *
    * @param keys one for each job, or none
-   * @return false if one of the keys was used before, so that nothing is stored
+   * @return the id of each job, or of the job that has its unique key; empty if one of the
+   *     idempotency keys was used before, so that nothing is stored
    */
-  CompletableFuture<Boolean> enqueueAll(List<JobEvent.Submitted> events, List<Key> keys);
+  CompletableFuture<List<JobId>> enqueueAll(List<JobEvent.Submitted> events, List<Key> keys);
 
   /**
    * Claims the first jobs of a lane. Never waits. The {@link Ownership} gets exactly one {@link
@@ -107,13 +110,32 @@ public interface JobJournal extends JournalReader, AutoCloseable {
   CompletableFuture<Void> append(JobEvent event, @Nullable Content result);
 
   /**
-   * Stores the cancellation of a job that this requester does not run, because it waits in the
-   * store or belongs to another one. The requester that has the job, or gets it next, carries it
-   * out.
+   * Stores cancellations in one commit. The requester that has a job, or gets it next, carries its
+   * cancellation out.
    *
    * @throws JournalException if it is not durable after some seconds
    */
-  default void requestCancellation(CancelRequested request) {}
+  default void requestCancellations(List<CancelRequested> requests) {}
+
+  /**
+   * Applies the rules of its queue to a live job, whose awards are not stored. This waits for the
+   * store only if there is a rate limit.
+   *
+   * @return why the job must not start; empty if it may, and it is counted then
+   */
+  default Optional<Submission> startLive(WorkType type) {
+    return Optional.empty();
+  }
+
+  /**
+   * Fails the write of an award, and of the entries behind it, while the job's queue is paused or
+   * at its rate limit. As after any failed write, the job has to be read again.
+   */
+  final class AwardRefusedException extends RuntimeException {
+    public AwardRefusedException() {
+      super("the rules of the queue allow no start now", null, false, false);
+    }
+  }
 
   /** The payload of a job, also when it is over; empty if there is no such job. */
   Optional<Content> payload(JobId id);

@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import io.grapevine.job.Concurrency;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -36,7 +37,9 @@ public record JobQuery(
     @Nullable JobId before,
     int limit,
     Scope scope,
-    Caller caller) {
+    Caller caller,
+    @Nullable String submitter,
+    @Nullable String concurrencyKey) {
   /** The kind of jobs in a page. */
   public sealed interface Scope {
     /** Single jobs. */
@@ -62,7 +65,9 @@ public record JobQuery(
         before,
         limit,
         scope,
-        Caller.ADMINISTRATOR);
+        Caller.ADMINISTRATOR,
+        null,
+        null);
   }
 
   public JobQuery {
@@ -72,7 +77,10 @@ public record JobQuery(
 
   /** Whether a job meets the conditions. */
   public boolean matches(Job job) {
+    Concurrency key = job.spec().options().concurrency();
     return isInScope(job.spec())
+        && (submitter == null || submitter.equals(job.spec().client()))
+        && (concurrencyKey == null || (key != null && concurrencyKey.equals(key.key())))
         && caller.mayUse(job.spec())
         && (statuses.isEmpty() || statuses.contains(job.status()))
         && (type == null || type.equals(job.spec().type()))

@@ -67,7 +67,7 @@ public record JobRequest(
     }
     return Optional.ofNullable(idempotencyKey)
         // The length prefix keeps different pairs of client and key from colliding.
-        .map(value -> "%d %s %s".formatted(client.length(), client, value))
+        .map(value -> client.length() + " " + client + " " + value)
         .map(own -> new JobJournal.Key(own, fingerprint()));
   }
 
@@ -102,6 +102,8 @@ public record JobRequest(
               options.backoff(),
               options.concurrency(),
               options.after(),
+              options.afterAny(),
+              options.uniqueKey(),
               options.preferredWorker())) {
         out.writeUTF(String.valueOf(option));
       }

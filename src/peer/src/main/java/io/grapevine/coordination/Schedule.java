@@ -2,6 +2,7 @@ package io.grapevine.coordination;
 
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
 import java.time.Instant;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -9,14 +10,52 @@ import org.jspecify.annotations.Nullable;
 /**
  * Makes a job at each tick of a cron expression.
  *
- * @param name unique in its store; 1 to 63 letters, digits and {@code . _ -}
- * @param job what each tick submits, with an id of its own. Its client owns the schedule
- * @param nextRunAt the next tick; in the past if no requester was on at that time
- * @param lastJob the job of the latest tick that was not skipped; absent before the first
+ * @param definition absent if it is damaged in the store
+ * @param nextRunAt the next tick; in the past if no requester was on at that time, or during a
+ *     pause
+ * @param plannedAt when it was last put or moved on
+ * @param lastJob the latest job that it has made; absent before the first
+ * @param lastStatus of that job, also after the job was deleted
+ * @param skips absent if no turn has been skipped
  */
 public record Schedule(
-    String name, Cron cron, JobSpec job, Instant nextRunAt, @Nullable JobId lastJob) {
-  /** The label that names the schedule in each of its jobs. */
+    Id id,
+    Origin origin,
+    @Nullable Definition definition,
+    boolean isPaused,
+    Instant nextRunAt,
+    Instant plannedAt,
+    @Nullable JobId lastJob,
+    @Nullable JobStatus lastStatus,
+    @Nullable Skips skips) {
+  /**
+   * Each client has its own names.
+   *
+   * @param name 1 to 63 letters, digits and {@code . _ -}
+   */
+  public record Id(String name, String client) {}
+
+  /**
+   * @param job what each tick submits, with an id of its own
+   */
+  public record Definition(Cron cron, JobSpec job) {}
+
+  /** How a schedule came about, which decides when it ends by itself. */
+  public enum Origin {
+    /** A client with an API key has put it. It stops while that key may not submit its job. */
+    KEY,
+    /** Any other client has put it. */
+    CLIENT
+  }
+
+  /**
+   * The turns that have made no job.
+   *
+   * @param reason of the latest one, as a sentence
+   */
+  public record Skips(long count, Instant latestAt, String reason) {}
+
+  /** The label that names the schedule in each of its jobs. No client can set it. */
   public static final String LABEL = "schedule";
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");

@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import io.grapevine.job.Job;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -15,26 +16,39 @@ public interface ScheduleService {
   /** The schedule is durable. */
   record Stored(Schedule schedule, boolean isNew) implements PutResult {}
 
-  /** Another client has a schedule with this name. */
-  record NameTaken() implements PutResult {}
-
   /** The peer would not accept the job, or has too many schedules. */
   record Refused(Submission reason) implements PutResult {}
 
   /**
-   * Adds or replaces a schedule. It belongs to the client of the job.
+   * Adds or replaces a schedule of the job's client. If the job differs from the previous one, and
+   * that has not started, it is cancelled.
    *
    * @param name for which {@link Schedule#isName} holds
-   * @param isAdministrator whether the client may replace the schedules of others
+   * @param isPaused null to leave that as it is
    */
-  PutResult put(String name, Cron cron, JobRequest job, boolean isAdministrator);
+  PutResult put(
+      String name, Cron cron, JobRequest job, Schedule.Origin origin, @Nullable Boolean isPaused);
 
-  /** Finds a schedule of any client. */
-  Optional<Schedule> find(String name);
+  /**
+   * Begins or ends a pause. The turns of a pause are not made up for, and do not count as skipped.
+   */
+  void setPaused(Schedule schedule, boolean isPaused);
+
+  /** A sentence that says why a schedule makes no jobs until someone acts; empty if it works. */
+  Optional<String> obstacle(Schedule schedule);
+
+  /**
+   * Makes a job now, also during a pause, and leaves the next turn as it is.
+   *
+   * @return empty if there is an {@link #obstacle}, or the previous job is unfinished
+   */
+  Optional<Job> run(Schedule schedule);
+
+  Optional<Schedule> find(Schedule.Id id);
 
   /** See {@link ScheduleStore#list}. */
-  List<Schedule> list(@Nullable String client, String after, int limit);
+  List<Schedule> list(@Nullable String client, Schedule.Id after, int limit);
 
   /** Deletes a schedule. The jobs that it has made stay. */
-  void delete(String name);
+  void delete(Schedule.Id id);
 }

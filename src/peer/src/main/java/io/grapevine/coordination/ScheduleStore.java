@@ -12,29 +12,37 @@ import org.jspecify.annotations.Nullable;
  */
 public interface ScheduleStore {
   /**
-   * Adds a schedule, or replaces the one with the same name. A replacement keeps the reference to
-   * the last job, and also keeps the next tick if the expression and time zone are unchanged.
+   * Adds or replaces a schedule. A replacement keeps the last job, and also the next tick if the
+   * expression and the zone are the same.
    *
-   * @param submission of the schedule's job
-   * @param mayReplaceOthers whether a schedule of another client is replaced too
-   * @return false if another client has the name, and nothing was changed
+   * @param template the submission of the schedule's job
+   * @param isPaused null to leave that as it is
    */
-  boolean put(Schedule schedule, JobEvent.Submitted submission, boolean mayReplaceOthers);
+  void put(
+      Schedule.Id id,
+      Schedule.Origin origin,
+      Cron cron,
+      JobEvent.Submitted template,
+      Instant now,
+      @Nullable Boolean isPaused);
 
-  Optional<Schedule> find(String name);
+  /** Begins or ends a pause, and sets the next tick if that is a change. */
+  void setPaused(Schedule.Id id, boolean isPaused, Instant next);
+
+  Optional<Schedule> find(Schedule.Id id);
 
   /**
-   * Schedules in the order of their names.
+   * Schedules in the order of their names and clients.
    *
    * @param client only those of this client; null for all
-   * @param after only those with a later name
+   * @param after only those that come after this one
    */
-  List<Schedule> list(@Nullable String client, String after, int limit);
+  List<Schedule> list(@Nullable String client, Schedule.Id after, int limit);
 
   /** Counts the schedules of one client, or of all clients if {@code client} is null. */
   long count(@Nullable String client);
 
-  void delete(String name);
+  void delete(Schedule.Id id);
 
   /**
    * Returns a limited number of schedules that are due, or whose next tick was computed after
@@ -42,16 +50,37 @@ public interface ScheduleStore {
    */
   List<Schedule> due(Instant now, Instant plannedAfter);
 
-  /** The earliest next tick of all schedules. */
-  Optional<Instant> nextRunAt();
+  /**
+   * A summary of the schedules that are not paused.
+   *
+   * @param nextRunAt the earliest tick; {@link Instant#MAX} if there is none
+   * @param stuck how many have skipped their last two turns
+   */
+  record Outlook(Instant nextRunAt, int stuck) {}
+
+  Outlook outlook();
 
   /**
-   * Moves a schedule on to its next tick, and stores a job in the same transaction. Nothing happens
-   * if another requester has moved it first. The tick is skipped if the previous job is still
-   * unfinished.
+   * What one tick does to a schedule.
    *
-   * @param job the job to store, which is also skipped if the tick is not due at {@code now}
-   * @return whether the job was stored
+   * @param next the tick after it
+   * @param job absent if it makes none
+   * @param skips absent if it skips no turn
    */
-  boolean advance(Schedule schedule, Instant now, Instant next, JobEvent.Submitted job);
+  record Turn(
+      Instant now,
+      Instant next,
+      JobEvent.@Nullable Submitted job,
+      Schedule.@Nullable Skips skips) {}
+
+  /**
+   * Stores a turn in one transaction. Returns false if the schedule has changed since it was read,
+   * for example because another requester was first.
+   */
+  boolean advance(Schedule schedule, Turn turn);
+
+  /**
+   * Stores a job out of turn. Returns false if the schedule has made another job since it was read.
+   */
+  boolean run(Schedule schedule, JobEvent.Submitted job);
 }

@@ -11,7 +11,7 @@ public sealed interface Submission {
   /** The job is in the journal. */
   record Accepted(Job job) implements Submission {}
 
-  /** The same request came before with the same idempotency key; this is its job. */
+  /** This job came before with the same request and idempotency key, or has the unique key. */
   record Repeated(Job job) implements Submission {}
 
   /** The idempotency key was used for a different request. */

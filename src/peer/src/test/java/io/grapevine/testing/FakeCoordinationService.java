@@ -426,4 +426,9 @@ public final class FakeCoordinationService
   public int pause(Duration length) {
     return 0;
   }
+
+  @Override
+  public void cancelAll(List<JobSpec> jobs, String reason) {
+    jobs.forEach(job -> cancel(job.id(), reason));
+  }
 }

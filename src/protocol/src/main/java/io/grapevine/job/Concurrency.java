@@ -17,12 +17,17 @@ public record Concurrency(String key, int limit) {
    * @throws IllegalArgumentException if a value is out of its range
    */
   public Concurrency {
-    if (key.isEmpty() || key.length() > KEY_LENGTH_MAX || !WellFormedText.of(key).equals(key)) {
+    if (!isKey(key)) {
       throw new IllegalArgumentException(
           "a concurrency key has 1 to %d characters, and no NUL".formatted(KEY_LENGTH_MAX));
     }
     if (limit < 1 || limit > LIMIT_MAX) {
       throw new IllegalArgumentException("a concurrency limit is from 1 to " + LIMIT_MAX);
     }
+  }
+
+  /** Whether a client may use this text as a key. */
+  public static boolean isKey(String key) {
+    return !key.isEmpty() && key.length() <= KEY_LENGTH_MAX && WellFormedText.isWellFormed(key);
   }
 }

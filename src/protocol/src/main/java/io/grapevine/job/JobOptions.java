@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,10 +33,13 @@ import org.jspecify.annotations.Nullable;
  * @param readers clients that may use the job besides its submitter; absent for none
  * @param callback the URL that is notified when the job has ended; absent for none
  * @param runAt the job starts no earlier; absent for now
- * @param delay the same, counted from the submission. The requester turns it into {@code runAt}
+ * @param delay the same, counted from the submission. The requester sets {@code runAt} from it
  * @param backoff the pauses between attempts; absent for short ones, and none before a fail-over
  * @param concurrency absent for no limit
  * @param after jobs and batches that must succeed before this one starts; absent for none
+ * @param afterAny jobs and batches that must have ended, with whatever outcome; absent for none
+ * @param uniqueKey while a job of the same client, type and key has had no award, no other one is
+ *     created; absent for none
  * @param retryOf the finished job that this one repeats. Only the requester sets it
  */
 public record JobOptions(
@@ -56,8 +60,10 @@ public record JobOptions(
     @Nullable BackoffPolicy backoff,
     @Nullable Concurrency concurrency,
     @Nullable List<JobId> after,
+    @Nullable List<JobId> afterAny,
+    @Nullable String uniqueKey,
     @Nullable JobId retryOf) {
-  /** The maximum number of jobs in {@code after}. */
+  /** The maximum number of jobs in {@code after} and {@code afterAny} together. */
   public static final int PREDECESSORS_MAX = 100;
 
   /** The maximum number of workers that a job can be restricted to. */
@@ -85,11 +91,30 @@ public record JobOptions(
     workers = workers.isEmpty() ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(workers));
     readers = readers == null || readers.isEmpty() ? null : readers.stream().distinct().toList();
     after = after == null || after.isEmpty() ? null : after.stream().distinct().toList();
+    afterAny =
+        afterAny == null || afterAny.isEmpty() ? null : afterAny.stream().distinct().toList();
   }
 
   /** Whether the job begins as {@link JobStatus#SCHEDULED}, since it may have to wait. */
   public boolean isScheduled() {
-    return runAt != null || delay != null || concurrency != null || after != null;
+    return runAt != null
+        || delay != null
+        || concurrency != null
+        || after != null
+        || afterAny != null;
+  }
+
+  /** The jobs and batches in {@code after} and {@code afterAny}. */
+  public List<JobId> predecessors() {
+    return Stream.concat(Stream.ofNullable(after), Stream.ofNullable(afterAny))
+        .flatMap(List::stream)
+        .distinct()
+        .toList();
+  }
+
+  /** Whether the job is cancelled if this predecessor does not succeed. */
+  public boolean needsSuccessOf(JobId predecessor) {
+    return after != null && after.contains(predecessor);
   }
 
   /** Whether this worker may have the job. */
@@ -122,6 +147,8 @@ public record JobOptions(
         .backoff(backoff)
         .concurrency(concurrency)
         .after(after)
+        .afterAny(afterAny)
+        .uniqueKey(uniqueKey)
         .retryOf(retryOf);
   }
 
@@ -145,6 +172,8 @@ public record JobOptions(
     private @Nullable BackoffPolicy backoff;
     private @Nullable Concurrency concurrency;
     private @Nullable List<JobId> after;
+    private @Nullable List<JobId> afterAny;
+    private @Nullable String uniqueKey;
     private @Nullable JobId retryOf;
 
     private Builder() {}
@@ -234,6 +263,16 @@ public record JobOptions(
       return this;
     }
 
+    public Builder afterAny(@Nullable List<JobId> afterAny) {
+      this.afterAny = afterAny;
+      return this;
+    }
+
+    public Builder uniqueKey(@Nullable String uniqueKey) {
+      this.uniqueKey = uniqueKey;
+      return this;
+    }
+
     public Builder retryOf(@Nullable JobId retryOf) {
       this.retryOf = retryOf;
       return this;
@@ -259,6 +298,8 @@ public record JobOptions(
           backoff,
           concurrency,
           after,
+          afterAny,
+          uniqueKey,
           retryOf);
     }
   }

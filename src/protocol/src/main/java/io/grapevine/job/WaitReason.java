@@ -51,6 +51,10 @@ public record WaitReason(
     RETRY,
     /** Workers have hit a rate limit of a service that they call. The refusals give the details. */
     THROTTLED,
+    /** An administrator has paused the queue of its type. */
+    PAUSED,
+    /** The queue of its type has reached its rate limit. */
+    RATE_LIMIT,
     /** This requester has reached its limit of active jobs. */
     REQUESTER_FULL,
     /** Workers for the job are known, but only another requester knows how busy they are. */

@@ -79,7 +79,6 @@ final class ActiveBatch extends ActiveJob {
   /** The interval for polling the journal for a share that may finish at another requester. */
   private static final Duration CHECK = Duration.ofSeconds(5);
 
-  private final Instant deadline;
   private final PeerId self;
   private final boolean isLongRunning;
   private final Consumer<SchedulerEvent.CancelRequested> cancelShare;
@@ -140,8 +139,8 @@ final class ActiveBatch extends ActiveJob {
       Effects effects,
       Consumer<SchedulerEvent.CancelRequested> cancelShare,
       Runnable finished) {
-    super(batch, dispatcher, effects, finished);
-    this.deadline = dueAt.plus(spec.timeout());
+    super(batch, dueAt, dispatcher, effects, finished);
+
     this.plan = plan;
     this.self = config.self();
     this.isLongRunning = config.isLongRunning(spec);
@@ -274,6 +273,8 @@ final class ActiveBatch extends ActiveJob {
                 .backoff(null)
                 .concurrency(null)
                 .after(null)
+                .afterAny(null)
+                .delay(null)
                 .build(),
             spec.id(),
             spec.client());

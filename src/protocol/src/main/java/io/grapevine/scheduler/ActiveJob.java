@@ -1,5 +1,7 @@
 package io.grapevine.scheduler;
 
+import static io.grapevine.limits.Comparables.max;
+
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Refusal;
@@ -23,11 +25,16 @@ abstract sealed class ActiveJob implements WaitingJob permits JobAttempts, Activ
   final Effects effects;
   final WriteAhead writeAhead;
 
+  /** When its timeout ends. */
+  Instant deadline;
+
   /**
    * @param finished runs when the outcome is durable
    */
-  ActiveJob(JobSpec spec, Dispatcher dispatcher, Effects effects, Runnable finished) {
+  ActiveJob(
+      JobSpec spec, Instant dueAt, Dispatcher dispatcher, Effects effects, Runnable finished) {
     this.spec = spec;
+    this.deadline = dueAt.plus(spec.timeout());
     this.lane = spec.batch() == null || spec.isBatch() ? Lanes.of(spec) : -1;
     this.dispatcher = dispatcher;
     this.effects = effects;
@@ -37,6 +44,15 @@ abstract sealed class ActiveJob implements WaitingJob permits JobAttempts, Activ
   @Override
   public JobSpec spec() {
     return spec;
+  }
+
+  /** Lets the timeout of a job without a worker count from the end of its queue's latest pause. */
+  void allowForPause() {
+    dispatcher
+        .allowances()
+        .timeoutStart(spec, effects.now())
+        .filter(_ -> !hasWorker())
+        .ifPresent(start -> deadline = max(deadline, start.plus(spec.timeout())));
   }
 
   boolean isOver() {

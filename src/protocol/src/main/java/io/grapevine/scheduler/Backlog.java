@@ -55,9 +55,11 @@ final class Backlog {
   private final JobQueue queue;
   private final FairQueue fairQueue;
   private final Effects effects;
+  private final Allowances allowances;
   private final Map<Long, Lane> lanes = new LinkedHashMap<>();
 
-  Backlog(JobQueue queue, Effects effects) {
+  Backlog(JobQueue queue, Allowances allowances, Effects effects) {
+    this.allowances = allowances;
     this.queue = queue;
     this.fairQueue = queue.fairQueue();
     this.effects = effects;
@@ -86,6 +88,7 @@ final class Backlog {
   boolean mayHold(JobSpec job) {
     Lane lane = lanes.get(Lanes.of(job));
     return queue.hasRoomToSpare(job)
+        && allowances.of(job).allows(1)
         && (lane == null
             || (lane.stored <= lane.claiming
                 && lane.returning.isEmpty()
@@ -149,7 +152,9 @@ final class Backlog {
 
   /** Whether there is room for jobs of this lane, and the store is worth asking. */
   boolean mayClaim(Lane lane) {
-    return queue.hasRoom(lane.spec()) && !effects.now().isBefore(lane.retryAt);
+    return queue.hasRoom(lane.spec())
+        && allowances.of(lane.spec()).allows(1)
+        && !effects.now().isBefore(lane.retryAt);
   }
 
   /** Claims jobs for so many free slots, and for those that the lane's recent pace promises. */
@@ -157,7 +162,8 @@ final class Backlog {
     JobSpec first = lane.spec();
     int ahead = queue.mayReturn(first) ? lane.recentStarts(effects.now()) : 0;
     long fitting = CLAIM_BYTES_MAX / Math.clamp(first.payload().size(), 1, Bytes.PIECE_MAX);
-    lane.claiming = first.isBatch() ? 1 : Math.clamp(Math.min(slots + ahead, fitting), 1, HELD_MAX);
+    int wanted = Math.min(slots + ahead, allowances.of(first).starts() - lane.held.size());
+    lane.claiming = first.isBatch() ? 1 : Math.clamp(Math.min(wanted, fitting), 1, HELD_MAX);
     lane.addedSinceClaim = 0;
     while (lane.places.size() < Math.min(lane.claiming, lane.stored)) {
       lane.places.add(fairQueue.newPlace(first));

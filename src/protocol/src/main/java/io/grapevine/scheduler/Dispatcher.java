@@ -96,6 +96,7 @@ final class Dispatcher {
   private final FairQueue fairQueue;
 
   private final Backlog backlog;
+  private final Allowances allowances;
   private final Matching matching;
   private final Effects effects;
   private final Function<JobId, WaitingJob> jobs;
@@ -151,12 +152,14 @@ final class Dispatcher {
       ToIntFunction<WorkType> capable,
       JobQueue queue,
       Backlog backlog,
+      Allowances allowances,
       Matching matching,
       Effects effects,
       Function<JobId, WaitingJob> jobs,
       Awarder awarder) {
     this.queue = queue;
     this.backlog = backlog;
+    this.allowances = allowances;
     this.fairQueue = queue.fairQueue();
     this.self = self;
     this.capable = capable;
@@ -164,6 +167,14 @@ final class Dispatcher {
     this.effects = effects;
     this.jobs = jobs;
     this.awarder = awarder;
+  }
+
+  Allowances allowances() {
+    return allowances;
+  }
+
+  private boolean isAllowed(WaitingJob job) {
+    return allowances.of(job.spec()).allows(job.items());
   }
 
   /** The workers for a kind of job. */
@@ -261,7 +272,9 @@ final class Dispatcher {
     for (JobId job : List.copyOf(replacing)) {
       Kind kind = Kind.of(jobs.apply(job).spec());
       boolean isRejoining = now.isBefore(registry(kind).offers().unheardAt().plus(REJOIN_GRACE));
-      if (fairQueue.size(kind) == 0 && (isRejoining || !award(job, kind, 1, false, now))) {
+      if (fairQueue.size(kind) == 0
+          && isAllowed(jobs.apply(job))
+          && (isRejoining || !award(job, kind, 1, false, now))) {
         unserved.putIfAbsent(kind, job);
       }
     }
@@ -277,6 +290,7 @@ final class Dispatcher {
   private Map<Kind, JobId> serveWaiting(Instant now) {
     Map<Kind, JobId> unserved = new LinkedHashMap<>();
     Map<Kind, Integer> claims = new LinkedHashMap<>();
+    Set<WorkType> stopped = new LinkedHashSet<>();
     fairQueue.release();
     for (Optional<JobId> next = fairQueue.next(); next.isPresent(); next = fairQueue.next()) {
       JobId id = next.get();
@@ -285,8 +299,12 @@ final class Dispatcher {
       Kind kind = kindQueue.kind();
       int ahead = claims.getOrDefault(kind, 0);
       // Held jobs take each slot that becomes free, so they would starve a job that needs one.
-      boolean mayBeHeld = !unserved.containsKey(kind);
-      if (!queue.mayStart(id)) {
+      boolean mayBeHeld = !unserved.containsKey(kind) && !allowances.of(job.spec()).hasRateLimit();
+      if (!isAllowed(job) || (stopped.contains(kind.type()) && !job.spec().isLive())) {
+        // Later jobs wait too, or they would use up the starts that a large share is waiting for.
+        stopped.add(kind.type());
+        fairQueue.hold(kindQueue);
+      } else if (!queue.mayStart(id)) {
         fairQueue.hold(kindQueue);
       } else if (job instanceof Lane lane) {
         fairQueue.hold(kindQueue);
@@ -477,7 +495,9 @@ final class Dispatcher {
             .filter(one -> free.stream().allMatch(other -> isBetter(job, one, other, usual, now)))
             .toList();
     Cause cause;
-    if (!fairQueue.has(id) || (allowed.isEmpty() && !able.isEmpty())) {
+    if (!isAllowed(waiting)) {
+      cause = allowances.of(job).isPaused() ? Cause.PAUSED : Cause.RATE_LIMIT;
+    } else if (!fairQueue.has(id) || (allowed.isEmpty() && !able.isEmpty())) {
       cause = Cause.RETRY;
     } else if (!queue.mayStart(id)) {
       cause = Cause.REQUESTER_FULL;

@@ -75,8 +75,6 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
   final OutcomeFactory outcomes;
   private final RetryBackoff backoff;
 
-  Instant deadline;
-
   /** When the job gives up unless a new worker has bid; see {@link #LAST_CHANCE}. */
   private Instant lastChance = Instant.MAX;
 
@@ -104,13 +102,13 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
       Dispatcher dispatcher,
       Effects effects,
       Runnable finished) {
-    super(spec, dispatcher, effects, finished);
+    super(spec, dueAt, dispatcher, effects, finished);
     this.config = config;
     this.registry = dispatcher.registry(Kind.of(spec));
 
     this.attempts = new AttemptBudget(spec.maxAttempts());
     this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
-    this.deadline = dueAt.plus(spec.timeout());
+
     this.backoff = new RetryBackoff(spec.options().backoff() != null);
     this.detector =
         new FailureDetector(
@@ -163,7 +161,9 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
   /** A job is held at most once, so it can lose only one attempt without being charged. */
   @Override
   public boolean mayBeHeld() {
-    return attempts.all().isEmpty() && mayBeHeld(spec);
+    return attempts.all().isEmpty()
+        && mayBeHeld(spec)
+        && !dispatcher.allowances().of(spec).hasRateLimit();
   }
 
   @Override
@@ -188,11 +188,6 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
   /** The payload for the next attempt. */
   Content payload() {
     return spec.payload();
-  }
-
-  /** The number of items in that payload, as rate limits count them. */
-  int items() {
-    return 1;
   }
 
   @Override
@@ -362,9 +357,11 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
   void expire() {
     List<Refusal> limits = limit().map(List::of).orElseGet(() -> dispatcher.limits(spec, now()));
     if (!hasWorker() && attempts.starts() == 0 && !limits.isEmpty()) {
-      end(outcomes.expiredAtLimit(limits.getFirst().detail()), null);
+      end(outcomes.expiredAtLimit("The worker said: " + limits.getFirst().detail()), null);
     } else if (attempts.last().isPresent()) {
       end(outcomes.expired(endAll(AttemptEnd.EXPIRED, "")), null);
+    } else if (!dispatcher.allowances().of(spec).allows(items())) {
+      end(outcomes.expiredAtLimit("It is the rate limit of its queue."), null);
     } else if (isAnyWorkerPresent()) {
       end(outcomes.expiredWaiting(), null);
     } else {
@@ -427,6 +424,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
     Attempt attempt = new Attempt(award, config.self(), payload());
     registry.started(attempt, now());
     registry.throttle().started(attempt, items(), now());
+    dispatcher.allowances().started(spec, items());
     attempts.all().add(attempt);
     attempt.isEarly = maySendEarly(spec);
     writeAhead.record(award);

@@ -39,6 +39,8 @@ final class JobRecovery {
   enum Reason {
     /** An entry could not be stored, or the job may belong to another requester. */
     SUSPENDED,
+    /** The rules of its queue did not allow its latest award. */
+    REFUSED,
     /** Its submission failed, so it is unknown whether the journal has the job. */
     UNCERTAIN,
     /** Its state machine failed because of a defect, and the job has to end. */
@@ -55,8 +57,8 @@ final class JobRecovery {
   void add(JobId job, Reason reason, Instant now) {
     jobs.put(job, reason);
     requested.remove(job);
-    // After a defect the journal works, so there is no reason to wait.
-    Instant at = reason.endsJob() ? now : now.plus(PAUSE);
+    // After a defect or a refusal the journal works, so there is no reason to wait.
+    Instant at = reason.endsJob() || reason == Reason.REFUSED ? now : now.plus(PAUSE);
     next = Optional.of(next.filter(at::isAfter).orElse(at));
   }
 

@@ -228,7 +228,7 @@ final class OutcomeFactory {
     return retryable(
         Optional.empty(),
         FailureCode.DEADLINE_EXCEEDED,
-        "A limit held the job back for its whole timeout of %s. Submit it with a longer timeout, or later. The worker said: %s"
+        "A limit held the job back for its whole timeout of %s. Submit it with a longer timeout, or later. %s"
             .formatted(seconds(spec.timeout()), limit));
   }
 

@@ -104,6 +104,7 @@ public final class Scheduler {
   private final FairQueue fairQueue;
   private final Dispatcher dispatcher;
   private final Backlog backlog;
+  private final Allowances allowances = new Allowances();
   private final JobRecovery recovery = new JobRecovery();
   private final Deadlines<JobId> deadlines = new Deadlines<>();
 
@@ -157,13 +158,21 @@ public final class Scheduler {
     this.plans = plans;
     this.effects = new Effects(config.writesMax());
     this.queue = new JobQueue(config.queue(), config.withFiles());
-    this.backlog = new Backlog(queue, effects);
+    this.backlog = new Backlog(queue, allowances, effects);
     this.fairQueue = queue.fairQueue();
 
     Matching matching = new Matching(config.policy(), workDone);
     this.dispatcher =
         new Dispatcher(
-            config.self(), capable, queue, backlog, matching, effects, this::waiting, this::award);
+            config.self(),
+            capable,
+            queue,
+            backlog,
+            allowances,
+            matching,
+            effects,
+            this::waiting,
+            this::award);
   }
 
   /**
@@ -183,6 +192,8 @@ public final class Scheduler {
       case SchedulerEvent.Disowned(var lost) -> suspendAll(job -> lost.contains(job.id()));
       case SchedulerEvent.Stored(var job, var write) -> stored(job, write);
       case SchedulerEvent.StoreFailed(var job, var write) -> storeFailed(job, write);
+      case SchedulerEvent.AwardRefused it -> awardRefused(it.job());
+      case SchedulerEvent.QueuesSeen(var all) -> inBacklog(() -> allowances.seen(all, now));
       case SchedulerEvent.Duplicate(var job) -> duplicate(job);
       case AttemptEvent news ->
           step(
@@ -488,6 +499,16 @@ public final class Scheduler {
     }
   }
 
+  /** Undoes an award by reading the job back, as after a failed write. */
+  private void awardRefused(JobId id) {
+    effects.answered(id);
+    if (jobs.containsKey(id)) {
+      allowances.refused(job(id).spec);
+      suspend(job(id).spec);
+      recovery.add(id, JobRecovery.Reason.REFUSED, effects.now());
+    }
+  }
+
   private void duplicate(JobId id) {
     effects.answered(id);
     JobId batch = withdraw(id).map(JobSpec::batch).orElse(null);
@@ -583,6 +604,7 @@ public final class Scheduler {
     }
     try {
       requireSoundPayload(job);
+      job.allowForPause();
       change.accept(type.cast(job));
     } catch (RuntimeException defect) {
       fault(id, on, defect);
@@ -728,7 +750,7 @@ public final class Scheduler {
         fail(id, history, reason);
       } else {
         leaveQueue(id);
-        resume(new SchedulerEvent.Recovered(history), null);
+        resume(new SchedulerEvent.Recovered(history), null, reason == JobRecovery.Reason.REFUSED);
       }
     }
     List.copyOf(jobs.keySet()).forEach(id -> stepBatch(id, batch -> batch.sharesRejected(missing)));
@@ -777,12 +799,17 @@ public final class Scheduler {
       recovery.add(id, JobRecovery.Reason.SUSPENDED, effects.now());
     } else {
       recovery.remove(id);
-      resume(job, place);
+      resume(job, place, job.timeLeft() != null);
     }
   }
 
-  /** Continues a job from its history. */
-  private void resume(SchedulerEvent.Recovered found, FairQueue.@Nullable Place place) {
+  /**
+   * Continues a job from its history.
+   *
+   * @param wasWaiting whether it only waited for a slot, and was not interrupted by a fault
+   */
+  private void resume(
+      SchedulerEvent.Recovered found, FairQueue.@Nullable Place place, boolean wasWaiting) {
     List<JobEvent> history = new ArrayList<>(found.history());
     JobId id = history.getFirst().job();
     if (!owned) {
@@ -804,7 +831,8 @@ public final class Scheduler {
     try {
       JobEvent.Submitted entry = JobEvent.submission(history);
       Job before = Job.of(history);
-      isClaim = found.timeLeft() != null || before.status() == JobStatus.SCHEDULED;
+      isClaim =
+          (wasWaiting && before.liveAttempt().isEmpty()) || before.status() == JobStatus.SCHEDULED;
       Instant dueAt = dueAt(found);
       queue.enter(entry.spec(), place == null ? fairQueue.newPlace(entry.spec()) : place);
       resumed = add(entry, dueAt);
@@ -875,7 +903,10 @@ public final class Scheduler {
   /** Cuts a share of a batch for a slot. It is written together with its award. */
   private JobId startShare(ActiveBatch batch, KnownWorker worker) {
     WorkerRegistry registry = dispatcher.registry(Kind.of(batch.spec()));
-    int itemsMax = registry.throttle().itemsMax(worker.id(), effects.now());
+    int itemsMax =
+        Math.min(
+            registry.throttle().itemsMax(worker.id(), effects.now()),
+            allowances.of(batch.spec).starts());
     JobSpec share = batch.cut(ids.get(), worker.id(), registry.slots(effects.now()), itemsMax);
     JobEvent.Submitted entry =
         new JobEvent.Submitted(share.id(), effects.now(), share, config.self());

@@ -1,5 +1,6 @@
 package io.grapevine.scheduler;
 
+import io.grapevine.job.Allowance;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -11,6 +12,7 @@ import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.WaitReason;
+import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.DeclineReason;
@@ -80,6 +82,15 @@ public sealed interface SchedulerEvent {
 
   /** The journal could not store an entry, or it is unknown whether it did. */
   record StoreFailed(JobId job, long write) implements SchedulerEvent {}
+
+  /**
+   * The journal has not stored an award, or an entry behind it, because the job's queue is paused
+   * or at its rate limit.
+   */
+  record AwardRefused(JobId job, long write) implements SchedulerEvent {}
+
+  /** What the queues that have rules allow now. All others allow everything. */
+  record QueuesSeen(Map<WorkType, Allowance> allowances) implements SchedulerEvent {}
 
   /** The journal has another job with the same idempotency key, so this job is not stored. */
   record Duplicate(JobId job) implements SchedulerEvent {}

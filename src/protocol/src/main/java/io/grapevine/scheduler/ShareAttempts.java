@@ -71,7 +71,7 @@ final class ShareAttempts extends LongRunningAttempts {
   }
 
   @Override
-  int items() {
+  public int items() {
     return items.count();
   }
 

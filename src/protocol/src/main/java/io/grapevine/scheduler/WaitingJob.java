@@ -14,6 +14,11 @@ interface WaitingJob {
   /** Whether this worker had the job before. */
   boolean hasTried(PeerId worker);
 
+  /** The fewest items that its next award has, as rate limits count them. */
+  default int items() {
+    return 1;
+  }
+
   /** Whether the run times of earlier jobs of its kind say how long this one takes. */
   default boolean isPredictable() {
     return true;

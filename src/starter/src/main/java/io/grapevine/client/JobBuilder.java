@@ -69,6 +69,24 @@ public final class JobBuilder {
     return this;
   }
 
+  /** The job starts when these jobs or batches have ended, with whatever outcome. */
+  public JobBuilder afterAny(JobId... predecessors) {
+    options.afterAny(List.of(predecessors));
+    return this;
+  }
+
+  /**
+   * While a job of this type and key has not started, a further submission creates nothing and
+   * gives that job's id. In a transaction the duplicate gets an id of its own, and is cancelled
+   * after the commit.
+   *
+   * @param key 1 to 255 characters
+   */
+  public JobBuilder uniqueKey(String key) {
+    options.uniqueKey(key);
+    return this;
+  }
+
   /** Jobs with this key run one at a time, in the order of their submission. */
   public JobBuilder concurrencyKey(String key) {
     return concurrencyKey(key, 1);

@@ -54,6 +54,8 @@ public enum GrapevineMeter {
       "type",
       "store"),
   JOBS_SCHEDULED(GAUGE, "Jobs in the store that are not due yet; the same at all its requesters"),
+  SCHEDULE_TURNS_SKIPPED(COUNTER, "Turns of schedules that have made no job"),
+  SCHEDULES_STUCK(GAUGE, "Schedules in the store that have skipped their last two turns", "store"),
   JOBS_RESUMED(
       COUNTER,
       "Jobs that were resumed from the store: those of this requester (own) or of another (other)",

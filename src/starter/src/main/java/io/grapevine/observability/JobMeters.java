@@ -85,6 +85,8 @@ public final class JobMeters implements CoordinationListener {
   /** What waits for a worker, by the tags of the types. */
   private volatile Map<String, Waiting> waiting = Map.of();
 
+  private volatile int stuckSchedules;
+
   private final Map<JobId, MeteredJob> jobs = new BoundedMap<>(JOBS_MAX);
 
   private record Waiting(long stored, long inMemory, Duration oldest) {
@@ -141,6 +143,8 @@ public final class JobMeters implements CoordinationListener {
     OUTCOMES_HEARD.declare(registry, OUTCOMES);
     EVENTS_DROPPED.declare(registry, tagsOf(Dropped.values()));
     INVARIANTS_BROKEN.declare(registry);
+    GrapevineMeter.SCHEDULE_TURNS_SKIPPED.declare(registry);
+    GrapevineMeter.SCHEDULES_STUCK.gauge(registry, () -> stuckSchedules, store);
     WORKER_RESERVATIONS.declare(registry);
     WORKER_RELEASES.declare(registry);
     WORKER_REFUSALS.declare(registry, tagsOf(RefusalReason.values()));
@@ -278,6 +282,16 @@ public final class JobMeters implements CoordinationListener {
   @Override
   public void peerJoined(Announcement announcement) {
     announcement.workTypes().forEach(this::typeTag);
+  }
+
+  @Override
+  public void turnsSkipped(long turns) {
+    GrapevineMeter.SCHEDULE_TURNS_SKIPPED.add(registry, (int) turns);
+  }
+
+  @Override
+  public void stuckSchedulesCounted(int schedules) {
+    stuckSchedules = schedules;
   }
 
   @Override

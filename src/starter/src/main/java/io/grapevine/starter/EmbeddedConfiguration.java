@@ -108,7 +108,8 @@ class EmbeddedConfiguration {
     templates.forEach(_ -> {});
     String storeId = store.network().storeId();
     var table = new OutboxTable(dataSource, storeId);
-    return new TransactionalOutbox(dataSource, table, properties, peer.coordination());
+    return new TransactionalOutbox(
+        dataSource, table, properties, peer.coordination(), peer.journal());
   }
 
   @Bean

@@ -29,8 +29,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
@@ -50,7 +48,6 @@ import tools.jackson.databind.json.JsonMapper;
  * depend on the peer, which depends on its handlers.
  */
 final class MethodHandler implements WorkHandler {
-  private static final Logger LOG = LoggerFactory.getLogger(MethodHandler.class);
 
   private final BeanFactory beans;
   private final String beanName;
@@ -152,21 +149,14 @@ final class MethodHandler implements WorkHandler {
   void declareSchedule(ScheduleService schedules, String client) {
     String name = type.name();
     if (cron == null) {
-      schedules
-          .find(name)
-          .filter(old -> old.job().client().equals(client))
-          .ifPresent(_ -> schedules.delete(name));
+      schedules.find(new Schedule.Id(name, client)).ifPresent(old -> schedules.delete(old.id()));
       return;
     }
     Content nothing = Content.of(Content.JSON, "null".getBytes(UTF_8));
     JobRequest job = new JobRequest(type, nothing, JobOptions.DEFAULTS, client, null);
-    switch (schedules.put(name, cron, job, false)) {
+    switch (schedules.put(name, cron, job, Schedule.Origin.CLIENT, null)) {
       case ScheduleService.Stored _ -> {}
-      case ScheduleService.NameTaken _ ->
-          LOG.warn(
-              "The cron expression of {} is ignored, because another client has the schedule {}",
-              this,
-              name);
+
       case ScheduleService.Refused(Submission reason) ->
           throw new StartupException("The schedule of %s was refused: %s".formatted(this, reason));
     }

@@ -4,6 +4,8 @@ import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.PrivateFiles;
@@ -23,6 +25,7 @@ import io.grapevine.starter.settings.NetworkAccessProperties;
 import io.grapevine.starter.settings.NetworkProperties;
 import io.grapevine.starter.settings.OutboxProperties;
 import io.grapevine.starter.settings.PeerProperties;
+import io.grapevine.starter.settings.Role;
 import io.grapevine.starter.settings.StorageProperties;
 import io.grapevine.starter.settings.WorkerProperties;
 import io.grapevine.storage.sql.Database;
@@ -36,6 +39,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
@@ -156,6 +160,22 @@ public class PeerAutoConfiguration {
   @Bean(destroyMethod = "")
   ScheduleService grapevineSchedules(Peer peer) {
     return peer.schedules();
+  }
+
+  /** The guard may depend on the peer, so the schedules start only when all beans are complete. */
+  @Bean
+  SmartInitializingSingleton grapevineScheduleStart(
+      Peer peer, PeerProperties own, ObjectProvider<ScheduleGuard> guard) {
+    return () -> {
+      if (own.roles().contains(Role.REQUESTER)) {
+        peer.schedules().start(guard.getIfAvailable(() -> ScheduleGuard.NONE));
+      }
+    };
+  }
+
+  @Bean
+  Queues grapevineQueues(Peer peer) {
+    return peer.journal().queues();
   }
 
   @Bean

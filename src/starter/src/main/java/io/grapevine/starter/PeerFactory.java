@@ -221,9 +221,7 @@ final class PeerFactory {
                 Objects.requireNonNullElse(sender, CallbackAdmission.NONE)));
     spool.addPeer(coordination::usesSpoolFor);
     Schedules schedules = new Schedules(journal.schedules(), coordination, clock);
-    if (roles.contains(Role.REQUESTER)) {
-      schedules.start();
-    }
+
     LedgerSync ledgerSync =
         LedgerSync.start(peers, ledger, new MonotonicClock(clock), observers.network());
     if (keepsAll) {

@@ -1,7 +1,5 @@
 package io.grapevine.starter;
 
-import static java.util.Objects.requireNonNullElse;
-
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
@@ -13,6 +11,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.starter.OutboxTable.Row;
 import io.grapevine.starter.settings.OutboxProperties;
+import io.grapevine.storage.jobs.SqlJobJournal;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
@@ -65,6 +64,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   private static final Duration ARRIVAL_LIMIT = Duration.ofSeconds(5);
 
   private final OutboxTable table;
+  private final SqlJobJournal journal;
 
   private final Supplier<Optional<String>> missingTable;
 
@@ -89,8 +89,10 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
       DataSource dataSource,
       OutboxTable table,
       OutboxProperties properties,
-      PeerCoordination peer) {
+      PeerCoordination peer,
+      SqlJobJournal journal) {
     super(dataSource, peer);
+    this.journal = journal;
     this.table = table;
     this.transactions = new TransactionTemplate(new DataSourceTransactionManager(dataSource));
     // As late as possible, since the application's migrations may create the table.
@@ -108,7 +110,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
 
   @Override
   Submission submitAtOnce(JobRequest request) {
-    requireNonNullElse(request.options().after(), List.<JobId>of()).forEach(this::awaitArrival);
+    request.options().predecessors().forEach(this::awaitArrival);
     return request.key().flatMap(this::recall).orElseGet(() -> peer.submit(request));
   }
 
@@ -188,10 +190,16 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   private void relay(Row row) {
     JobId id = row.job().id();
     CompletableFuture<Void> done = new CompletableFuture<>();
-    if (relaying.putIfAbsent(id, done) == null) {
+    if (!overtakes(row.job()) && relaying.putIfAbsent(id, done) == null) {
+      JobEvent.Submitted entry = peer.entry(row.job());
       var _ =
-          peer.store(row.job(), row.key())
-              .thenAccept(answer -> settle(id, answer))
+          journal
+              .relay(entry, row.key())
+              .thenRun(
+                  () -> {
+                    relayed.add(id);
+                    peer.stored(List.of(entry));
+                  })
               .whenComplete(
                   (_, _) -> {
                     relaying.remove(id);
@@ -200,37 +208,10 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
     }
   }
 
-  private void settle(JobId id, Submission answer) {
-    JobId stored =
-        switch (answer) {
-          case Submission.Accepted(Job job) -> job.id();
-          case Submission.Repeated(Job job) -> job.id();
-          case Submission.KeyConflict(JobId other) -> other;
-          default -> null;
-        };
-    if (stored != null) {
-      relayed.add(id);
-      if (!id.equals(stored)) {
-        LOG.error(
-            "Job {} is dropped, because job {} took its idempotency key while its transaction was"
-                + " open",
-            id,
-            stored);
-      }
-    }
-  }
-
-  /** Whether a job can never be stored, because a job that it names in {@code after} is gone. */
-  private boolean isOrphan(JobSpec job) {
-    for (JobId predecessor : requireNonNullElse(job.options().after(), List.<JobId>of())) {
-      // A job enters the store before it leaves the outbox, so this order cannot miss it.
-      if (!isOnItsWay(predecessor) && !isStored(predecessor)) {
-        LOG.error(
-            "Job {} is dropped, because its predecessor {} was deleted", job.id(), predecessor);
-        return true;
-      }
-    }
-    return false;
+  /** Whether a predecessor was left behind in the outbox. The store would take it for deleted. */
+  private boolean overtakes(JobSpec job) {
+    return job.options().predecessors().stream()
+        .anyMatch(other -> !relaying.containsKey(other) && isOnItsWay(other) && !isStored(other));
   }
 
   private boolean isStored(JobId job) {
@@ -269,7 +250,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
               .toList();
       // A row that the store refuses stays, and does not hold up those behind it.
       for (Row row : left.isEmpty() ? List.<Row>of() : table.find(left)) {
-        if (isStored(row.job().id()) || isOrphan(row.job())) {
+        if (isStored(row.job().id())) {
           relayed.add(row.job().id());
         } else {
           relay(row);

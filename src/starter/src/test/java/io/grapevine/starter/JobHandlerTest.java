@@ -15,6 +15,7 @@ import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobResult;
 import io.grapevine.client.TestJobs;
 import io.grapevine.coordination.Cron;
+import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
@@ -161,7 +162,13 @@ class JobHandlerTest {
 
   @Test
   void cronPlaceholderIsResolved() {
-    Cron cron = context.getBean(Schedules.class).find("none").orElseThrow().cron();
+    Cron cron =
+        context
+            .getBean(Schedules.class)
+            .find(new Schedule.Id("none", "application"))
+            .map(Schedule::definition)
+            .orElseThrow()
+            .cron();
 
     assertThat(cron.expression()).isEqualTo("0 3 29 2 *");
     assertThat(cron.zone()).isEqualTo(ZoneId.of("Europe/Berlin"));

@@ -12,6 +12,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
+import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.work.WorkResult;
 import java.time.Instant;
 import java.util.List;
@@ -20,6 +21,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.test.util.ReflectionTestUtils;
@@ -68,10 +70,14 @@ abstract class OutboxContract extends TransactionsContract {
   void rowThatIsRelayedTwiceRunsOnce() throws Exception {
     PeerCoordination peer = context.getBean(Peer.class).coordination();
     JobSpec job = jobForLetter("twice");
+    SqlJobJournal journal = context.getBean(Peer.class).journal();
 
-    List.of(peer.store(job, null), peer.store(job, null)).forEach(CompletableFuture::join);
+    Stream.generate(() -> journal.relay(peer.entry(job), null).exceptionally(_ -> null))
+        .limit(2)
+        .toList()
+        .forEach(CompletableFuture::join);
     assertThat(letter(job.id())).isEqualTo("Dear twice");
-    peer.store(job, null).join();
+    journal.relay(peer.entry(job), null).exceptionally(_ -> null).join();
     leaveRow(ownTable(), job);
     awaitArrivals();
 

@@ -2,12 +2,14 @@ package io.grapevine.coordination.journal;
 
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.Submission;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -52,13 +54,21 @@ public final class JournalWriter {
   private void answer(JobId job, long write, Supplier<CompletableFuture<Void>> writing) {
     CompletableFuture<Void> written = attempt(writing);
     Consumer<SchedulerEvent> receiver = receiver(written);
-    var _ =
-        written.whenComplete(
-            (_, failure) ->
-                receiver.accept(
-                    failure == null
-                        ? new SchedulerEvent.Stored(job, write)
-                        : new SchedulerEvent.StoreFailed(job, write)));
+    var _ = written.whenComplete((_, failure) -> receiver.accept(eventFor(job, write, failure)));
+  }
+
+  private static SchedulerEvent eventFor(JobId job, long write, @Nullable Throwable failure) {
+    if (failure == null) {
+      return new SchedulerEvent.Stored(job, write);
+    }
+    return isRefusal(failure)
+        ? new SchedulerEvent.AwardRefused(job, write)
+        : new SchedulerEvent.StoreFailed(job, write);
+  }
+
+  private static boolean isRefusal(Throwable failure) {
+    return (failure instanceof CompletionException ? failure.getCause() : failure)
+        instanceof JobJournal.AwardRefusedException;
   }
 
   /**
@@ -76,7 +86,14 @@ public final class JournalWriter {
     JobEvent.Awarded first = award == null ? null : (JobEvent.Awarded) award.event();
     CompletableFuture<Submission> written = attempt(() -> journal.admit(entry, key, first));
     Consumer<SchedulerEvent> receiver = receiver(written);
-    return written.whenComplete(
+    CompletableFuture<Submission> admitted =
+        written.exceptionallyCompose(
+            failure ->
+                isRefusal(failure)
+                    ? CompletableFuture.completedFuture(
+                        new Submission.Accepted(Job.submitted(entry)))
+                    : written);
+    return admitted.whenComplete(
         (admission, failure) -> {
           if (failure != null) {
             receiver.accept(new SchedulerEvent.StoreFailed(entry.job(), write));
@@ -88,7 +105,10 @@ public final class JournalWriter {
           if (award != null) {
             receiver.accept(
                 admission instanceof Submission.Accepted
-                    ? new SchedulerEvent.Stored(entry.job(), award.write())
+                    ? eventFor(
+                        entry.job(),
+                        award.write(),
+                        written.isCompletedExceptionally() ? written.exceptionNow() : null)
                     : new SchedulerEvent.StoreFailed(entry.job(), award.write()));
           }
         });

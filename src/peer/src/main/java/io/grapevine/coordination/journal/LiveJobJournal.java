@@ -12,6 +12,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.WorkType;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -80,7 +81,8 @@ public final class LiveJobJournal implements JobJournal {
   }
 
   @Override
-  public CompletableFuture<Boolean> enqueueAll(List<JobEvent.Submitted> events, List<Key> keys) {
+  public CompletableFuture<List<JobId>> enqueueAll(
+      List<JobEvent.Submitted> events, List<Key> keys) {
     return lasting.enqueueAll(events, keys);
   }
 
@@ -173,8 +175,13 @@ public final class LiveJobJournal implements JobJournal {
   }
 
   @Override
-  public void requestCancellation(CancelRequested request) {
-    lasting.requestCancellation(request);
+  public void requestCancellations(List<CancelRequested> requests) {
+    lasting.requestCancellations(requests);
+  }
+
+  @Override
+  public Optional<Submission> startLive(WorkType type) {
+    return lasting.startLive(type);
   }
 
   @Override

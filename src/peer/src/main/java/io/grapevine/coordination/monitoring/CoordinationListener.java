@@ -76,6 +76,15 @@ public interface CoordinationListener {
   /** The worker of this peer has sent a bid. */
   default void bidSent() {}
 
+  /** Turns of a schedule have made no job. Called on the thread of the schedules. */
+  default void turnsSkipped(long turns) {}
+
+  /**
+   * So many schedules in the store have skipped their last two turns. Called about once a second,
+   * on the thread of the schedules.
+   */
+  default void stuckSchedulesCounted(int schedules) {}
+
   /** A bid has reached this requester. */
   default void bidReceived() {}
 

@@ -2,7 +2,6 @@ package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.job.JobId;
 import io.grapevine.job.data.Digest;
 import java.io.ByteArrayOutputStream;
 import java.util.List;
@@ -11,8 +10,8 @@ import java.util.stream.IntStream;
 
 /**
  * The idempotency keys of jobs that are submitted together. The first job has the client's key, and
- * each other one a key that is named after the first job. All have the fingerprint of the whole
- * call, so a repetition finds each job, and any other call with that key is a conflict.
+ * each other one a key that is derived from that one. All have the fingerprint of the whole call,
+ * so a repetition finds each job, and any other call with that key is a conflict.
  */
 final class BulkKeys {
   private final JobJournal.Key first;
@@ -42,13 +41,15 @@ final class BulkKeys {
   }
 
   /** The keys of all jobs, in their order. */
-  List<JobJournal.Key> all(JobId firstJob) {
+  List<JobJournal.Key> all() {
     return IntStream.range(0, count)
         .mapToObj(
             index ->
                 index == 0
                     ? first
-                    : new JobJournal.Key("bulk " + firstJob + " " + index, first.fingerprint()))
+                    : new JobJournal.Key(
+                        "bulk " + first.fingerprint().hex() + " " + index + " " + first.value(),
+                        first.fingerprint()))
         .toList();
   }
 }

@@ -15,6 +15,7 @@ import io.grapevine.job.StopSignal;
 import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -78,7 +79,7 @@ final class OutcomeWaits {
    * wait only lets the client see the outcome, which usually follows at once.
    */
   private void cancelElsewhere(CancelRequested request) {
-    journal.requestCancellation(request);
+    journal.requestCancellations(List.of(request));
     try {
       var _ =
           await(request.job(), OTHER_REQUESTER_LIMIT, isStored(request.job(), request.signal()));

@@ -13,6 +13,7 @@ import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
@@ -23,6 +24,7 @@ import io.grapevine.coordination.machine.Spool;
 import io.grapevine.coordination.monitoring.CoordinationSnapshot;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -40,6 +42,7 @@ import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.RecentWork;
 import io.grapevine.ledger.WorkTotals;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.scheduler.SchedulerLoad;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
@@ -198,12 +201,14 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   @Override
   public Submission submit(JobRequest request) {
+    boolean isLive = request.options().delivery() == Delivery.LIVE;
     Submission answer =
         admission
             .check(request)
             .or(() -> recall(request))
             .or(() -> refusal(request, _ -> false))
             .or(() -> quotas.refusal(List.of(request)))
+            .or(() -> isLive ? components.journal().startLive(request.type()) : Optional.empty())
             .orElseGet(() -> submitNew(jobFor(request), request.key().orElse(null)));
     listeners.notifyEach(each -> each.requestAnswered(answer));
     return answer;
@@ -237,15 +242,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private BulkSubmission submitNew(List<JobRequest> requests) {
     List<JobEvent.Submitted> entries =
         requests.stream().map(this::jobFor).map(this::entry).toList();
-    List<JobJournal.Key> keys =
-        BulkKeys.of(requests).map(it -> it.all(entries.getFirst().job())).orElse(List.of());
+    List<JobJournal.Key> keys = BulkKeys.of(requests).map(BulkKeys::all).orElse(List.of());
     return scheduler
         .storeAll(entries, keys)
-        .<BulkSubmission>map(
-            answer ->
-                answer instanceof Submission.Accepted
-                    ? new BulkSubmission.Accepted(entries.stream().map(Job::submitted).toList())
-                    : new BulkSubmission.Refused(0, answer))
         .or(() -> recall(requests))
         .orElseGet(
             () -> new BulkSubmission.Refused(0, SchedulerDriver.unavailable(scheduler.trouble())));
@@ -259,7 +258,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
       return Optional.ofNullable(first).map(reason -> new BulkSubmission.Refused(0, reason));
     }
     List<Job> jobs = new ArrayList<>();
-    for (JobJournal.Key key : keys.all(firstJob.id())) {
+    for (JobJournal.Key key : keys.all()) {
       // A day after the call, some of its jobs may be forgotten before the first one.
       Submission next =
           recall(key, requests.get(jobs.size())).orElse(new Submission.KeyConflict(firstJob.id()));
@@ -286,6 +285,13 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   private Optional<Submission> refusal(JobRequest request, Predicate<JobId> isOnItsWay) {
+    if (request.options().labels().containsKey(Schedule.LABEL)
+        && request.options().retryOf() == null) {
+      return Optional.of(
+          new Submission.OutOfRange(
+              "labels/" + Schedule.LABEL,
+              "is reserved for the jobs of schedules; use another name"));
+    }
     return schedulingRefusal(request, isOnItsWay)
         .or(() -> components.files().refusal(request))
         .or(() -> callbackRefusal(request));
@@ -322,14 +328,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return new JobEvent.Submitted(job.id(), clock.instant(), job, components.network().self());
   }
 
-  /**
-   * Stores a job for whichever requester has a slot. Never waits, and jobs are stored in the order
-   * of the calls. A job whose id is in the store gets the answer of an unavailable store.
-   */
-  public CompletableFuture<Submission> store(JobSpec job, JobJournal.@Nullable Key key) {
-    return scheduler.store(entry(job), key);
-  }
-
   /** Reports jobs that a transaction of the application has put into the store. */
   public void stored(List<JobEvent.Submitted> entries) {
     scheduler.enqueued(entries);
@@ -348,7 +346,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
       }
     }
     JobEvent.Submitted entry = entry(spec);
-    if (spec.options().isScheduled()) {
+    if (spec.options().isScheduled() || spec.options().uniqueKey() != null) {
       return scheduler.store(entry, key).join();
     }
     live.submitted(entry);
@@ -433,6 +431,19 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   @Override
   public Optional<Cancellation> cancel(JobId id, String reason, @Nullable StopSignal signal) {
     return outcomes.cancel(id, reason, signal);
+  }
+
+  @Override
+  public void cancelAll(List<JobSpec> jobs, String reason) {
+    Function<JobSpec, CancelRequested> request = job -> new CancelRequested(job.id(), reason);
+    components
+        .journal()
+        .requestCancellations(jobs.stream().filter(job -> !job.isLive()).map(request).toList());
+    jobs.stream().map(request).forEach(scheduler::post);
+  }
+
+  Listeners listeners() {
+    return listeners;
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.job.BackoffPolicy;
+import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
@@ -106,7 +107,38 @@ final class RequestAdmission {
         isBatch ? checkItems(request) : catalog.check(request.type(), request.payload());
     return errors.isEmpty()
         ? checkScheduling(options)
+            .or(() -> checkUniqueKey(request))
+            .or(() -> checkRequirements(request))
         : Optional.of(new Submission.InvalidPayload(errors));
+  }
+
+  private static Optional<Submission> checkUniqueKey(JobRequest request) {
+    String key = request.options().uniqueKey();
+    if (key != null && request.isBatch()) {
+      return outOfRange("uniqueKey", "must be left out in a batch");
+    }
+    return key == null || Concurrency.isKey(key)
+        ? Optional.empty()
+        : outOfRange("uniqueKey", "must have 1 to 255 characters, and no NUL");
+  }
+
+  private Optional<Submission> checkRequirements(JobRequest request) {
+    Requirements own = request.options().requirements();
+    int count = own.hard().size() + own.soft().size();
+    int room =
+        Requirements.COUNT_MAX - (count == 0 ? 0 : implied(request, firstPayload(request)).size());
+    return count > room
+        ? outOfRange(
+            "requirements",
+            "must be at most %s, since the payload needs the others".formatted(room))
+        : Optional.empty();
+  }
+
+  /** All items of a valid batch have the same requirements, so the first one stands for them. */
+  private static Content firstPayload(JobRequest request) {
+    return request.isBatch()
+        ? json(ShareFormat.items(request.payload()).getFirst())
+        : request.payload();
   }
 
   private Optional<Submission> checkScheduling(JobOptions options) {
@@ -129,8 +161,12 @@ final class RequestAdmission {
           "must have pauses of at most %s, the grapevine.jobs.max-timeout of this peer"
               .formatted(config.maxTimeout()));
     }
-    if (options.after() != null && options.after().size() > JobOptions.PREDECESSORS_MAX) {
-      return outOfRange("after", "must name at most " + JobOptions.PREDECESSORS_MAX + " jobs");
+    if (options.predecessors().size() > JobOptions.PREDECESSORS_MAX) {
+      return outOfRange(
+          options.afterAny() == null ? "after" : "afterAny",
+          "must name at most "
+              + JobOptions.PREDECESSORS_MAX
+              + " jobs, in after and afterAny together");
     }
     return Optional.empty();
   }
@@ -142,6 +178,8 @@ final class RequestAdmission {
     all.put("delay", options.delay());
     all.put("concurrencyKey", options.concurrency());
     all.put("after", options.after());
+    all.put("afterAny", options.afterAny());
+    all.put("uniqueKey", options.uniqueKey());
     all.put("backoff", options.backoff());
     return all.keySet().stream().filter(name -> all.get(name) != null).findFirst();
   }
@@ -152,11 +190,12 @@ final class RequestAdmission {
    */
   Optional<Submission> checkPredecessors(
       JournalReader journal, JobRequest request, Predicate<JobId> isOnItsWay) {
-    for (JobId id : requireNonNullElse(request.options().after(), List.<JobId>of())) {
+    for (JobId id : request.options().predecessors()) {
       if (!isOnItsWay.test(id)
           && journal.find(id).map(Job::spec).filter(job -> mayPrecede(job, request)).isEmpty()) {
         return outOfRange(
-            "after", "names %s, which is no stored job or batch of this client".formatted(id));
+            request.options().needsSuccessOf(id) ? "after" : "afterAny",
+            "names %s, which is no stored job or batch of this client".formatted(id));
       }
     }
     return Optional.empty();
@@ -174,10 +213,8 @@ final class RequestAdmission {
     Content payload = request.payload();
     boolean isBatch = request.isBatch();
     List<Requirement> hard = new ArrayList<>(asked.requirements().hard());
-    // All items of a valid batch have the same requirements.
-    Content first = isBatch ? json(ShareFormat.items(payload).getFirst()) : payload;
-    // Skip duplicates, because a retried job already carries the implied requirements.
-    implied(request, first).stream().filter(one -> !hard.contains(one)).forEach(hard::add);
+    Content first = firstPayload(request);
+    hard.addAll(implied(request, first));
     // A job with checkpoints gets the most attempts, because each pause or restart of a worker uses
     // one up, and the checkpoint is lost after the last one.
     int attempts =
@@ -199,7 +236,7 @@ final class RequestAdmission {
                     ? min(ATTEMPT_TIMEOUT, config.maxTimeout())
                     : asked.attemptTimeout())
             .runAt(runAt(asked))
-            .delay(null)
+            .delay(asked.delay() != null && asked.delay().isPositive() ? asked.delay() : null)
             .workers(asked.workers().isEmpty() ? request.defaultWorkers() : asked.workers())
             .requirements(new Requirements(hard, asked.requirements().soft()))
             .build();
@@ -260,9 +297,9 @@ final class RequestAdmission {
   }
 
   /**
-   * Returns the hard requirements that a payload implies, up to the limit on the number of
-   * requirements. The client's own requirement on the same attribute overrides an implied one,
-   * except for resource usage, which the client cannot lower.
+   * Returns the hard requirements that a payload implies, and that the request does not have yet.
+   * The client's own requirement on the same attribute overrides an implied one, except for
+   * resource usage, which the client cannot lower.
    */
   private List<Requirement> implied(JobRequest request, Content payload) {
     Requirements own = request.options().requirements();
@@ -272,7 +309,8 @@ final class RequestAdmission {
                 implied.comparison() == Comparison.USES
                     || own.hard().stream()
                         .noneMatch(one -> one.attribute().equals(implied.attribute())))
-        .limit(Requirements.COUNT_MAX - own.hard().size() - own.soft().size())
+        .filter(implied -> !own.hard().contains(implied))
+        .distinct()
         .toList();
   }
 

@@ -3,6 +3,7 @@ package io.grapevine.coordination.peer;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.toSet;
 
+import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.JobJournal;
@@ -50,10 +51,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -248,29 +251,37 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   /**
    * Stores jobs in one commit without claiming them, and waits for that.
    *
-   * @return the answer for the first job; empty if one of the keys was used before
+   * @return empty if one of the keys was used before
    */
-  Optional<Submission> storeAll(List<JobEvent.Submitted> entries, List<JobJournal.Key> keys) {
+  Optional<BulkSubmission> storeAll(List<JobEvent.Submitted> entries, List<JobJournal.Key> keys) {
     if (isStopping) {
-      return Optional.of(stopping());
+      return Optional.of(new BulkSubmission.Refused(0, stopping()));
     }
-    Submission accepted = new Submission.Accepted(Job.submitted(entries.getFirst()));
+    List<JobId> ids;
     try {
-      return journal
-          .enqueueAll(entries, keys)
-          .thenApply(
-              isStored -> {
-                enqueued(isStored ? entries : List.of());
-                return Optional.of(accepted).filter(_ -> isStored);
-              })
-          .completeOnTimeout(
-              Optional.of(unavailable(StoreTrouble.SLOW)),
-              ADMISSION_LIMIT.toSeconds(),
-              TimeUnit.SECONDS)
-          .join();
+      ids =
+          journal
+              .enqueueAll(entries, keys)
+              .copy()
+              .orTimeout(ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS)
+              .join();
     } catch (CompletionException | JournalException failure) {
-      return Optional.of(unavailable(troubleOf(failure)));
+      return Optional.of(new BulkSubmission.Refused(0, unavailable(troubleOf(failure))));
     }
+    Set<JobId> answers = Set.copyOf(ids);
+    enqueued(entries.stream().filter(entry -> answers.contains(entry.job())).toList());
+    List<Job> jobs =
+        IntStream.range(0, ids.size()).mapToObj(i -> answer(entries.get(i), ids.get(i))).toList();
+    return jobs.isEmpty() ? Optional.empty() : Optional.of(new BulkSubmission.Accepted(jobs));
+  }
+
+  /**
+   * The submission stands in for a job that has its unique key, so that no read can fail the call
+   * after its commit.
+   */
+  private static Job answer(JobEvent.Submitted entry, JobId id) {
+    return Job.submitted(
+        new JobEvent.Submitted(id, entry.at(), entry.spec().withId(id), entry.requester()));
   }
 
   private Submission stopping() {
@@ -326,6 +337,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     return switch (failure) {
       case null -> StoreTrouble.UNAVAILABLE;
       case JournalException failed -> failed.trouble();
+      case TimeoutException _ -> StoreTrouble.SLOW;
       default -> troubleOf(failure.getCause());
     };
   }

@@ -1,15 +1,21 @@
 package io.grapevine.coordination.peer;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.ScheduleStore;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
 import io.grapevine.job.Labels;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.limits.Comparables;
@@ -20,7 +26,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The schedules of a store, and the task that turns their ticks into jobs.
@@ -33,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  * before. Safe for use by many threads.
  */
 public final class Schedules implements ScheduleService, AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Schedules.class);
 
   private static final int PER_CLIENT_MAX = 1_000;
   private static final int COUNT_MAX = 10_000;
@@ -50,10 +62,20 @@ public final class Schedules implements ScheduleService, AutoCloseable {
    */
   private static final Duration CORRECTION = Duration.ofHours(3);
 
+  /** The ticks of a damaged schedule are unknown, so it is reported at this interval. */
+  private static final Duration DAMAGED_INTERVAL = Duration.ofMinutes(1);
+
+  /** Of the turns that were missed in one outage, so many are counted. */
+  private static final int MISSED_MAX = 1_000;
+
+  private static final String MISSED =
+      "No requester was there in time, so one job stood in for several turns.";
+
   private final ScheduleStore store;
   private final PeerCoordination peer;
   private final InstantSource wallClock;
   private final PeriodicTask task = new PeriodicTask("grapevine-schedules", SLEEP_MAX, this::tick);
+  private volatile ScheduleGuard guard = ScheduleGuard.NONE;
 
   /** Creates the service. It makes no jobs before {@link #start}. */
   public Schedules(ScheduleStore store, PeerCoordination peer, InstantSource wallClock) {
@@ -63,14 +85,16 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   }
 
   /** Begins to make jobs, first for the ticks that were missed. */
-  public void start() {
+  public void start(ScheduleGuard keys) {
+    guard = keys;
     task.start();
   }
 
   @Override
-  public PutResult put(String name, Cron cron, JobRequest job, boolean isAdministrator) {
-    Instant now = wallClock.instant();
-    boolean isNew = store.find(name).isEmpty();
+  public PutResult put(
+      String name, Cron cron, JobRequest job, Schedule.Origin origin, @Nullable Boolean isPaused) {
+    Schedule.Id id = new Schedule.Id(name, job.client());
+    boolean isNew = store.find(id).isEmpty();
     Optional<Submission> refusal =
         refusal(job)
             .or(() -> isNew ? quota(job.client()) : Optional.empty())
@@ -82,20 +106,67 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     labels.put(Schedule.LABEL, name);
     JobEvent.Submitted template =
         peer.entry(peer.jobFor(job.withOptions(job.options().toBuilder().labels(labels).build())));
-    Schedule schedule = new Schedule(name, cron, template.spec(), cron.next(now), null);
-    if (!store.put(schedule, template, isAdministrator)) {
-      return new NameTaken();
-    }
+    store.put(id, origin, cron, template, wallClock.instant(), isPaused);
     task.wake();
-    return new Stored(store.find(name).orElse(schedule), isNew);
+    return new Stored(
+        store.find(id).orElseThrow(() -> new JournalException("it has just been deleted")), isNew);
+  }
+
+  @Override
+  public void setPaused(Schedule schedule, boolean isPaused) {
+    store.setPaused(schedule.id(), isPaused, next(schedule, wallClock.instant()));
+    task.wake();
+  }
+
+  private static Instant next(Schedule schedule, Instant after) {
+    return schedule.definition() == null
+        ? after.plus(DAMAGED_INTERVAL)
+        : schedule.definition().cron().next(after);
+  }
+
+  @Override
+  public Optional<String> obstacle(Schedule schedule) {
+    if (schedule.definition() == null) {
+      return Optional.of("The schedule is damaged in the store. Put it again, or delete it.");
+    }
+    return schedule.origin() == Schedule.Origin.KEY
+        ? guard.objection(schedule.definition().job())
+        : Optional.empty();
+  }
+
+  private Optional<String> reasonToSkip(Schedule schedule) {
+    JobStatus last = schedule.lastStatus();
+    return last == null || last.isFinal()
+        ? obstacle(schedule)
+        : Optional.of("The previous job, %s, was still unfinished.".formatted(schedule.lastJob()));
+  }
+
+  @Override
+  public Optional<Job> run(Schedule schedule) {
+    JobEvent.Submitted entry =
+        reasonToSkip(schedule).isPresent() ? null : entry(schedule, wallClock.instant());
+    if (entry == null || !store.run(schedule, entry)) {
+      return Optional.empty();
+    }
+    peer.stored(List.of(entry));
+    return Optional.of(Job.submitted(entry));
+  }
+
+  private JobEvent.Submitted entry(Schedule schedule, Instant runAt) {
+    JobSpec job = requireNonNull(schedule.definition()).job();
+    JobOptions options = job.options().toBuilder().runAt(runAt).build();
+    return peer.entryOf(
+        id -> new JobSpec(id, job.type(), job.payload(), options, null, job.client()));
   }
 
   private static Optional<Submission> refusal(JobRequest job) {
     JobOptions options = job.options();
-    if (options.runAt() != null || options.delay() != null || options.after() != null) {
-      String field =
-          options.after() != null ? "after" : options.delay() != null ? "delay" : "runAt";
-      return outOfRange(field, "must be left out, since the schedule decides when the job runs");
+    Optional<String> timing =
+        RequestAdmission.schedulingOption(
+            options.toBuilder().concurrency(null).backoff(null).build());
+    if (timing.isPresent()) {
+      return outOfRange(
+          timing.get(), "must be left out, since the schedule decides when the job runs");
     }
     if (job.payload().size() > Bytes.PIECE_MAX) {
       return outOfRange("payload", "must have at most " + Bytes.PIECE_MAX + " bytes in a schedule");
@@ -122,44 +193,58 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   }
 
   @Override
-  public Optional<Schedule> find(String name) {
-    return Schedule.isName(name) ? store.find(name) : Optional.empty();
+  public Optional<Schedule> find(Schedule.Id id) {
+    return Schedule.isName(id.name()) ? store.find(id) : Optional.empty();
   }
 
   @Override
-  public List<Schedule> list(@Nullable String client, String after, int limit) {
+  public List<Schedule> list(@Nullable String client, Schedule.Id after, int limit) {
     return store.list(client, after, limit);
   }
 
   @Override
-  public void delete(String name) {
-    store.delete(name);
+  public void delete(Schedule.Id id) {
+    store.delete(id);
   }
 
   /** Creates the jobs that are due, and returns how long to sleep. */
   Duration tick() {
     Instant now = wallClock.instant();
-    if (store.nextRunAt().isEmpty()) {
-      return SLEEP_MAX;
-    }
-    List<Schedule> due = store.due(now, now.plus(CORRECTION));
-    for (Schedule schedule : due) {
-      JobSpec job = schedule.job();
-      JobOptions options = job.options().toBuilder().runAt(schedule.nextRunAt()).build();
-      JobEvent.Submitted entry =
-          peer.entryOf(
-              id -> new JobSpec(id, job.type(), job.payload(), options, null, job.client()));
-      if (store.advance(schedule, now, schedule.cron().next(now), entry)) {
-        peer.stored(List.of(entry));
-      }
-    }
-    Instant next = store.nextRunAt().orElse(now);
-    if (due.isEmpty() && !next.isAfter(now)) {
-      // A damaged schedule stays due and logs an error at each poll, so poll slowly.
-      return SLEEP_MAX;
-    }
-    Duration untilNext = Duration.between(wallClock.instant(), next);
+    store.due(now, now.plus(CORRECTION)).forEach(schedule -> advance(schedule, now));
+    ScheduleStore.Outlook outlook = store.outlook();
+    peer.listeners().notifyEach(each -> each.stuckSchedulesCounted(outlook.stuck()));
+    Duration untilNext = Duration.between(wallClock.instant(), outlook.nextRunAt());
     return Comparables.max(SLEEP_MIN, Comparables.min(untilNext, SLEEP_MAX));
+  }
+
+  private void advance(Schedule schedule, Instant now) {
+    long due =
+        Stream.iterate(schedule.nextRunAt(), at -> !at.isAfter(now), at -> next(schedule, at))
+            .limit(MISSED_MAX)
+            .count();
+    Optional<String> reason = reasonToSkip(schedule);
+    JobEvent.Submitted job =
+        due > 0 && reason.isEmpty() ? entry(schedule, schedule.nextRunAt()) : null;
+    long skipped = job == null ? due : due - 1;
+    Schedule.Skips skips =
+        skipped == 0 ? null : new Schedule.Skips(skipped, now, reason.orElse(MISSED));
+    if (!store.advance(schedule, new ScheduleStore.Turn(now, next(schedule, now), job, skips))) {
+      return;
+    }
+    if (job != null) {
+      peer.stored(List.of(job));
+    }
+    if (skips != null) {
+      boolean isNews =
+          schedule.skips() == null || !schedule.skips().reason().equals(skips.reason());
+      LOG.atLevel(isNews ? Level.WARN : Level.DEBUG)
+          .log(
+              "The schedule {} of {} has skipped a turn. {}",
+              schedule.id().name(),
+              schedule.id().client(),
+              skips.reason());
+      peer.listeners().notifyEach(each -> each.turnsSkipped(skipped));
+    }
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.grapevine.storage.jobs;
 
 import static io.grapevine.limits.Comparables.min;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.Caller;
@@ -57,7 +58,13 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 final class JobTables {
   /** The tables with further rows of a job, which a plain job does not have. */
   private static final List<String> DETAILS =
-      List.of("job_labels", "job_readers", "job_predecessors", "job_cancellations", "callbacks");
+      List.of(
+          "job_labels",
+          "job_readers",
+          "job_predecessors",
+          "job_cancellations",
+          "unique_jobs",
+          "callbacks");
 
   private static final String HISTORY =
       "SELECT id, status, finished_at, version, history FROM jobs WHERE id ";
@@ -101,16 +108,42 @@ final class JobTables {
       boolean isClaimed,
       boolean hasSecrets) {}
 
-  /** Adds a new job with everything that its client sent. */
-  void insert(WriteBatch batch, NewJob row) throws SQLException {
+  /**
+   * Adds a new job with everything that its client sent, unless another job has its unique key.
+   *
+   * @return the id of the job that answers the submission
+   */
+  JobId insert(WriteBatch batch, NewJob row) throws SQLException {
     JobSpec job = row.job().spec();
+    JobId holder = takeUniqueKey(batch, job);
     if (row.key() != null) {
-      batch.addRequired(sql("insert_key"), KeyTakenException::new, keyRow(row.job(), row.key()));
+      batch.addRequired(
+          sql("insert_key"), KeyTakenException::new, keyRow(row.job(), row.key(), holder));
+    }
+    if (!holder.equals(job.id())) {
+      return holder;
     }
     Reason first = row.isClaimed() ? null : firstReason(job.options());
     insertRow(batch, row, first, attach(batch, job.id(), row.payload()));
     insertLinks(batch, job);
     insertDetails(batch, job);
+    return holder;
+  }
+
+  /**
+   * Returns the job that has this job's unique key afterwards, which is this one if it needs none.
+   */
+  JobId takeUniqueKey(WriteBatch batch, JobSpec job) throws SQLException {
+    String key = job.options().uniqueKey();
+    // If a commit is repeated, its job may have started meanwhile, and would never free the key.
+    if (key == null || batch.exists(sql("has_started"), (Object) Columns.id(job.id()))) {
+      return job.id();
+    }
+    Digest name =
+        Digest.of(String.join("\n", job.client(), job.type().name(), key).getBytes(UTF_8));
+    return batch
+        .query(sql("take_unique_key"), JobTables::id, name.toBytes(), Columns.id(job.id()))
+        .getFirst();
   }
 
   /**
@@ -120,7 +153,10 @@ final class JobTables {
   void insertArrival(WriteBatch batch, NewJob row) throws SQLException {
     JobSpec job = row.job().spec();
     JobJournal.Key key = row.key();
-    Reason first = key == null ? firstReason(job.options()) : Reason.PREDECESSOR;
+    Reason first =
+        key == null && job.options().uniqueKey() == null
+            ? firstReason(job.options())
+            : Reason.PREDECESSOR;
     insertRow(
         batch, row, first, used(batch, job.id(), contents.insert(batch, job.id(), row.payload())));
     insertDetails(batch, job);
@@ -197,11 +233,11 @@ final class JobTables {
   }
 
   /** The values of the statement {@code insert_key}. */
-  static Object[] keyRow(Job job, JobJournal.Key key) {
+  static Object[] keyRow(Job job, JobJournal.Key key, JobId answer) {
     return new Object[] {
       key.value(),
       key.fingerprint().toBytes(),
-      Columns.id(job.id()),
+      Columns.id(answer),
       job.spec().client(),
       Columns.nanos(job.submittedAt())
     };
@@ -214,7 +250,7 @@ final class JobTables {
   }
 
   private static Reason firstReason(JobOptions options) {
-    if (options.after() != null) {
+    if (!options.predecessors().isEmpty()) {
       return Reason.PREDECESSOR;
     }
     return options.isScheduled() ? Reason.TIME : Reason.WORKER;
@@ -244,8 +280,12 @@ final class JobTables {
   /** Links a new job to its predecessors, and to the job that it retries. */
   private void insertLinks(WriteBatch batch, JobSpec job) throws SQLException {
     byte[] id = Columns.id(job.id());
-    for (JobId predecessor : requireNonNullElse(job.options().after(), List.<JobId>of())) {
-      batch.add(sql("insert_predecessor"), Columns.id(predecessor), id);
+    for (JobId predecessor : job.options().predecessors()) {
+      batch.add(
+          sql("insert_predecessor"),
+          Columns.id(predecessor),
+          id,
+          job.options().needsSuccessOf(predecessor) ? 1 : 0);
       batch.addRequired(
           sql("await_end"),
           () -> new JournalException("job " + predecessor + " has just been deleted"),
@@ -296,10 +336,15 @@ final class JobTables {
         Columns.id(job.id()),
         self.toString());
     batch.addRequired(sql(statement), () -> takenOver(job.id()), values.toArray());
+    if (job.spec().options().uniqueKey() != null
+        && (job.worker() != null || job.status().isFinal())) {
+      batch.add(sql("free_unique_key"), (Object) Columns.id(job.id()));
+    }
   }
 
   /** Ends a job of this requester whose history is damaged, and leaves that history as it is. */
   void markDamaged(WriteBatch batch, JobId job, Instant at) throws SQLException {
+    batch.add(sql("free_unique_key"), (Object) Columns.id(job));
     batch.addRequired(
         sql("mark_damaged"),
         () -> takenOver(job),
@@ -315,6 +360,7 @@ final class JobTables {
   /** Deletes finished jobs, except those whose successors have yet to hear of their end. */
   void delete(WriteBatch batch, List<JobId> jobs) throws SQLException {
     batch.execute(sql("keep_keys"), dialect.anyOf(jobs));
+    batch.execute(sql("keep_outcomes_of_schedules"), dialect.anyOf(jobs));
     String deleted =
         dialect.anyOf(batch.query(sql("delete_jobs"), JobTables::id, dialect.anyOf(jobs)));
     for (String table : DETAILS) {
@@ -524,6 +570,11 @@ final class JobTables {
     }
     where
         .andIfPresent("type = ?", query.type(), type -> type.name())
+        .andIfPresent("client = ?", query.submitter(), name -> name)
+        .andIfPresent(
+            "concurrency_key = length(client) || ' ' || client || ' ' || ?",
+            query.concurrencyKey(),
+            key -> key)
         .andIfPresent("worker = ?", query.worker(), PeerId::toString)
         .andIfPresent("submitted_at > ?", query.submittedAfter(), Columns::nanos)
         .andIfPresent("submitted_at < ?", query.submittedBefore(), Columns::nanos)

@@ -48,8 +48,9 @@ import org.springframework.jdbc.core.RowMapper;
  * sets it again. Both lock the job's row, so no wake-up is lost between requesters.
  *
  * <p>A transaction of the application may only insert rows, so it can neither take an idempotency
- * key nor mark a predecessor. Such a job <em>arrives</em> in {@code PREDECESSOR}, and the next pass
- * does both for it. If the key is taken or a predecessor is gone, the job is cancelled.
+ * key or a unique key, nor mark a predecessor. Such a job <em>arrives</em> in {@code PREDECESSOR},
+ * and the next pass does both for it. If the key is taken or a predecessor is gone, the job is
+ * cancelled.
  *
  * <p>On PostgreSQL an advisory lock lets one pass run at a time, which is what keeps a concurrency
  * limit across requesters. Every step follows from the rows alone, so a pass may be repeated, and
@@ -143,22 +144,31 @@ final class Promotion {
     }
   }
 
-  /** Takes the idempotency key of a job and links it to its predecessors, or says why not. */
+  /** Takes the keys of a job and links it to its predecessors, or says why not. */
   private Optional<String> admit(Job arrived, JobJournal.@Nullable Key key) throws SQLException {
     JobSpec job = arrived.spec();
     byte[] id = Columns.id(job.id());
     if (key != null
-        && batch.execute(tables.sql("insert_key"), JobTables.keyRow(arrived, key)) == 0) {
+        && batch.execute(tables.sql("insert_key"), JobTables.keyRow(arrived, key, job.id())) == 0) {
       return Optional.of("another job took its idempotency key while its transaction was open");
     }
-    List<JobId> predecessors = requireNonNullElse(job.options().after(), List.of());
+    List<JobId> predecessors = job.options().predecessors();
     for (JobId predecessor : predecessors) {
       if (batch.execute(tables.sql("await_end"), (Object) Columns.id(predecessor)) == 0) {
         return Optional.of("its predecessor %s was rolled back or deleted".formatted(predecessor));
       }
     }
+    JobId holder = tables.takeUniqueKey(batch, job);
+    if (!holder.equals(job.id())) {
+      return Optional.of(
+          "job %s has the same unique key, and has not started yet".formatted(holder));
+    }
     for (JobId predecessor : predecessors) {
-      batch.execute(tables.sql("insert_predecessor"), Columns.id(predecessor), id);
+      batch.execute(
+          tables.sql("insert_predecessor"),
+          Columns.id(predecessor),
+          id,
+          job.options().needsSuccessOf(predecessor) ? 1 : 0);
     }
     if (predecessors.isEmpty()) {
       batch.execute(tables.sql("pass_arrival"), (Object) id);
@@ -176,9 +186,9 @@ final class Promotion {
                 row.getString(3));
     for (Ended job : step(batch.query(tables.sql("notice_ends"), mapper, STEP_MAX))) {
       byte[] id = Columns.id(job.id());
-      if (job.outcome() == JobStatus.SUCCEEDED) {
-        batch.execute(tables.sql("free_successors"), now, id, id);
-      } else {
+      boolean isSuccess = job.outcome() == JobStatus.SUCCEEDED;
+      batch.execute(tables.sql("free_successors"), now, id, isSuccess ? 1 : 0, id);
+      if (!isSuccess) {
         String reason = "its predecessor %s ended as %s".formatted(job.id(), job.outcome());
         hasMore |= batch.execute(tables.sql("cancel_successors"), reason, id) > 0;
       }

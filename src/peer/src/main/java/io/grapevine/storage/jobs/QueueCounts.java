@@ -3,6 +3,7 @@ package io.grapevine.storage.jobs;
 import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 
+import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.JobId;
@@ -13,10 +14,14 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.springframework.jdbc.core.RowCallbackHandler;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
@@ -32,10 +37,18 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   /** The pause between counts, as a multiple of the time that the last one took. */
   private static final int PAUSE_FACTOR = 20;
 
+  /** While a count takes less than this, operators get a fresh one. */
+  private static final Duration QUICK = Duration.ofMillis(100);
+
   private final JobTables tables;
   private final JdbcClient reads;
   private final PeriodicTask task =
       new PeriodicTask("store-counts", INTERVAL_MIN, () -> JournalFailures.read(this::count));
+
+  /** Held during a count. */
+  private final Object counting = new Object();
+
+  private volatile Duration countTook = Duration.ZERO;
 
   // Guarded by this.
   private Tally current = new Tally();
@@ -46,8 +59,22 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   private static final class Tally {
     final Map<String, Size> byClient = new HashMap<>();
     final Map<WorkType, Due> due = new HashMap<>();
+    final Map<WorkType, Long> scheduled = new HashMap<>();
+    final Map<WorkType, Long> running = new HashMap<>();
     Size total = Size.ZERO;
-    long scheduled;
+
+    Queues.State state(WorkType type, long dead, Instant now) {
+      Due waiting = due.getOrDefault(type, new Due(0, now));
+      Duration wait = max(Duration.ZERO, Duration.between(waiting.since(), now));
+      return new Queues.State(
+          waiting.jobs(),
+          waiting.jobs() == 0 ? null : wait.truncatedTo(ChronoUnit.MILLIS),
+          scheduled.getOrDefault(type, 0L),
+          running.getOrDefault(type, 0L),
+          dead,
+          false,
+          null);
+    }
 
     void add(String client, Size size) {
       byClient.merge(client, size, Size::plus);
@@ -76,6 +103,32 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   }
 
   private Duration count() {
+    synchronized (counting) {
+      countTook = recount();
+    }
+    return min(INTERVAL_MAX, max(INTERVAL_MIN, countTook.multipliedBy(PAUSE_FACTOR)));
+  }
+
+  /** The jobs of each type, without its rules. Waits for the store. */
+  Map<WorkType, Queues.State> byType(Instant now) {
+    if (countTook.compareTo(QUICK) < 0) {
+      count();
+    }
+    Map<WorkType, Long> dead = new HashMap<>();
+    RowCallbackHandler addDead = row -> dead.put(new WorkType(row.getString(1)), row.getLong(2));
+    reads.sql(tables.sql("count_dead")).query(addDead);
+    synchronized (this) {
+      return Stream.of(current.due, current.scheduled, current.running, dead)
+          .flatMap(counted -> counted.keySet().stream())
+          .distinct()
+          .collect(
+              Collectors.toMap(
+                  type -> type, type -> current.state(type, dead.getOrDefault(type, 0L), now)));
+    }
+  }
+
+  /** Replaces the tally, and returns how long that took. */
+  private Duration recount() {
     long begin = System.nanoTime();
     synchronized (this) {
       sinceCount = new Tally();
@@ -91,22 +144,18 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
       sinceCount.byClient.forEach(next::add);
       current = next;
     }
-    return min(
-        INTERVAL_MAX,
-        max(INTERVAL_MIN, Duration.ofNanos(PAUSE_FACTOR * (System.nanoTime() - begin))));
+    return Duration.ofNanos(System.nanoTime() - begin);
   }
 
   private static void add(ResultSet row, Tally tally) throws SQLException {
     long jobs = row.getLong(4);
+    WorkType type = new WorkType(row.getString(2));
     tally.add(row.getString(1), new Size(jobs, row.getLong(5)));
     switch (row.getString(3)) {
       case "DUE" ->
-          tally.due.merge(
-              new WorkType(row.getString(2)),
-              new Due(jobs, Instant.EPOCH.plusNanos(row.getLong(6))),
-              Due::plus);
-      case "SCHEDULED" -> tally.scheduled += jobs;
-      default -> {}
+          tally.due.merge(type, new Due(jobs, Instant.EPOCH.plusNanos(row.getLong(6))), Due::plus);
+      case "SCHEDULED" -> tally.scheduled.merge(type, jobs, Long::sum);
+      default -> tally.running.merge(type, jobs, Long::sum);
     }
   }
 
@@ -144,7 +193,7 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
 
   @Override
   public synchronized long scheduled() {
-    return current.scheduled;
+    return current.scheduled.values().stream().mapToLong(Long::longValue).sum();
   }
 
   @Override

@@ -6,11 +6,14 @@ import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.JobJournal.Ownership;
 import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.job.Allowance;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.WorkType;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.GroupWriter;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -19,7 +22,9 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +58,7 @@ final class QueueWatch implements AutoCloseable {
   private final Database database;
   private final JobTables tables;
   private final Claims claims;
+  private final SqlQueues queues;
   private final InstantSource clock;
   private final LaneScan lanes;
   private final PeriodicTask task =
@@ -77,7 +83,9 @@ final class QueueWatch implements AutoCloseable {
 
   private record Doomed(JobId id, long bytes) {}
 
-  QueueWatch(Database database, JobTables tables, Claims claims, InstantSource clock) {
+  QueueWatch(
+      Database database, JobTables tables, Claims claims, SqlQueues queues, InstantSource clock) {
+    this.queues = queues;
     this.database = database;
     this.tables = tables;
     this.claims = claims;
@@ -87,6 +95,8 @@ final class QueueWatch implements AutoCloseable {
 
   void start(Ownership owner) {
     ownership = owner;
+    // The scheduler must know of a pause before it recovers jobs, or it would let them expire.
+    reportRules(owner);
     database
         .notifications()
         .subscribe(
@@ -127,6 +137,7 @@ final class QueueWatch implements AutoCloseable {
     if (!owner.takesOver()) {
       return SLEEP_MAX;
     }
+    Duration rulesIn = reportRules(owner);
     Instant now = clock.instant();
     boolean hasMore = false;
     if (look.hasEnds() || look.hasArrivals() || !look.nextDueAt().isAfter(now)) {
@@ -141,12 +152,13 @@ final class QueueWatch implements AutoCloseable {
     }
     if (look.hasCancellations()) {
       hasMore |= deleteSpentCancellations();
-      hasMore |= end("cancelled_jobs", ENDING_MAX);
+      hasMore |= end(doomed("cancelled_jobs", ENDING_MAX));
     }
     if (!look.nextExpiry().isAfter(now)) {
-      hasMore |= end("expired_jobs", Columns.nanos(now), ENDING_MAX);
+      hasMore |= expire(Columns.nanos(now));
     }
-    Instant next = min(now.plus(scan(owner)), min(look.nextDueAt(), look.nextExpiry()));
+    Instant next =
+        min(now.plus(min(rulesIn, scan(owner))), min(look.nextDueAt(), look.nextExpiry()));
     return hasMore ? STEP_PAUSE : max(STEP_PAUSE, Duration.between(clock.instant(), next));
   }
 
@@ -160,7 +172,8 @@ final class QueueWatch implements AutoCloseable {
         row.getBoolean(6));
   }
 
-  private static Instant time(ResultSet row, int column) throws SQLException {
+  /** Reads a time that is null if it never comes. */
+  static Instant time(ResultSet row, int column) throws SQLException {
     long nanos = row.getLong(column);
     return row.wasNull() ? Instant.MAX : Instant.EPOCH.plusNanos(nanos);
   }
@@ -185,15 +198,43 @@ final class QueueWatch implements AutoCloseable {
     return SLEEP_MAX;
   }
 
-  /** Claims some of the jobs that a query finds, and returns whether it found any. */
-  private boolean end(String query, Object... values) {
-    List<Doomed> found =
-        database
-            .reads()
-            .sql(tables.sql(query))
-            .params(values)
-            .query((row, _) -> new Doomed(Columns.job(row.getBytes(1)), row.getLong(2)))
-            .list();
+  /** Shows the scheduler what the queues allow, and returns the time until that may be more. */
+  private Duration reportRules(Ownership owner) {
+    Map<WorkType, Allowance> allowances = new TreeMap<>();
+    Duration soonest = SLEEP_MAX;
+    for (SqlQueues.Rules rules : queues.look().values()) {
+      allowances.put(rules.type(), rules.allowance());
+      soonest = min(soonest, rules.growsIn());
+    }
+    owner.report(new SchedulerEvent.QueuesSeen(allowances));
+    return soonest;
+  }
+
+  /**
+   * Ends some jobs whose time is over, unless a pause has given them more. Returns whether there
+   * were any.
+   */
+  private boolean expire(long now) {
+    List<Doomed> found = doomed("expired_jobs", now, ENDING_MAX);
+    String ids = database.dialect().anyOf(found.stream().map(Doomed::id).toList());
+    GroupWriter.Call<List<JobId>> postpone =
+        batch -> batch.query(tables.sql("postpone_expiry"), JobTables::id, now, now, ids, now);
+    Set<JobId> spared = Set.copyOf(JournalFailures.join(database.writer().call(postpone)));
+    return end(found.stream().filter(job -> !spared.contains(job.id())).toList())
+        || !spared.isEmpty();
+  }
+
+  private List<Doomed> doomed(String query, Object... values) {
+    return database
+        .reads()
+        .sql(tables.sql(query))
+        .params(values)
+        .query((row, _) -> new Doomed(Columns.job(row.getBytes(1)), row.getLong(2)))
+        .list();
+  }
+
+  /** Claims some of these jobs, and returns whether there are any. */
+  private boolean end(List<Doomed> found) {
     ending.removeIf(job -> !claims.has(job));
     List<JobId> next = new ArrayList<>();
     long bytes = 0;

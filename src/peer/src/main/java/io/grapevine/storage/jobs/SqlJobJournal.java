@@ -10,6 +10,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.ScheduleStore;
 import io.grapevine.coordination.SharedStore;
 import io.grapevine.coordination.StoreTrouble;
@@ -21,8 +22,10 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.storage.jobs.JobTables.KeyTakenException;
@@ -49,11 +52,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -104,6 +107,7 @@ public final class SqlJobJournal implements JobJournal {
   private final Claims claims;
   private final QueueWatch queue;
   private final QueueCounts counts;
+  private final SqlQueues queues;
   private final Retention retention;
   private final boolean isDurable;
   private final SqlCallbackStore callbacks;
@@ -141,8 +145,9 @@ public final class SqlJobJournal implements JobJournal {
     this.self = self;
     this.lease = new Lease(self, database, config);
     this.claims = new Claims(self, database, tables, lease, clock, this::endDamaged);
-    this.queue = new QueueWatch(database, tables, claims, clock);
     this.counts = new QueueCounts(tables, database.reads());
+    this.queues = new SqlQueues(database, counts, clock, this::wake);
+    this.queue = new QueueWatch(database, tables, claims, queues, clock);
     this.retention = new Retention(database, tables, config, clock, this::forget);
     this.isDurable = database.isDurable();
     this.callbacks = new SqlCallbackStore(self, database, tables);
@@ -205,31 +210,47 @@ public final class SqlJobJournal implements JobJournal {
     return unlessRepeated(
         event,
         key,
-        () ->
-            enqueueIf(event, key, _ -> true)
-                .thenApply(_ -> new Submission.Accepted(Job.submitted(event))));
+        () -> enqueueIf(event, key, _ -> true).thenCompose(id -> answer(event, id.orElseThrow())));
+  }
+
+  /** The job that has the unique key is read on a thread of its own, not on the writer's. */
+  private CompletableFuture<Submission> answer(JobEvent.Submitted event, JobId id) {
+    return id.equals(event.job())
+        ? CompletableFuture.completedFuture(new Submission.Accepted(Job.submitted(event)))
+        : CompletableFuture.supplyAsync(
+            () -> new Submission.Repeated(find(id).orElseThrow()), Thread::startVirtualThread);
   }
 
   @Override
-  public CompletableFuture<Boolean> enqueueAll(List<JobEvent.Submitted> events, List<Key> keys) {
+  public CompletableFuture<List<JobId>> enqueueAll(
+      List<JobEvent.Submitted> events, List<Key> keys) {
     List<NewJob> rows = new ArrayList<>();
     for (JobEvent.Submitted event : events) {
       rows.add(
           unclaimed(
               event, keep(event.spec().payload()), keys.isEmpty() ? null : keys.get(rows.size())));
     }
+    List<JobId> ids = new ArrayList<>();
     Write write =
-        Write.all(rows.stream().<Write>map(row -> batch -> tables.insert(batch, row)).toList());
+        batch -> {
+          ids.clear();
+          for (NewJob row : rows) {
+            ids.add(tables.insert(batch, row));
+          }
+        };
     return writer
         .submitNew(write, rows.stream().mapToLong(row -> row.payload().bytes().heapSize()).sum())
         .handle(
             (_, failure) -> {
               if (failure == null) {
-                events.forEach(event -> stored(event.spec(), event.spec().options().isScheduled()));
+                Set<JobId> answers = Set.copyOf(ids);
+                events.stream()
+                    .filter(event -> answers.contains(event.job()))
+                    .forEach(event -> stored(event.spec(), event.spec().options().isScheduled()));
               } else if (!(cause(failure) instanceof KeyTakenException)) {
                 throw journalException(failure);
               }
-              return failure == null;
+              return failure == null ? ids : List.of();
             });
   }
 
@@ -245,7 +266,25 @@ public final class SqlJobJournal implements JobJournal {
       throws SQLException {
     NewJob row = unclaimed(event, event.spec().payload(), key);
     database.writeWith(transaction, batch -> tables.insertArrival(batch, row));
-    return () -> stored(event.spec(), key != null || event.spec().options().isScheduled());
+    return () -> arrived(row);
+  }
+
+  /**
+   * Like {@link #insertWith}, for a job whose transaction has committed in another database. Never
+   * waits, and jobs are stored in the order of the calls.
+   */
+  public CompletableFuture<Void> relay(JobEvent.Submitted event, @Nullable Key key) {
+    NewJob row = unclaimed(event, event.spec().payload(), key);
+    return writer
+        .submitNew(batch -> tables.insertArrival(batch, row), row.payload().size())
+        .thenRun(() -> arrived(row));
+  }
+
+  private void arrived(NewJob row) {
+    JobOptions options = row.job().spec().options();
+    stored(
+        row.job().spec(),
+        row.key() != null || options.uniqueKey() != null || options.isScheduled());
   }
 
   private NewJob unclaimed(JobEvent.Submitted event, Content payload, @Nullable Key key) {
@@ -295,9 +334,7 @@ public final class SqlJobJournal implements JobJournal {
       JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
     UnfinishedJob job = UnfinishedJob.submitted(event);
     CompletableFuture<Void> submitted = job.add(event, null);
-    if (award != null) {
-      var _ = job.add(award, null);
-    }
+    CompletableFuture<Void> complete = award == null ? submitted : job.add(award, null);
     job.beginWrite(true);
     if (!claims.add(event.job(), job)) {
       return CompletableFuture.failedFuture(
@@ -305,21 +342,30 @@ public final class SqlJobJournal implements JobJournal {
     }
     // Later events are left to the next write, so that repeating this one changes nothing.
     Change first = job.change();
+    JobWrite write = new JobWrite(job);
     var _ =
         insertRow(
                 event.spec(),
                 payload ->
                     new NewJob(
-                        first.job(), first.history(), payload, key, true, hasSecrets(event.spec())),
-                batch -> checkWritable(job, batch))
+                        write.change().job(),
+                        write.change().history(),
+                        payload,
+                        key,
+                        true,
+                        hasSecrets(event.spec())),
+                batch -> {
+                  write.prepare(batch, first);
+                  return true;
+                })
             .whenComplete(
                 (_, failure) -> {
                   if (failure != null) {
                     claims.remove(event.job(), job);
                   }
-                  ended(job, first, failure);
+                  ended(write, failure);
                 });
-    return submitted.thenApply(_ -> new Submission.Accepted(Job.submitted(event)));
+    return complete.thenApply(_ -> new Submission.Accepted(Job.submitted(event)));
   }
 
   private boolean hasSecrets(JobSpec job) {
@@ -335,19 +381,19 @@ public final class SqlJobJournal implements JobJournal {
   /**
    * Stores a job without claiming it, so it stays out of memory and needs no lease.
    *
-   * @return whether the condition held
+   * @return its id, or that of the job that has its unique key; empty if the condition did not hold
    */
-  CompletableFuture<Boolean> enqueueIf(
+  CompletableFuture<Optional<JobId>> enqueueIf(
       JobEvent.Submitted event, @Nullable Key key, Condition condition) {
     JobSpec job = event.spec();
     return insertRow(job, payload -> unclaimed(event, payload, key), condition)
         .thenApply(
-            isStored -> {
-              if (isStored) {
+            id -> {
+              if (id.equals(Optional.of(job.id()))) {
                 waits(job.options().isScheduled());
                 announce(job.id());
               }
-              return isStored;
+              return id;
             });
   }
 
@@ -361,41 +407,61 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   /** Stores a large payload, and then the job that names it. */
-  private CompletableFuture<Boolean> insertRow(
+  private CompletableFuture<Optional<JobId>> insertRow(
       JobSpec job, Function<Content, NewJob> row, Condition condition) {
-    AtomicBoolean isStored = new AtomicBoolean();
+    AtomicReference<@Nullable JobId> answer = new AtomicReference<>();
     return contents
         .write(job.payload(), () -> true)
         .thenCompose(
             payload ->
                 writer.submitNew(
-                    batch -> {
-                      isStored.set(condition.holds(batch));
-                      if (isStored.get()) {
-                        tables.insert(batch, row.apply(payload));
-                      }
-                    },
+                    batch ->
+                        answer.set(
+                            condition.holds(batch)
+                                ? tables.insert(batch, row.apply(payload))
+                                : null),
                     payload.bytes().heapSize()))
         .handle(
             (_, failure) -> {
               if (failure != null) {
                 throw journalException(failure);
               }
-              if (isStored.get()) {
+              if (job.id().equals(answer.get())) {
                 counts.changed(job, 1);
               }
-              return isStored.get();
+              return Optional.ofNullable(answer.get());
             });
   }
 
   @Override
-  public void requestCancellation(CancelRequested request) {
-    String sql = tables.sql("cancel_job");
-    String signal = request.signal() == null ? "" : request.signal().name();
-    JournalFailures.await(
-        writer.submit(batch -> batch.add(sql, Columns.id(request.job()), signal, request.reason())),
-        CANCEL_LIMIT);
+  public void requestCancellations(List<CancelRequested> requests) {
+    Write write =
+        batch -> {
+          for (CancelRequested request : requests) {
+            batch.add(
+                tables.sql("cancel_job"),
+                Columns.id(request.job()),
+                request.signal() == null ? "" : request.signal().name(),
+                request.reason());
+          }
+        };
+    JournalFailures.await(writer.submit(write), CANCEL_LIMIT);
+    wake();
+  }
+
+  /** Lets all requesters look at the store at once. */
+  void wake() {
     queue.wake();
+  }
+
+  @Override
+  public Optional<Submission> startLive(WorkType type) {
+    return queues.startLive(type);
+  }
+
+  /** The queues of this store. */
+  public Queues queues() {
+    return queues;
   }
 
   @Override
@@ -483,30 +549,48 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   private void write(UnfinishedJob job) {
-    AtomicReference<@Nullable Change> written = new AtomicReference<>();
+    JobWrite written = new JobWrite(job);
     Write write =
         batch -> {
-          checkWritable(job, batch);
-          Change change = job.change();
+          written.prepare(batch, job.change());
+          Change change = written.change();
           tables.update(batch, change);
           if (change.job().status().isFinal() && change.job().spec().options().callback() != null) {
             callbacks.insert(batch, change.job().spec(), CallbackStatus.dueAt(clock.instant()));
           }
-          written.set(change);
         };
     var _ =
         writer
             .submit(write, job.pendingBytes())
-            .whenComplete((_, failure) -> ended(job, written.get(), failure));
+            .whenComplete((_, failure) -> ended(written, failure));
   }
 
-  private boolean checkWritable(UnfinishedJob job, WriteBatch batch) throws SQLException {
-    if (job.isBroken()) {
-      throw new JournalException(
-          "an earlier entry of job " + job.job().id() + " could not be stored");
+  /** One write of a claimed job. The writer may run it more than once, and the last run counts. */
+  private final class JobWrite {
+    private final UnfinishedJob job;
+    private @Nullable Change change;
+    private boolean isAwardRefused;
+
+    JobWrite(UnfinishedJob job) {
+      this.job = job;
     }
-    lease.fence(batch);
-    return true;
+
+    /**
+     * Checks that this requester may write, and leaves out an award that the queue's rules forbid.
+     */
+    void prepare(WriteBatch batch, Change wanted) throws SQLException {
+      if (job.isBroken()) {
+        throw new JournalException(
+            "an earlier entry of job " + job.job().id() + " could not be stored");
+      }
+      lease.fence(batch);
+      isAwardRefused = !queues.tryStart(batch, wanted.job().spec().type(), wanted.starts());
+      change = isAwardRefused ? job.changeBeforeAward() : wanted;
+    }
+
+    Change change() {
+      return requireNonNull(change);
+    }
   }
 
   /** The callbacks of the jobs that have ended. */
@@ -515,12 +599,14 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   /** Applies the result of a job's write, and begins its next one. */
-  private void ended(UnfinishedJob job, @Nullable Change change, @Nullable Throwable failure) {
+  private void ended(JobWrite write, @Nullable Throwable failure) {
+    UnfinishedJob job = write.job;
     if (failure != null) {
       job.failed().forEach(done -> done.completeExceptionally(journalException(failure)));
       return;
     }
-    List<CompletableFuture<Void>> waiting = job.written(requireNonNull(change));
+    Change change = write.change();
+    List<CompletableFuture<Void>> waiting = job.written(change);
     JobId id = change.job().id();
     if (change.job().status().isFinal()) {
       finished.add(job.withoutPayload(), change.result(), job.history());
@@ -532,8 +618,13 @@ public final class SqlJobJournal implements JobJournal {
     }
     announce(id);
     waiting.forEach(done -> done.complete(null));
-    job.endWrite();
-    writeSoon(job);
+    if (write.isAwardRefused) {
+      job.failed().forEach(done -> done.completeExceptionally(new AwardRefusedException()));
+      queue.wake();
+    } else {
+      job.endWrite();
+      writeSoon(job);
+    }
   }
 
   /** Tells the other requesters on this store that the history of a job has grown. */

@@ -8,10 +8,14 @@ import io.grapevine.coordination.ScheduleStore;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.Write;
+import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.DateTimeException;
@@ -20,114 +24,143 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.core.RowMapper;
 
-/** The table of schedules. */
+/** The table of schedules. Its statements are in {@code schedules.sql}. */
 final class SqlScheduleStore implements ScheduleStore {
-  private static final Logger LOG = LoggerFactory.getLogger(SqlScheduleStore.class);
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
-
-  private static final String PUT =
-      """
-      INSERT INTO schedules AS kept (name, client, cron, zone, template, payload, next_run_at, planned_at)
-      VALUES (?, ?, ?, ?, ?, ?, ?, ?)
-      ON CONFLICT (name) DO UPDATE SET client = excluded.client, cron = excluded.cron, zone = excluded.zone,
-        template = excluded.template, payload = excluded.payload, planned_at = excluded.planned_at,
-        next_run_at = CASE WHEN kept.cron = excluded.cron AND kept.zone = excluded.zone
-          THEN kept.next_run_at ELSE excluded.next_run_at END
-      WHERE kept.client = excluded.client OR ? = 1
-      """;
-
-  private static final String ADVANCE =
-      "UPDATE schedules SET next_run_at = ?, planned_at = ? WHERE name = ? AND next_run_at = ?";
-
-  private static final String RECORD_JOB =
-      "UPDATE schedules SET last_job = ? WHERE name = ? AND NOT EXISTS"
-          + " (SELECT 1 FROM jobs WHERE id = last_job AND outcome IS NULL)";
 
   private final Database database;
   private final SqlJobJournal journal;
+  private final Statements sql;
 
   SqlScheduleStore(Database database, SqlJobJournal journal) {
     this.database = database;
     this.journal = journal;
+    this.sql = new Statements(SqlScheduleStore.class, "schedules.sql", database.dialect());
   }
 
   @Override
-  public boolean put(Schedule schedule, JobEvent.Submitted submission, boolean mayReplaceOthers) {
-    Object[] row = {
-      schedule.name(),
-      schedule.job().client(),
-      schedule.cron().expression(),
-      schedule.cron().zone().getId(),
-      EventCodec.encode(submission),
-      schedule.job().payload().bytes().array(),
-      Columns.nanos(schedule.nextRunAt()),
-      Columns.nanos(submission.at()),
-      mayReplaceOthers ? 1 : 0
-    };
-    AtomicBoolean isStored = new AtomicBoolean();
-    write(batch -> isStored.set(batch.execute(PUT, row) > 0));
-    return isStored.get();
+  public void put(
+      Schedule.Id id,
+      Schedule.Origin origin,
+      Cron cron,
+      JobEvent.Submitted template,
+      Instant now,
+      @Nullable Boolean isPaused) {
+    JobSpec job = template.spec();
+    Instant next = cron.next(now);
+    Optional<Schedule.Definition> old = find(id).map(Schedule::definition);
+    int keepsTick = old.filter(it -> it.cron().isSameAs(cron)).isPresent() ? 1 : 0;
+    write(
+        batch -> {
+          batch.execute(
+              sql.get("put"),
+              id.name(),
+              id.client(),
+              origin.name(),
+              cron.expression(),
+              cron.zone().getId(),
+              EventCodec.encode(template),
+              job.payload().bytes().array(),
+              Columns.nanos(next),
+              Columns.nanos(now),
+              keepsTick);
+          if (old.filter(it -> it.job().withId(job.id()).equals(job)).isEmpty()) {
+            batch.execute(sql.get("cancel_waiting_job"), id.name(), id.client());
+          }
+          if (isPaused != null) {
+            pause(id, isPaused, next).addTo(batch);
+          }
+        });
+    journal.wake();
   }
 
   @Override
-  public Optional<Schedule> find(String name) {
-    return select("name = ?", name).stream().findFirst();
+  public void setPaused(Schedule.Id id, boolean isPaused, Instant next) {
+    write(pause(id, isPaused, next));
+  }
+
+  private Write pause(Schedule.Id id, boolean isPaused, Instant next) {
+    int paused = isPaused ? 1 : 0;
+    return batch ->
+        batch.execute(
+            sql.get("set_paused"), paused, Columns.nanos(next), id.name(), id.client(), paused);
   }
 
   @Override
-  public List<Schedule> list(@Nullable String client, String after, int limit) {
+  public Optional<Schedule> find(Schedule.Id id) {
+    return select("find", SqlScheduleStore::schedule, id.name(), id.client()).stream().findFirst();
+  }
+
+  @Override
+  public List<Schedule> list(@Nullable String client, Schedule.Id after, int limit) {
     String own = requireNonNullElse(client, "");
-    return select("? IN ('', client) AND name > ? ORDER BY name LIMIT ?", own, after, limit);
+    return select("list", SqlScheduleStore::schedule, own, after.name(), after.client(), limit);
   }
 
   @Override
   public long count(@Nullable String client) {
-    String sql = "SELECT count(*) FROM schedules WHERE ? IN ('', client)";
-    return JournalFailures.read(
-        () ->
-            database
-                .reads()
-                .sql(sql)
-                .param(requireNonNullElse(client, ""))
-                .query(Long.class)
-                .single());
+    return select("count", (row, _) -> row.getLong(1), requireNonNullElse(client, "")).getFirst();
   }
 
   @Override
-  public void delete(String name) {
-    write(batch -> batch.execute("DELETE FROM schedules WHERE name = ?", name));
+  public void delete(Schedule.Id id) {
+    write(batch -> batch.execute(sql.get("delete"), id.name(), id.client()));
   }
 
   @Override
   public List<Schedule> due(Instant now, Instant plannedAfter) {
     return select(
-        "next_run_at <= ? OR planned_at > ? ORDER BY next_run_at LIMIT 100",
-        Columns.nanos(now),
-        Columns.nanos(plannedAfter));
+        "due", SqlScheduleStore::schedule, Columns.nanos(now), Columns.nanos(plannedAfter));
   }
 
   @Override
-  public Optional<Instant> nextRunAt() {
-    String sql = "SELECT next_run_at FROM schedules ORDER BY next_run_at LIMIT 1";
-    return JournalFailures.read(() -> database.reads().sql(sql).query(Long.class).optional())
-        .map(Instant.EPOCH::plusNanos);
+  public Outlook outlook() {
+    return select("outlook", (row, _) -> new Outlook(QueueWatch.time(row, 1), row.getInt(2)))
+        .getFirst();
   }
 
   @Override
-  public boolean advance(Schedule schedule, Instant now, Instant next, JobEvent.Submitted job) {
-    String name = schedule.name();
+  public boolean advance(Schedule schedule, Turn turn) {
+    String name = schedule.id().name();
+    String client = schedule.id().client();
+    long now = Columns.nanos(turn.now());
+    long next = Columns.nanos(turn.next());
     long tick = Columns.nanos(schedule.nextRunAt());
-    SqlJobJournal.Condition isOurTick =
-        batch ->
-            batch.execute(ADVANCE, Columns.nanos(next), Columns.nanos(now), name, tick) > 0
-                && !schedule.nextRunAt().isAfter(now)
-                && batch.execute(RECORD_JOB, Columns.id(job.job()), name) > 0;
-    return JournalFailures.await(journal.enqueueIf(job, null, isOurTick), WRITE_LIMIT);
+    long planned = Columns.nanos(schedule.plannedAt());
+    JobEvent.Submitted job = turn.job();
+    Schedule.Skips skips = turn.skips();
+    SqlJobJournal.Condition isOurTurn =
+        batch -> {
+          if (batch.execute(sql.get("advance"), next, now, name, client, tick, planned) == 0) {
+            return false;
+          }
+          if (skips != null) {
+            batch.execute(sql.get("record_skip"), skips.count(), now, skips.reason(), name, client);
+          }
+          return job == null || recordJob(batch, schedule, job.job());
+        };
+    return job == null
+        ? JournalFailures.await(database.writer().call(isOurTurn::holds), WRITE_LIMIT)
+        : enqueueIf(job, isOurTurn);
+  }
+
+  @Override
+  public boolean run(Schedule schedule, JobEvent.Submitted job) {
+    return enqueueIf(job, batch -> recordJob(batch, schedule, job.job()));
+  }
+
+  private boolean enqueueIf(JobEvent.Submitted job, SqlJobJournal.Condition condition) {
+    return JournalFailures.await(journal.enqueueIf(job, null, condition), WRITE_LIMIT).isPresent();
+  }
+
+  private boolean recordJob(WriteBatch batch, Schedule schedule, JobId job) throws SQLException {
+    Schedule.Id id = schedule.id();
+    byte[] next = Columns.id(job);
+    byte[] last = Columns.id(requireNonNullElse(schedule.lastJob(), job));
+    return batch.execute(sql.get("record_job"), next, id.name(), id.client(), last, next) > 0;
   }
 
   /**
@@ -138,40 +171,39 @@ final class SqlScheduleStore implements ScheduleStore {
     JournalFailures.await(database.writer().submitErasure(write, 0), WRITE_LIMIT);
   }
 
-  private List<Schedule> select(String condition, Object... values) {
+  private <T> List<T> select(String statement, RowMapper<T> mapper, Object... values) {
     return JournalFailures.read(
-        () ->
-            database
-                .reads()
-                .sql("SELECT * FROM schedules WHERE " + condition)
-                .params(values)
-                .query((row, _) -> schedule(row))
-                .list()
-                .stream()
-                .flatMap(Optional::stream)
-                .toList());
+        () -> database.reads().sql(sql.get(statement)).params(values).query(mapper).list());
   }
 
-  /** Empty if the row is damaged, so that it holds up no other schedule. */
-  private static Optional<Schedule> schedule(ResultSet row) throws SQLException {
-    String name = row.getString("name");
+  private static Schedule schedule(ResultSet row, int number) throws SQLException {
+    byte[] last = row.getBytes("last_job");
+    String status = row.getString("last_status");
+    long skipped = row.getLong("skipped");
+    Instant skippedAt = Instant.EPOCH.plusNanos(row.getLong("skipped_at"));
+    return new Schedule(
+        new Schedule.Id(row.getString("name"), row.getString("client")),
+        Schedule.Origin.valueOf(row.getString("origin")),
+        definition(row),
+        row.getInt("paused") == 1,
+        Instant.EPOCH.plusNanos(row.getLong("next_run_at")),
+        Instant.EPOCH.plusNanos(row.getLong("planned_at")),
+        last == null ? null : Columns.job(last),
+        status == null ? null : JobStatus.valueOf(status),
+        skipped == 0 ? null : new Schedule.Skips(skipped, skippedAt, row.getString("skip_reason")));
+  }
+
+  /** Null if the row is damaged, so that it holds up no other schedule. */
+  private static Schedule.@Nullable Definition definition(ResultSet row) throws SQLException {
     try {
       JobSpec job = ((JobEvent.Submitted) EventCodec.decode(row.getString("template"))).spec();
       Content payload = Content.of(job.payload().mediaType(), row.getBytes("payload"));
-      if (!payload.digest().equals(job.payload().digest())) {
-        throw new IllegalArgumentException("the payload does not match its digest");
-      }
-      byte[] last = row.getBytes("last_job");
-      return Optional.of(
-          new Schedule(
-              name,
-              new Cron(row.getString("cron"), ZoneId.of(row.getString("zone"))),
-              job.withPayload(payload),
-              Instant.EPOCH.plusNanos(row.getLong("next_run_at")),
-              last == null ? null : Columns.job(last)));
+      Cron cron = new Cron(row.getString("cron"), ZoneId.of(row.getString("zone")));
+      return payload.digest().equals(job.payload().digest())
+          ? new Schedule.Definition(cron, job.withPayload(payload))
+          : null;
     } catch (IllegalArgumentException | ClassCastException | DateTimeException damaged) {
-      LOG.error("The schedule {} is damaged in the store and makes no jobs. Put it again.", name);
-      return Optional.empty();
+      return null;
     }
   }
 }

@@ -6,6 +6,7 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.ShareFormat;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.selection.ScoredBid;
 import java.time.Duration;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,10 +59,16 @@ final class UnfinishedJob {
    * What one write makes of the job's row.
    *
    * @param parts how many of the pending entries it covers
+   * @param starts of the awards among them, as a rate limit counts them
    * @param pause present if the job returns to the store, for this time at least
    */
   record Change(
-      int parts, Job job, String history, @Nullable Content result, @Nullable Duration pause) {}
+      int parts,
+      int starts,
+      Job job,
+      String history,
+      @Nullable Content result,
+      @Nullable Duration pause) {}
 
   private UnfinishedJob(List<JobEvent> history, String text, Job job) {
     this.history = new ArrayList<>(history);
@@ -179,11 +187,25 @@ final class UnfinishedJob {
 
   /** Encodes the pending entries, without holding up the thread that adds more. */
   Change change() {
+    return change(_ -> true);
+  }
+
+  /** Encodes the pending entries before the first award, of which there may be none. */
+  Change changeBeforeAward() {
+    return change(part -> !(part.event() instanceof JobEvent.Awarded));
+  }
+
+  private Change change(Predicate<Pending> isIncluded) {
+    int starts;
     List<Pending> parts;
     StringBuilder next;
     int number;
     synchronized (this) {
-      parts = List.copyOf(pending);
+      parts = pending.stream().takeWhile(isIncluded).toList();
+      if (parts.isEmpty()) {
+        return new Change(0, 0, durable, text, null, null);
+      }
+      starts = starts(parts);
       next = new StringBuilder(text);
       number = history.size();
     }
@@ -193,7 +215,22 @@ final class UnfinishedJob {
       }
     }
     Pending last = parts.getLast();
-    return new Change(parts.size(), last.after(), next.toString(), last.result(), last.pause());
+    return new Change(
+        parts.size(), starts, last.after(), next.toString(), last.result(), last.pause());
+  }
+
+  /** Only an attempt that is still live will get its payload, so no other one counts. */
+  private int starts(List<Pending> parts) {
+    Job after = parts.getLast().after();
+    if (parts.stream().noneMatch(part -> part.event() instanceof JobEvent.Awarded)
+        || after.liveAttempt().isEmpty()) {
+      return 0;
+    }
+    boolean isSingle =
+        after.spec().batch() == null
+            || history.stream().anyMatch(JobEvent.Narrowed.class::isInstance)
+            || parts.stream().anyMatch(part -> part.event() instanceof JobEvent.Narrowed);
+    return isSingle ? 1 : ShareFormat.count(after.spec().payload());
   }
 
   /** Applies a change that is durable, and returns the futures that waited for it, in order. */

@@ -111,6 +111,8 @@ public enum Dialect {
             "IN (SELECT unhex(value) FROM json_each(?))",
             "skipLocked",
             "",
+            "forUpdate",
+            "",
             "greatest",
             "max")
         : Map.of(
@@ -127,6 +129,8 @@ public enum Dialect {
             "= ANY (CAST(? AS BYTEA[]))",
             "skipLocked",
             "FOR UPDATE SKIP LOCKED",
+            "forUpdate",
+            "FOR UPDATE",
             "greatest",
             "greatest");
   }

@@ -101,9 +101,13 @@ public final class HandlerCatalog implements WorkCatalog {
     }
     // A payload that is off the heap needs no pool, because its check reserves from the heap
     // budget.
-    return payload.bytes().heapSize() < LARGE_PAYLOAD
-        ? entry.schema.check(payload)
-        : CompletableFuture.supplyAsync(() -> entry.schema.check(payload), CHECKS).join();
+    List<PayloadError> errors =
+        payload.bytes().heapSize() < LARGE_PAYLOAD
+            ? entry.schema.check(payload)
+            : CompletableFuture.supplyAsync(() -> entry.schema.check(payload), CHECKS).join();
+    return errors.isEmpty() && hasSecrets(type)
+        ? SecretMembers.placeholders(payload, secrets(type))
+        : errors;
   }
 
   @Override

@@ -73,6 +73,10 @@ public final class HandlerRunner implements JobRunner {
   private final Set<WorkType> enabled;
   private final RunnerConfig config;
   private final Availability availability;
+
+  /** Counts the pauses, so that the timer of an earlier one evicts no job. */
+  private final AtomicInteger pauses = new AtomicInteger();
+
   private final JobTracing tracing;
   private final ScheduledExecutorService timer = timer();
 
@@ -150,6 +154,9 @@ public final class HandlerRunner implements JobRunner {
 
   @Override
   public synchronized void pause(Duration length, Duration grace) throws IOException {
+    if (pausedFor().isZero()) {
+      pauses.incrementAndGet();
+    }
     availability.pause().set(length);
     for (HandlerRun run : runs.values()) {
       if (length.isZero()) {
@@ -161,10 +168,11 @@ public final class HandlerRunner implements JobRunner {
   }
 
   private void evict(HandlerRun run, Duration grace) {
+    int pause = pauses.get();
     run.setEvicted(true);
     run.schedule(
         () -> {
-          if (pausedFor().isPositive()) {
+          if (pausedFor().isPositive() && pauses.get() == pause) {
             stop(run, new RunResult.Failed(PAUSED));
           }
         },

@@ -1,10 +1,15 @@
 package io.grapevine.work.runner;
 
+import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.Content;
 import io.grapevine.job.ShareFormat;
 import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonPointer;
+import tools.jackson.core.JsonToken;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.MappingIterator;
 import tools.jackson.databind.json.JsonMapper;
@@ -42,5 +47,27 @@ final class SecretMembers {
       }
     }
     return isChanged ? Content.of(payload.mediaType(), lines.toByteArray()) : payload;
+  }
+
+  /**
+   * The secrets that have the value which hides them, because a client has sent back what it was
+   * shown.
+   */
+  static List<PayloadError> placeholders(Content payload, Set<String> members) {
+    List<PayloadError> errors = new ArrayList<>();
+    try (JsonParser parser = JsonMapper.shared().createParser(payload.bytes().stream())) {
+      while (parser.nextToken() != null && errors.size() < JsonSchema.ERRORS_MAX) {
+        JsonPointer place = parser.streamReadContext().pathAsPointer();
+        if (parser.hasToken(JsonToken.VALUE_STRING)
+            && members.stream().anyMatch(place::matchesProperty)
+            && parser.getString().equals(HIDDEN)) {
+          errors.add(
+              new PayloadError(
+                  place.toString(),
+                  "is ***, which only hides a secret in answers; send the secret itself"));
+        }
+      }
+    }
+    return errors;
   }
 }

@@ -21,7 +21,17 @@ INSERT INTO job_keys (name, fingerprint, job, client, submitted_at) VALUES (?, ?
 ON CONFLICT (name) DO UPDATE SET job = excluded.job WHERE job_keys.job = excluded.job AND job_keys.outcome IS NULL
 
 -- name: insert_predecessor
-INSERT INTO job_predecessors (predecessor, job) VALUES (?, ?) ON CONFLICT DO NOTHING
+INSERT INTO job_predecessors (predecessor, job, vital) VALUES (?, ?, ?) ON CONFLICT DO NOTHING
+
+-- name: take_unique_key
+-- It returns the job that has the key, and locks the row, so that job's award cannot commit before this submission.
+INSERT INTO unique_jobs AS taken (name, job) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET job = taken.job RETURNING job
+
+-- name: has_started
+SELECT 1 FROM jobs WHERE id = ? AND coalesce(outcome, worker) IS NOT NULL
+
+-- name: free_unique_key
+DELETE FROM unique_jobs WHERE job = ?
 
 -- name: await_end
 UPDATE jobs SET awaited = 1 WHERE id = ?
@@ -114,6 +124,14 @@ FROM jobs head WHERE waits_for = 'WORKER' AND lane > ? ORDER BY lane, due_at, id
 -- name: expired_jobs
 SELECT id, content_size FROM jobs WHERE waits_for = 'WORKER' AND wake_at <= ? ORDER BY wake_at LIMIT ?
 
+-- name: postpone_expiry
+-- A pause changes no job at once, since there may be millions. A job that would expire is looked at again later instead,
+-- and the longer the pause has lasted, the less often.
+UPDATE jobs SET wake_at = CASE WHEN paused = 1 THEN ? + ${greatest}(timeout, (? - changed_at) / 10) ELSE changed_at + timeout END
+FROM queues
+WHERE id ${anyOf} AND coalesce(waits_for, '') = 'WORKER' AND queues.type = jobs.type AND (paused = 1 OR changed_at + timeout > ?)
+RETURNING id
+
 -- name: cancelled_jobs
 -- With a join, PostgreSQL would scan the jobs as long as it has no statistics of them.
 SELECT job, (SELECT content_size FROM jobs WHERE id = job) FROM job_cancellations
@@ -140,7 +158,8 @@ RETURNING id, outcome, concurrency_key
 -- name: free_successors
 -- Here and below, coalesce makes the planner find the jobs by their ids, and not among all that wait for the same reason.
 UPDATE jobs SET waits_for = 'TIME', due_at = ${greatest}(due_at, ?)
-WHERE id IN (SELECT job FROM job_predecessors WHERE predecessor = ?) AND coalesce(waits_for, '') = 'PREDECESSOR'
+WHERE id IN (SELECT job FROM job_predecessors WHERE predecessor = ? AND vital <= ?)
+  AND coalesce(waits_for, '') = 'PREDECESSOR'
   AND NOT EXISTS (SELECT 1 FROM job_predecessors WHERE job = jobs.id AND predecessor <> ?)
 
 -- name: cancel_job
@@ -148,7 +167,7 @@ INSERT INTO job_cancellations (job, signal, reason) VALUES (?, ?, ?) ON CONFLICT
 
 -- name: cancel_successors
 INSERT INTO job_cancellations (job, signal, reason)
-SELECT job, '', ? FROM job_predecessors WHERE predecessor = ? ON CONFLICT DO NOTHING
+SELECT job, '', ? FROM job_predecessors WHERE predecessor = ? AND vital = 1 ON CONFLICT DO NOTHING
 
 -- name: due_jobs
 SELECT id, CASE WHEN holds_key = 0 THEN concurrency_key END FROM jobs
@@ -193,6 +212,10 @@ SELECT client, type, CASE WHEN batch IS NULL AND status IN ('QUEUED', 'SOLICITIN
   count(*), sum(content_size), min(due_at)
 FROM jobs WHERE owner > '' AND outcome IS NULL AND coalesce(batch, id) = id GROUP BY 1, 2, 3
 
+-- name: count_dead
+SELECT type, count(*) FROM jobs
+WHERE outcome <> 'SUCCEEDED' AND outcome <> 'CANCELLED' AND batch IS NULL AND retried_by IS NULL GROUP BY type
+
 -- name: count_kept_keys
 SELECT client, count(*) FROM job_keys WHERE outcome IS NOT NULL GROUP BY client
 
@@ -201,6 +224,9 @@ SELECT client, count(*) FROM job_keys WHERE outcome IS NOT NULL GROUP BY client
 -- name: keep_keys
 UPDATE job_keys SET (outcome, finished_at) = (SELECT outcome, finished_at FROM jobs WHERE id = job)
 WHERE job ${anyOf} AND outcome IS NULL
+
+-- name: keep_outcomes_of_schedules
+UPDATE schedules SET last_outcome = (SELECT outcome FROM jobs WHERE id = last_job) WHERE last_job ${anyOf} AND last_outcome IS NULL
 
 -- name: delete_jobs
 -- A successor sets awaited in its own transaction, so either that fails, or its predecessor stays until it has heard.

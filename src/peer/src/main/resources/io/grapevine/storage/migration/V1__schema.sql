@@ -78,7 +78,7 @@ CREATE INDEX jobs_claimed ON jobs (owner, id) WHERE outcome IS NULL AND owner IS
 CREATE INDEX jobs_finished ON jobs (outcome, client, finished_at, content_size, batch, id) WHERE outcome IS NOT NULL;
 
 -- A plain job that succeeds is in none of these.
-CREATE INDEX jobs_dead ON jobs (outcome, id) WHERE outcome <> 'SUCCEEDED';
+CREATE INDEX jobs_dead ON jobs (outcome, id, type, batch, retried_by) WHERE outcome <> 'SUCCEEDED';
 CREATE INDEX jobs_by_batch ON jobs (batch, id) WHERE batch IS NOT NULL;
 CREATE INDEX jobs_by_key ON jobs (concurrency_key, holds_key, position, id) WHERE concurrency_key IS NOT NULL AND outcome IS NULL;
 CREATE INDEX jobs_awaited ON jobs (awaited) WHERE awaited = 1 AND outcome IS NOT NULL;
@@ -88,23 +88,56 @@ CREATE INDEX jobs_to_erase ON jobs (type) WHERE secrets = 'STORED' AND outcome I
 CREATE TABLE job_predecessors (
   predecessor ${bytes} NOT NULL,
   job         ${bytes} NOT NULL,
-  PRIMARY KEY (predecessor, job)
+  vital       INTEGER  NOT NULL, -- 1 if the predecessor has to succeed
+    PRIMARY KEY (predecessor, job)
 ) ${clustered};
 CREATE INDEX job_predecessors_by_job ON job_predecessors (job);
 
+-- The unique keys of the jobs that have had no award yet.
+CREATE TABLE unique_jobs (
+    name ${bytes} NOT NULL PRIMARY KEY, -- the SHA-256 of client, type and key
+    job  ${bytes} NOT NULL UNIQUE
+) ${clustered};
+
+-- The rules that administrators have set for work types.
+CREATE TABLE queues (
+    type       TEXT    NOT NULL PRIMARY KEY,
+    paused     INTEGER NOT NULL DEFAULT 0,
+    changed_at BIGINT,  -- when the latest pause began or ended
+    rate_jobs  INTEGER,
+    rate_per   BIGINT   -- nanoseconds
+) ${clustered};
+
+-- The sliding window of a rate limit, in about a hundred buckets.
+CREATE TABLE queue_starts (
+    type   TEXT    NOT NULL,
+    at     BIGINT  NOT NULL, -- the end of the bucket
+    starts INTEGER NOT NULL,
+    PRIMARY KEY (type, at)
+) ${clustered};
+
 -- Schedules, which make a job at each tick of a cron expression.
 CREATE TABLE schedules (
-  name        TEXT     NOT NULL PRIMARY KEY,
-  client      TEXT     NOT NULL,
-  cron        TEXT     NOT NULL,
-  zone        TEXT     NOT NULL,
-  template    TEXT     NOT NULL, -- the submission that each tick repeats, as in a history
-  payload     ${bytes} NOT NULL,
-  next_run_at BIGINT   NOT NULL,
-  planned_at  BIGINT   NOT NULL, -- when next_run_at was computed
-  last_job    ${bytes}
+    name           TEXT     NOT NULL,
+    client         TEXT     NOT NULL,
+    origin         TEXT     NOT NULL, -- see Schedule.Origin
+    paused         INTEGER  NOT NULL,
+    next_run_at    BIGINT   NOT NULL,
+    planned_at     BIGINT   NOT NULL, -- when next_run_at was computed
+    last_job       ${bytes},
+    last_outcome   TEXT,              -- of that job, once it is deleted
+    skipped        BIGINT   NOT NULL DEFAULT 0,
+    skipped_in_row BIGINT   NOT NULL DEFAULT 0,
+    skipped_at     BIGINT,
+    skip_reason    TEXT,
+    cron           TEXT     NOT NULL,
+    zone           TEXT     NOT NULL,
+    template       TEXT     NOT NULL, -- the submission that each tick repeats, as in a history
+    payload        ${bytes} NOT NULL,
+    PRIMARY KEY (name, client)
 );
-CREATE INDEX schedules_by_time ON schedules (next_run_at, planned_at);
+CREATE INDEX schedules_by_time ON schedules (next_run_at, planned_at, skipped_in_row) WHERE paused = 0;
+CREATE INDEX schedules_by_job ON schedules (last_job);
 
 CREATE TABLE job_labels (
   name  TEXT     NOT NULL,

@@ -77,12 +77,13 @@ public final class InMemoryJobJournal implements JobJournal {
   }
 
   @Override
-  public CompletableFuture<Boolean> enqueueAll(List<JobEvent.Submitted> events, List<Key> keys) {
+  public CompletableFuture<List<JobId>> enqueueAll(
+      List<JobEvent.Submitted> events, List<Key> keys) {
     if (!keys.isEmpty()) {
       throw new UnsupportedOperationException("only the SQL journal has keys for several jobs");
     }
     events.forEach(event -> enqueue(event, null).join());
-    return CompletableFuture.completedFuture(true);
+    return CompletableFuture.completedFuture(events.stream().map(JobEvent::job).toList());
   }
 
   @Override
@@ -123,7 +124,11 @@ public final class InMemoryJobJournal implements JobJournal {
   }
 
   @Override
-  public void requestCancellation(SchedulerEvent.CancelRequested request) {
+  public void requestCancellations(List<SchedulerEvent.CancelRequested> requests) {
+    requests.forEach(this::requestCancellation);
+  }
+
+  private void requestCancellation(SchedulerEvent.CancelRequested request) {
     find(request.job()).ifPresent(job -> requireNonNull(ownership).report(claim(job, request)));
   }
 

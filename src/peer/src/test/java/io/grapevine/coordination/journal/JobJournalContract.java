@@ -216,7 +216,19 @@ public abstract class JobJournalContract {
   protected static JobQuery ofClient(String name) {
     JobQuery.Scope jobs = new JobQuery.Scope.Jobs();
     return new JobQuery(
-        Set.of(), null, null, Map.of(), null, null, null, null, 2, jobs, Caller.local(name));
+        Set.of(),
+        null,
+        null,
+        Map.of(),
+        null,
+        null,
+        null,
+        null,
+        2,
+        jobs,
+        Caller.local(name),
+        null,
+        null);
   }
 
   @Test
@@ -263,7 +275,9 @@ public abstract class JobJournalContract {
         before,
         limit,
         new JobQuery.Scope.Jobs(),
-        Caller.ADMINISTRATOR);
+        Caller.ADMINISTRATOR,
+        null,
+        null);
   }
 
   private static JobQuery inScope(JobQuery.Scope scope) {

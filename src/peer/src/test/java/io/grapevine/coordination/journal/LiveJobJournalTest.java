@@ -39,7 +39,9 @@ class LiveJobJournalTest {
         before,
         2,
         new JobQuery.Scope.Jobs(),
-        Caller.ADMINISTRATOR);
+        Caller.ADMINISTRATOR,
+        null,
+        null);
   }
 
   private JobId admit(int number, Delivery delivery) {

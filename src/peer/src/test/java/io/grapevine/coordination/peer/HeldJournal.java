@@ -11,7 +11,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -138,7 +138,8 @@ final class HeldJournal implements JobJournal {
   }
 
   @Override
-  public CompletableFuture<Boolean> enqueueAll(List<JobEvent.Submitted> events, List<Key> keys) {
+  public CompletableFuture<List<JobId>> enqueueAll(
+      List<JobEvent.Submitted> events, List<Key> keys) {
     return kept.enqueueAll(events, keys);
   }
 
@@ -177,8 +178,8 @@ final class HeldJournal implements JobJournal {
   }
 
   @Override
-  public void requestCancellation(SchedulerEvent.CancelRequested request) {
-    kept.requestCancellation(request);
+  public void requestCancellations(List<CancelRequested> requests) {
+    kept.requestCancellations(requests);
   }
 
   @Override

@@ -245,7 +245,7 @@ abstract class ScheduledJobsContract {
     try (Database database = database();
         SqlJobJournal journal = SqlJobJournal.open(database, peer(2), StoredJobs.CONFIG, clock)) {
       journal.own(new IdleOwner());
-      journal.requestCancellation(new SchedulerEvent.CancelRequested(job, "no need"));
+      journal.requestCancellations(List.of(new SchedulerEvent.CancelRequested(job, "no need")));
       await(() -> journal.queue().hold(job).isEmpty());
     }
     requester = start(1, Duration.ofSeconds(3));
@@ -538,7 +538,9 @@ abstract class ScheduledJobsContract {
 
   private void putSchedule(String expression) {
     JobRequest job = request("ada", JobOptions.builder().timeout(YEAR));
-    assertThat(requester.schedules.put(SCHEDULE, new Cron(expression, ZoneOffset.UTC), job, false))
+    assertThat(
+            requester.schedules.put(
+                SCHEDULE, new Cron(expression, ZoneOffset.UTC), job, Schedule.Origin.CLIENT, null))
         .isInstanceOf(ScheduleService.Stored.class);
   }
 

@@ -154,6 +154,8 @@ public final class StoredJobs {
         null,
         100,
         new JobQuery.Scope.Jobs(),
-        Caller.ADMINISTRATOR);
+        Caller.ADMINISTRATOR,
+        null,
+        null);
   }
 }

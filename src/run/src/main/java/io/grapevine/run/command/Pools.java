@@ -97,7 +97,9 @@ record Pools(Call call) {
                 null,
                 JOBS_MAX,
                 new JobQuery.Scope.Jobs(),
-                Caller.ADMINISTRATOR))
+                Caller.ADMINISTRATOR,
+                null,
+                null))
         .jobs();
   }
 

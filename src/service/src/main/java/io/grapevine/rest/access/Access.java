@@ -19,9 +19,11 @@ import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -183,6 +185,22 @@ public final class Access {
     return found == null
         ? null
         : new KeyAuthentication(found, KeyAuthentication.Evidence.KEY, null);
+  }
+
+  /** Whether a client has shown one of this peer's keys, and not the token of an issuer. */
+  public static boolean hasKey(@Nullable Authentication client) {
+    return client instanceof KeyAuthentication;
+  }
+
+  /** The client with this name, as its key would authenticate it now; empty if it has no key. */
+  public Optional<Authentication> holderOf(String name) {
+    return isOpen()
+        ? Optional.of(everyone())
+        : keys.stream()
+            .filter(key -> key.name().equals(name))
+            .map(HashedKey::right)
+            .max(Comparator.naturalOrder())
+            .map(right -> authenticated(name, right));
   }
 
   static Authentication everyone() {

@@ -105,7 +105,9 @@ public final class BatchController {
             cursor,
             limit,
             new JobQuery.Scope.Batches(),
-            caller);
+            caller,
+            null,
+            null);
     return pages.read(query, _ -> true, views::batch);
   }
 

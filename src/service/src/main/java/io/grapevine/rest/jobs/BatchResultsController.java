@@ -20,6 +20,8 @@ import jakarta.validation.constraints.Min;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.regex.Pattern;
@@ -51,6 +53,20 @@ public final class BatchResultsController {
    */
   private final Semaphore reads = new Semaphore(2, true);
 
+  /** The open downloads of each client. Guarded by this. */
+  private final Map<String, Downloads> byClient = new HashMap<>();
+
+  /** Only one download of a client at a time has a share for which it still awaits memory. */
+  private static final class Downloads {
+    final String client;
+    final Semaphore turn = new Semaphore(1, true);
+    int count;
+
+    Downloads(String client) {
+      this.client = client;
+    }
+  }
+
   BatchResultsController(BatchService batches, RestProperties properties) {
     this.batches = batches;
     this.streams = new Semaphore(properties.eventStreamsMax());
@@ -76,10 +92,7 @@ public final class BatchResultsController {
     // A HEAD response has no body, so following would never notice that the client has
     // disconnected.
     boolean follows = follow && !request.getMethod().equals(HttpMethod.HEAD.name());
-    if (!streams.tryAcquire()) {
-      throw ProblemException.temporary(
-          ProblemType.TOO_MANY_STREAMS, "Too many clients read batch results. Retry later.");
-    }
+    Downloads downloads = open(Access.shareOf(request));
     try {
       response.setContentType(ShareFormat.ITEMS_MEDIA_TYPE);
       ResponseHeaders.sandbox(response);
@@ -87,18 +100,37 @@ public final class BatchResultsController {
         ResponseHeaders.disableBuffering(response);
         response.flushBuffer();
       }
-      write(results, failed, follows, response.getOutputStream(), Access.shareOf(request));
+      write(results, failed, follows, response.getOutputStream(), downloads);
       batches.pause(results);
     } finally {
-      streams.release();
+      close(downloads);
+    }
+  }
+
+  /** A client gets no more streams than stay free for the others. */
+  private synchronized Downloads open(String client) {
+    Downloads own = byClient.getOrDefault(client, new Downloads(client));
+    if (own.count > streams.availablePermits() || !streams.tryAcquire()) {
+      throw ProblemException.temporary(
+          ProblemType.TOO_MANY_STREAMS, "Too many clients read batch results. Retry later.");
+    }
+    own.count++;
+    byClient.put(client, own);
+    return own;
+  }
+
+  private synchronized void close(Downloads own) {
+    streams.release();
+    if (--own.count == 0) {
+      byClient.remove(own.client);
     }
   }
 
   private void write(
-      BatchResults results, boolean failed, boolean follow, OutputStream out, String share)
+      BatchResults results, boolean failed, boolean follow, OutputStream out, Downloads own)
       throws IOException, InterruptedException {
     results.await(follow ? pause : Duration.ZERO);
-    Optional<Integer> written = writeNext(results, failed, out, share);
+    Optional<Integer> written = writeNext(results, failed, out, own);
     while (written.isPresent() && (follow || written.get() > 0 || !results.isCaughtUp())) {
       if (results.isCaughtUp()) {
         if (written.get() == 0) {
@@ -107,27 +139,37 @@ public final class BatchResultsController {
         out.flush();
       }
       results.await(follow ? pause : Duration.ZERO);
-      written = writeNext(results, failed, out, share);
+      written = writeNext(results, failed, out, own);
     }
     out.flush();
   }
 
   /** Writes the next lines, if there are any now. Returns their size; empty at the end. */
   private Optional<Integer> writeNext(
-      BatchResults results, boolean failed, OutputStream out, String share)
+      BatchResults results, boolean failed, OutputStream out, Downloads own)
       throws IOException, InterruptedException {
     Optional<byte[]> lines;
     ClientMemory.Body memory;
-    reads.acquire();
+    own.turn.acquire();
     try {
-      lines = results.next().map(all -> failed ? failures(all) : all);
-      memory = ClientMemory.OF_PROCESS.await(share, lines.map(bytes -> bytes.length).orElse(0));
+      lines = read(results).map(all -> failed ? failures(all) : all);
+      memory =
+          ClientMemory.OF_PROCESS.await(own.client, lines.map(bytes -> bytes.length).orElse(0));
     } finally {
-      reads.release();
+      own.turn.release();
     }
     try (memory) {
       out.write(lines.orElse(new byte[0]));
       return lines.map(bytes -> bytes.length);
+    }
+  }
+
+  private Optional<byte[]> read(BatchResults results) throws InterruptedException {
+    reads.acquire();
+    try {
+      return results.next();
+    } finally {
+      reads.release();
     }
   }
 

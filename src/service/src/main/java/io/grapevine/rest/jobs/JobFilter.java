@@ -3,6 +3,7 @@ package io.grapevine.rest.jobs;
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.Concurrency;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
@@ -46,7 +47,17 @@ record JobFilter(@Nullable Boolean retried, @Nullable WorkType type, @Nullable S
         cursor,
         limit,
         scope,
-        caller);
+        caller,
+        text(parameters, "submitter"),
+        text(parameters, "concurrencyKey"));
+  }
+
+  private static @Nullable String text(MultiValueMap<String, String> parameters, String name) {
+    List<String> values = parameters.getOrDefault(name, List.of());
+    if (values.size() > 1 || !values.stream().allMatch(Concurrency::isKey)) {
+      throw Parameters.wrong(name, "must be given once, with 1 to 255 characters");
+    }
+    return parameters.getFirst(name);
   }
 
   /** Several values may be separated by commas, or come in repeated parameters. */

@@ -1,32 +1,31 @@
 package io.grapevine.rest.jobs;
 
-import static java.util.Objects.requireNonNullElse;
-
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.job.Content;
+import io.grapevine.coordination.Retries;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
-import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import jakarta.servlet.http.HttpServletRequest;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
-import java.net.URI;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
@@ -39,12 +38,8 @@ import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
-import org.springframework.web.servlet.support.ServletUriComponentsBuilder;
 
-/**
- * Retries jobs that ended without success, singly or in bulk. A retry is a new job, and the old one
- * keeps its outcome.
- */
+/** Retries jobs that ended without success, singly or by a filter, and cancels jobs by a filter. */
 @RestController
 @RequestMapping(path = JobController.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
 final class JobRetryController {
@@ -54,6 +49,15 @@ final class JobRetryController {
    */
   private static final List<String> DEFAULT_STATUSES = List.of("FAILED", "EXPIRED", "REFUSED");
 
+  private static final List<String> UNFINISHED =
+      Stream.of(JobStatus.values()).filter(status -> !status.isFinal()).map(Enum::name).toList();
+
+  /** The parameters that select no jobs. */
+  private static final Set<String> PAGING = Set.of("limit", "cursor");
+
+  /** How long an answer waits for the outcomes of cancellations that are durable already. */
+  private static final Duration OUTCOME_LIMIT = Duration.ofSeconds(5);
+
   private final CoordinationService service;
   private final JournalReader journal;
   private final PeerNames names;
@@ -61,13 +65,13 @@ final class JobRetryController {
   private final JobViews views;
 
   /**
-   * The answer to a retry by filter.
+   * The answer to a call with a filter.
    *
-   * @param items the new jobs, the oldest first
-   * @param skipped the matching jobs that were not retried
+   * @param items the retries or the cancelled jobs, the oldest first
+   * @param skipped the matching jobs that were left as they are
    * @param nextCursor continues with older jobs; null if there are none
    */
-  record Retries(List<JobView> items, List<Skipped> skipped, @Nullable String nextCursor) {}
+  record Changes(List<JobView> items, List<Skipped> skipped, @Nullable String nextCursor) {}
 
   record Skipped(String id, String detail) {}
 
@@ -85,14 +89,10 @@ final class JobRetryController {
   }
 
   @PostMapping("/{id}/retry")
-  ResponseEntity<JobView> retry(@PathVariable JobId id, Caller caller) {
+  ResponseEntity<JobView> retry(@PathVariable JobId id, Caller caller, HttpServletRequest request) {
     Job retry =
         retry(journal.find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString())), caller);
-    String context = ServletUriComponentsBuilder.fromCurrentContextPath().build().getPath();
-    return ResponseEntity.accepted()
-        .location(
-            URI.create(requireNonNullElse(context, "") + JobController.PATH + "/" + retry.id()))
-        .body(views.accepted(retry));
+    return Submissions.created(views.accepted(retry), request);
   }
 
   /**
@@ -101,7 +101,7 @@ final class JobRetryController {
    */
   @PostMapping("/retry")
   @ResponseStatus(HttpStatus.ACCEPTED)
-  Retries retryAll(
+  Changes retryAll(
       @RequestParam @Nullable WorkType type,
       @RequestParam @Nullable String worker,
       @RequestParam @Nullable Instant submittedAfter,
@@ -134,39 +134,72 @@ final class JobRetryController {
         retries.add(views.accepted(retry(job, caller)));
       } catch (ProblemException refused) {
         skipped.add(new Skipped(job.id().toString(), refused.detail()));
+      } catch (JournalException unreadable) {
+        skipped.add(new Skipped(job.id().toString(), unreadable.trouble().sentence()));
       }
     }
-    return new Retries(retries, skipped, Objects.toString(page.next(), null));
+    return new Changes(retries, skipped, Objects.toString(page.next(), null));
   }
 
-  /** The retry belongs to the same client, has the same options, and is due at once. */
+  @PostMapping("/cancel")
+  @ResponseStatus(HttpStatus.ACCEPTED)
+  Changes cancelAll(
+      @RequestParam @Nullable WorkType type,
+      @RequestParam @Nullable String worker,
+      @RequestParam @Nullable Instant submittedAfter,
+      @RequestParam @Nullable Instant submittedBefore,
+      @RequestParam(defaultValue = "1000") @Min(1) @Max(Parameters.LIMIT_MAX) int limit,
+      @RequestParam @Nullable JobId cursor,
+      @RequestParam MultiValueMap<String, String> parameters,
+      Caller caller)
+      throws InterruptedException {
+    if (PAGING.containsAll(parameters.keySet())) {
+      throw Parameters.wrong(
+          "type", "or another filter must be given, so that no call cancels all jobs by mistake");
+    }
+    for (var parameter : parameters.entrySet()) {
+      if (parameter.getValue().stream().anyMatch(String::isBlank)) {
+        throw Parameters.wrong(parameter.getKey(), "must not be empty");
+      }
+    }
+    MultiValueMap<String, String> filter = new LinkedMultiValueMap<>(parameters);
+    filter.putIfAbsent("status", UNFINISHED);
+    var jobs = new JobQuery.Scope.Jobs();
+    JobQuery query =
+        new JobFilter(null, type, worker)
+            .toQuery(filter, caller, names, submittedAfter, submittedBefore, cursor, limit, jobs);
+    if (query.statuses().stream().anyMatch(JobStatus::isFinal)) {
+      throw Parameters.wrong("status", "must be among " + String.join(", ", UNFINISHED));
+    }
+    return cancel(journal.list(query));
+  }
+
+  private Changes cancel(JobPage page) throws InterruptedException {
+    service.cancelAll(page.jobs().stream().map(Job::spec).toList(), "cancelled by the client");
+    long deadline = System.nanoTime() + OUTCOME_LIMIT.toNanos();
+    List<JobView> cancelled = new ArrayList<>();
+    List<Skipped> skipped = new ArrayList<>();
+    for (Job before : page.jobs().reversed()) {
+      Job job =
+          service.await(before.id(), Duration.ofNanos(deadline - System.nanoTime())).orElse(before);
+      if (job.status().isFinal() && job.status() != JobStatus.CANCELLED) {
+        skipped.add(new Skipped(job.id().toString(), "It ended as " + job.status() + " first."));
+      } else {
+        cancelled.add(views.accepted(job));
+      }
+    }
+    return new Changes(cancelled, skipped, Objects.toString(page.next(), null));
+  }
+
   private Job retry(Job dead, Caller caller) {
-    JobSpec job = dead.spec();
-    if (!caller.mayDirect(job)) {
+    if (!caller.mayDirect(dead.spec())) {
       throw ProblemException.of(
           ProblemType.RIGHT_MISSING, "Only the client that submitted a job may retry it.");
     }
-    if (!dead.status().isDead()) {
-      throw notRetried(
-          "The job is %s. Only a job that has ended without success can be retried."
-              .formatted(dead.status()));
+    try {
+      return submissions.accept(new Retries(service, journal).requestFor(dead));
+    } catch (Retries.NotRetriedException refused) {
+      throw ProblemException.of(ProblemType.NOT_RETRIED, String.valueOf(refused.getMessage()));
     }
-    if (job.batch() != null || job.isLive()) {
-      throw notRetried("A batch or a live job cannot be retried. Submit the work again.");
-    }
-    // This payload has its secrets removed, so a different digest shows that the original had some.
-    Content payload =
-        service.payload(job.id()).orElseThrow(() -> Parameters.jobNotFound(job.id().toString()));
-    if (!payload.digest().equals(job.payload().digest())) {
-      throw notRetried(
-          "The secrets of the job were erased when it ended. Submit it again with them.");
-    }
-    JobOptions options =
-        job.options().toBuilder().runAt(null).after(null).retryOf(job.id()).build();
-    return submissions.accept(new JobRequest(job.type(), payload, options, job.client(), null));
-  }
-
-  private static ProblemException notRetried(String detail) {
-    return ProblemException.of(ProblemType.NOT_RETRIED, detail);
   }
 }

@@ -11,8 +11,12 @@ import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.job.Job;
+import io.grapevine.job.data.WellFormedText;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.Access;
+import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.ScheduleView;
 import io.grapevine.rest.problem.ProblemException;
@@ -26,15 +30,18 @@ import java.time.ZoneId;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
+import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestMapping;
@@ -43,7 +50,10 @@ import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.core.JsonPointer;
 
-/** Schedules: put, look up, list, delete. A schedule is for its client and for administrators. */
+/**
+ * Schedules: put, look up, list, run, delete. Each client has its own names, and an administrator
+ * reaches those of another with the parameter {@code submitter}.
+ */
 @RestController
 @RequestMapping(path = ScheduleController.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
 final class ScheduleController {
@@ -65,12 +75,15 @@ final class ScheduleController {
   private final SubmissionReader reader;
   private final Submissions submissions;
   private final WorkCatalog catalog;
+  private final JobViews views;
 
   ScheduleController(
       ScheduleService schedules,
       SubmissionReader reader,
       Submissions submissions,
-      WorkCatalog catalog) {
+      WorkCatalog catalog,
+      JobViews views) {
+    this.views = views;
     this.schedules = schedules;
     this.reader = reader;
     this.submissions = submissions;
@@ -89,26 +102,60 @@ final class ScheduleController {
     Map<String, String> members = JsonBody.members(body);
     for (String member : members.keySet()) {
       if (!MEMBERS.contains(member)) {
-        throw invalid(member, "is not a member of a schedule; those are cron, zone and job");
+        throw invalid(
+            member, "is not a member of a schedule; those are cron, zone, job and paused");
       }
     }
+    Boolean isPaused =
+        switch (members.getOrDefault("paused", "null")) {
+          case "true" -> true;
+          case "false" -> false;
+          case "null" -> null;
+          default -> throw invalid("paused", "must be true or false");
+        };
+    if (isPaused != null && members.size() == 1) {
+      schedules.setPaused(own(name, caller, request), isPaused);
+      return ResponseEntity.ok(view(own(name, caller, request)));
+    }
+    String client = submitter(caller, request);
+    Schedule.Origin origin =
+        client.equals(submissions.client(request))
+            ? originOfCaller()
+            : own(name, caller, request).origin();
     Cron cron = cron(members);
     if (!members.getOrDefault("job", "").startsWith("{")) {
       throw invalid("job", "must be an object, as for the submission of a job");
     }
     byte[] json = members.getOrDefault("job", "").getBytes(UTF_8);
-    JobRequest job =
-        submissions.admitted(reader.jobAt("/job", json, submissions.client(request), null));
-    return switch (schedules.put(name, cron, job, caller.isAdministrator())) {
+    JobRequest job = submissions.admitted(reader.jobAt("/job", json, client, null));
+    return switch (schedules.put(name, cron, job, origin, isPaused)) {
       case ScheduleService.Stored(Schedule schedule, boolean isNew) ->
           ResponseEntity.status(isNew ? HttpStatus.CREATED : HttpStatus.OK).body(view(schedule));
-      case ScheduleService.NameTaken() ->
-          throw ProblemException.of(
-              ProblemType.SCHEDULE_TAKEN,
-              "Another client has a schedule with this name. Use another name.");
+
       case ScheduleService.Refused(Submission reason) ->
           throw submissions.refusal(reason, job, "/job");
     };
+  }
+
+  private static Schedule.Origin originOfCaller() {
+    return Access.hasKey(SecurityContextHolder.getContext().getAuthentication())
+        ? Schedule.Origin.KEY
+        : Schedule.Origin.CLIENT;
+  }
+
+  @PostMapping("/{name}/run")
+  ResponseEntity<JobView> run(
+      @PathVariable String name, Caller caller, HttpServletRequest request) {
+    Schedule schedule = own(name, caller, request);
+    Optional<Job> job = schedules.run(schedule);
+    if (job.isEmpty()) {
+      throw ProblemException.of(
+          ProblemType.SCHEDULE_NOT_RUN,
+          schedules
+              .obstacle(schedule)
+              .orElse("The schedule's last job is unfinished. Wait for it, or cancel it."));
+    }
+    return Submissions.created(views.accepted(job.get()), request);
   }
 
   private static Cron cron(Map<String, String> members) {
@@ -141,8 +188,8 @@ final class ScheduleController {
   }
 
   @GetMapping("/{name}")
-  ScheduleView find(@PathVariable String name, Caller caller) {
-    return view(own(name, caller));
+  ScheduleView find(@PathVariable String name, Caller caller, HttpServletRequest request) {
+    return view(own(name, caller, request));
   }
 
   @GetMapping
@@ -151,36 +198,49 @@ final class ScheduleController {
       @RequestParam(defaultValue = "") String cursor,
       Caller caller,
       HttpServletRequest request) {
-    if (!cursor.isEmpty() && !Schedule.isName(cursor)) {
+    String[] last = (cursor.isEmpty() ? "~" : cursor).split("~", 2);
+    if (last.length < 2 || !WellFormedText.isWellFormed(cursor)) {
       throw Parameters.wrong("cursor", "must be the nextCursor of an earlier page");
     }
     String client = caller.isAdministrator() ? null : submissions.client(request);
-    List<Schedule> found = schedules.list(client, cursor, limit + 1);
+    List<Schedule> found = schedules.list(client, new Schedule.Id(last[0], last[1]), limit + 1);
+    Schedule.Id end = found.size() > limit ? found.get(limit - 1).id() : null;
     return new PageView<>(
         found.stream().limit(limit).map(this::view).toList(),
-        found.size() > limit ? found.get(limit - 1).name() : null);
+        end == null ? null : end.name() + "~" + end.client());
   }
 
   @DeleteMapping(path = "/{name}", produces = MediaType.ALL_VALUE)
   @ResponseStatus(HttpStatus.NO_CONTENT)
-  void delete(@PathVariable String name, Caller caller) {
-    schedules.delete(own(name, caller).name());
+  void delete(@PathVariable String name, Caller caller, HttpServletRequest request) {
+    schedules.delete(own(name, caller, request).id());
   }
 
-  private Schedule own(String name, Caller caller) {
+  private Schedule own(String name, Caller caller, HttpServletRequest request) {
     return schedules
-        .find(name)
-        .filter(schedule -> caller.mayDirect(schedule.job()))
+        .find(new Schedule.Id(name, submitter(caller, request)))
         .orElseThrow(
             () ->
                 ProblemException.of(
                     ProblemType.NOT_FOUND,
                     "This client has no schedule with this name. GET "
                         + PATH
-                        + " lists its schedules."));
+                        + " lists the schedules, and an administrator reaches that of another"
+                        + " client with ?submitter=NAME."));
+  }
+
+  /** The client whose schedule a call means. */
+  private String submitter(Caller caller, HttpServletRequest request) {
+    String own = submissions.client(request);
+    String named = requireNonNullElse(request.getParameter("submitter"), own);
+    if (!named.equals(own) && !caller.isAdministrator()) {
+      throw ProblemException.of(
+          ProblemType.RIGHT_MISSING, "The schedules of other clients need the right admin.");
+    }
+    return WellFormedText.of(named);
   }
 
   private ScheduleView view(Schedule schedule) {
-    return ScheduleView.of(schedule, catalog);
+    return ScheduleView.of(schedule, schedules.obstacle(schedule).orElse(null), catalog);
   }
 }

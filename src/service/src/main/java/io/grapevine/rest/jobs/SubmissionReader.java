@@ -203,6 +203,10 @@ final class SubmissionReader {
             options.put(name, true);
           }
         });
+    if (members.containsKey("submittedAt") && options.has("runAt")) {
+      // An answer shows a delay together with the time that followed from it.
+      options.remove("delay");
+    }
     return request(
         options,
         Content.of(Content.JSON, payload.getBytes(UTF_8)),
@@ -330,8 +334,10 @@ final class SubmissionReader {
     options.set("workers", JsonBody.VALUES.valueToTree(workers));
     List<String> readers = Parameters.list(query.getParameterValues("reader"));
     options.set("readers", JsonBody.VALUES.valueToTree(readers));
-    List<String> after = Parameters.list(query.getParameterValues("after"));
-    options.set("after", JsonBody.VALUES.valueToTree(after));
+    for (String name : List.of("after", "afterAny")) {
+      options.set(
+          name, JsonBody.VALUES.valueToTree(Parameters.list(query.getParameterValues(name))));
+    }
     return options;
   }
 

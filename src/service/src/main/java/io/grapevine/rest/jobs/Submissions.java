@@ -13,11 +13,14 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.StopSignal;
+import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
+import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -75,21 +78,20 @@ public final class Submissions {
       JobRequest request, HttpServletRequest call, Function<Job, V> full, Function<Job, V> bare) {
     Optional<Duration> wait = WaitPreference.parse(Parameters.header(call, "Prefer"), waitMax);
     Job accepted = accept(request);
-    Job later = accepted;
+    boolean isComplete;
     V view;
     try {
-      later = wait.map(limit -> awaited(accepted, limit)).orElse(accepted);
+      Job later = wait.map(limit -> awaited(accepted, limit)).orElse(accepted);
       view = full.apply(later);
-    } catch (JournalException unreadable) {
-      if (accepted.status().isFinal()) {
-        throw unreadable;
-      }
-      later = accepted;
+      isComplete = wait.isPresent() && later.status().isFinal();
+    } catch (JournalException | UncheckedIOException | HeapBudget.NoMemoryException unreadable) {
+      isComplete = false;
       view = bare.apply(accepted);
     }
     ResponseEntity.BodyBuilder response =
-        ResponseEntity.status(wait.isPresent() && later.status().isFinal() ? 200 : 202)
-            .location(URI.create(call.getContextPath() + call.getServletPath() + "/" + later.id()));
+        ResponseEntity.status(isComplete ? 200 : 202)
+            .location(
+                URI.create(call.getContextPath() + call.getServletPath() + "/" + accepted.id()));
     wait.ifPresent(
         granted -> response.header("Preference-Applied", WaitPreference.format(granted)));
     return response.body(view);
@@ -133,7 +135,10 @@ public final class Submissions {
    * @throws ProblemException if the client may not submit it
    */
   JobRequest admitted(JobRequest request) {
-    Authentication client = SecurityContextHolder.getContext().getAuthentication();
+    return admitted(request, SecurityContextHolder.getContext().getAuthentication());
+  }
+
+  JobRequest admitted(JobRequest request, @Nullable Authentication client) {
     JobRequest admitted = request;
     for (SubmissionPolicy policy : policies) {
       if (policy.type().equals(request.type())) {
@@ -233,5 +238,12 @@ public final class Submissions {
           "It ended as %s before it could be cancelled.".formatted(job.status()));
     }
     return job;
+  }
+
+  /** The answer to a call that has made a job at another path than that of the jobs. */
+  static ResponseEntity<JobView> created(JobView job, HttpServletRequest call) {
+    return ResponseEntity.accepted()
+        .location(URI.create(call.getContextPath() + JobController.PATH + "/" + job.id()))
+        .body(job);
   }
 }

@@ -56,7 +56,9 @@ public record OptionsView(
     @Nullable BackoffView backoff,
     @Nullable String concurrencyKey,
     @Nullable Integer concurrencyLimit,
-    @Nullable List<String> after) {
+    @Nullable List<String> after,
+    @Nullable List<String> afterAny,
+    @Nullable String uniqueKey) {
   /** The options that a batch has in its query as plain text. */
   public static final List<String> IN_QUERY =
       List.of(
@@ -75,7 +77,7 @@ public record OptionsView(
   static final OptionsView UNKNOWN =
       new OptionsView(
           Map.of(), null, null, null, null, null, null, null, List.of(), null, List.of(), null,
-          null, null, null, null, null, List.of());
+          null, null, null, null, null, List.of(), List.of(), null);
 
   /** The JSON form of a {@link BackoffPolicy}. */
   public record BackoffView(String initial, @Nullable String max) {}
@@ -99,15 +101,19 @@ public record OptionsView(
             : options.readers().stream().map(Client::toString).toList(),
         options.callback(),
         Views.text(options.runAt()),
-        null,
+        Views.text(options.delay()),
         pauses == null
             ? null
             : new BackoffView(pauses.initial().toString(), pauses.max().toString()),
         concurrency == null ? null : concurrency.key(),
         concurrency == null ? null : concurrency.limit(),
-        requireNonNullElse(options.after(), List.<JobId>of()).stream()
-            .map(JobId::toString)
-            .toList());
+        texts(options.after()),
+        texts(options.afterAny()),
+        options.uniqueKey());
+  }
+
+  private static List<String> texts(@Nullable List<JobId> ids) {
+    return ids == null ? List.of() : ids.stream().map(JobId::toString).toList();
   }
 
   /**
@@ -134,7 +140,9 @@ public record OptionsView(
         .delay(delay(errors))
         .backoff(backoff(errors))
         .concurrency(concurrency(errors))
-        .after(after(errors))
+        .after(ids("/after/", after, errors))
+        .afterAny(ids("/afterAny/", afterAny, errors))
+        .uniqueKey(uniqueKey)
         .build();
   }
 
@@ -186,11 +194,12 @@ public record OptionsView(
     }
   }
 
-  private List<JobId> after(List<PayloadError> errors) {
+  private static List<JobId> ids(
+      String pointer, @Nullable List<String> given, List<PayloadError> errors) {
     List<JobId> ids = new ArrayList<>();
-    List<String> texts = after == null ? List.of() : after;
+    List<String> texts = given == null ? List.of() : given;
     for (int i = 0; i < texts.size(); i++) {
-      String place = "/after/" + i;
+      String place = pointer + i;
       JobId.parse(texts.get(i))
           .ifPresentOrElse(
               ids::add,

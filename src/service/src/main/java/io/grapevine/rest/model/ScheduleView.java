@@ -4,42 +4,61 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A schedule, as JSON.
  *
+ * @param stopped why it makes no jobs until someone acts
  * @param lastJob the id of the latest job that it has made
  */
 public record ScheduleView(
     String name,
-    String cron,
-    String zone,
-    Template job,
+    @Nullable String cron,
+    @Nullable String zone,
+    @Nullable Template job,
     String submitter,
-    Instant nextRunAt,
-    @Nullable String lastJob) {
+    boolean paused,
+    @Nullable String stopped,
+    @Nullable Instant nextRunAt,
+    @Nullable String lastJob,
+    @Nullable JobStatus lastJobStatus,
+    long skippedTurns,
+    @Nullable Instant lastSkippedAt,
+    @Nullable String lastSkipReason) {
 
   /** The job that each tick submits. */
   public record Template(
-      String type, @Nullable RawJson payload, @JsonUnwrapped OptionsView options) {}
+      String type, @Nullable RawJson payload, @JsonUnwrapped OptionsView options) {
+    static Template of(JobSpec job, WorkCatalog catalog) {
+      byte[] payload = catalog.withoutSecrets(job.type(), job.payload()).bytes().array();
+      return new Template(job.type().name(), RawJson.of(payload), OptionsView.of(job.options()));
+    }
+  }
 
   /**
    * The view of a schedule.
    *
    * @param catalog hides the secrets of the payload
    */
-  public static ScheduleView of(Schedule schedule, WorkCatalog catalog) {
-    JobSpec job = schedule.job();
-    byte[] payload = catalog.withoutSecrets(job.type(), job.payload()).bytes().array();
+  public static ScheduleView of(Schedule schedule, @Nullable String stopped, WorkCatalog catalog) {
+    Schedule.Definition sound = schedule.definition();
+    Schedule.Skips skips = schedule.skips();
     return new ScheduleView(
-        schedule.name(),
-        schedule.cron().expression(),
-        schedule.cron().zone().getId(),
-        new Template(job.type().name(), RawJson.of(payload), OptionsView.of(job.options())),
-        job.client(),
-        schedule.nextRunAt(),
-        Views.text(schedule.lastJob()));
+        schedule.id().name(),
+        sound == null ? null : sound.cron().expression(),
+        sound == null ? null : sound.cron().zone().getId(),
+        sound == null ? null : Template.of(sound.job(), catalog),
+        schedule.id().client(),
+        schedule.isPaused(),
+        stopped,
+        schedule.isPaused() || stopped != null ? null : schedule.nextRunAt(),
+        Views.text(schedule.lastJob()),
+        schedule.lastStatus(),
+        skips == null ? 0 : skips.count(),
+        skips == null ? null : skips.latestAt(),
+        skips == null ? null : skips.reason());
   }
 }

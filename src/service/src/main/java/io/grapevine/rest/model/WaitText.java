@@ -62,8 +62,10 @@ public final class WaitText {
       case PREDECESSOR ->
           hold.predecessors().isEmpty()
               ? "Its predecessors have just ended."
-              : "It starts after the success of %s."
-                  .formatted(listed(hold.predecessors().stream().map(JobId::toString).toList()));
+              : "It starts after the %s of %s."
+                  .formatted(
+                      job.spec().options().afterAny() == null ? "success" : "end",
+                      listed(hold.predecessors().stream().map(JobId::toString).toList()));
       case KEY ->
           "Other jobs have the concurrency key `%s`."
               .formatted(Objects.requireNonNull(job.spec().options().concurrency()).key());
@@ -92,6 +94,8 @@ public final class WaitText {
                       job.type(),
                       now.plus(reason.pausedFor()).toInstant().truncatedTo(ChronoUnit.SECONDS),
                       details(reason));
+      case PAUSED -> "The queue of `%s` is paused.".formatted(job.type());
+      case RATE_LIMIT -> "The queue of `%s` has reached its rate limit.".formatted(job.type());
       case REQUESTER_FULL ->
           "This peer has as many running jobs as grapevine.jobs.active-max or its memory for"
               + " payloads allows.";

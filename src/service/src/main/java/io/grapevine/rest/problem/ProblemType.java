@@ -89,8 +89,8 @@ public enum ProblemType {
           + " detail says what to do."),
   NOT_RETRIED(
       409, "Not retried", "The job or run cannot be retried. The detail says why, and what to do."),
-  SCHEDULE_TAKEN(
-      409, "Schedule is taken", "Another client has a schedule with this name. Use another name."),
+  SCHEDULE_NOT_RUN(
+      409, "Schedule was not run", "The schedule has stopped, or its previous job is unfinished."),
   CONTENT_TOO_LARGE(413, "Content too large", "The body is too large for this peer."),
   UNSUPPORTED_MEDIA_TYPE(
       415, "Unsupported media type", "This call does not accept the media type of the body."),

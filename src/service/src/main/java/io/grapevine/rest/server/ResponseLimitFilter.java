@@ -16,6 +16,9 @@ import java.io.IOException;
 import org.springframework.http.HttpHeaders;
 import org.springframework.util.FastByteArrayOutputStream;
 import org.springframework.web.filter.OncePerRequestFilter;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Limits the memory that slow clients can hold with JSON responses. Each response is serialized
@@ -44,9 +47,34 @@ final class ResponseLimitFilter extends OncePerRequestFilter {
       response.setContentLength(size);
       answer.content.writeTo(response.getOutputStream());
     } catch (HeapBudget.NoMemoryException none) {
-      response.reset();
-      ProblemWriter.write(request, response, ProblemException.of(none));
+      if (isAcceptance(response)) {
+        JsonMapper json = JsonMapper.shared();
+        byte[] brief =
+            json.writeValueAsBytes(shortened(json.readTree(answer.content.getInputStream())));
+        answer.content.reset();
+        response.setStatus(HttpServletResponse.SC_ACCEPTED);
+        response.setContentLength(brief.length);
+        response.getOutputStream().write(brief);
+      } else {
+        response.reset();
+        ProblemWriter.write(request, response, ProblemException.of(none));
+      }
     }
+  }
+
+  /** Whether the call has stored something, which its client would store again after an error. */
+  private static boolean isAcceptance(HttpServletResponse response) {
+    return response.getStatus() == HttpServletResponse.SC_ACCEPTED
+        || (response.getStatus() < 300 && response.containsHeader(HttpHeaders.LOCATION));
+  }
+
+  /** Keeps what a client needs to ask for the rest later. */
+  private static JsonNode shortened(JsonNode answer) {
+    if (answer instanceof ObjectNode object) {
+      object.retain("id", "type", "status", "items", "skipped", "nextCursor");
+    }
+    answer.forEach(ResponseLimitFilter::shortened);
+    return answer;
   }
 
   /**

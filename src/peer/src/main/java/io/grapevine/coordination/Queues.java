@@ -1,0 +1,69 @@
+package io.grapevine.coordination;
+
+import io.grapevine.job.WorkType;
+import java.time.Duration;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Port: the queue of each work type, as operators see and steer it. The rules are in the store, so
+ * they hold for all its requesters and survive restarts. Safe for use by many threads. Each method
+ * waits for the store, and throws a {@link JournalException} if that does not work.
+ */
+public interface Queues {
+  /**
+   * Allows at most so many starts in any period of this length. Each attempt counts, and each item
+   * of a batch.
+   *
+   * @param jobs 1 to {@value #JOBS_MAX}
+   * @param per from {@link #PER_MIN} to {@link #PER_MAX}
+   */
+  record Rate(int jobs, Duration per) {
+    public static final int JOBS_MAX = 1_000_000_000;
+    public static final Duration PER_MIN = Duration.ofMillis(100);
+    public static final Duration PER_MAX = Duration.ofDays(366);
+
+    /**
+     * @throws IllegalArgumentException if a value is out of its range
+     */
+    public Rate {
+      if (jobs < 1 || jobs > JOBS_MAX || per.compareTo(PER_MIN) < 0 || per.compareTo(PER_MAX) > 0) {
+        throw new IllegalArgumentException(
+            "A rate limit needs 1 to 1000000000 jobs, and a period from 100 ms to 366 days.");
+      }
+    }
+  }
+
+  /**
+   * The jobs and the rules of one type. A batch counts as one job.
+   *
+   * @param waiting the jobs that are due and have no worker
+   * @param longestWait of those jobs; absent if there are none
+   * @param dead the jobs that have failed, expired or were refused, and have not been retried
+   */
+  record State(
+      long waiting,
+      @Nullable Duration longestWait,
+      long scheduled,
+      long running,
+      long dead,
+      boolean isPaused,
+      @Nullable Rate rateLimit) {
+    public static final State EMPTY = new State(0, null, 0, 0, 0, false, null);
+  }
+
+  /**
+   * The queues that are not {@linkplain State#EMPTY empty}. In a large store, the counts may be
+   * some seconds old.
+   */
+  Map<WorkType, State> all();
+
+  /**
+   * Begins or ends a pause. A paused queue accepts jobs and starts none, and its running jobs go
+   * on. Its waiting jobs do not expire, and their timeouts count anew from the end of the pause.
+   */
+  void setPaused(WorkType type, boolean isPaused);
+
+  /** Sets a rate limit, or removes it if it is null. */
+  void setRateLimit(WorkType type, @Nullable Rate limit);
+}

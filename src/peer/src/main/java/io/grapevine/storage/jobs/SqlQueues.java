@@ -1,0 +1,183 @@
+package io.grapevine.storage.jobs;
+
+import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.Submission;
+import io.grapevine.job.Allowance;
+import io.grapevine.job.WorkType;
+import io.grapevine.scheduler.queue.JobQueueLimits;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Statements;
+import io.grapevine.storage.sql.Write;
+import io.grapevine.storage.sql.WriteBatch;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores pauses and rate limits, and enforces them in the transaction of each award.
+ *
+ * <p>A rate limit is a sliding window. For example, with 100 jobs a minute, 100 may start at once,
+ * and each of those starts is free again a minute later. Unlike a token bucket or a fixed window,
+ * that never lets 200 start within one minute. Starts are summed up in buckets, each of which
+ * leaves the window as a whole, so the rate is up to one percent too low. A commit that is repeated
+ * counts its starts twice, which also errs on the safe side.
+ */
+final class SqlQueues implements Queues {
+  private static final int BUCKETS = 100;
+  private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
+
+  private final Database database;
+  private final Statements sql;
+  private final QueueCounts counts;
+  private final InstantSource clock;
+  private final Runnable changed;
+
+  private volatile Map<WorkType, Rules> latest = Map.of();
+
+  /**
+   * The rules of one queue at one moment.
+   *
+   * @param growsIn the time until the rate limit may allow more starts
+   */
+  record Rules(WorkType type, Allowance allowance, @Nullable Rate rate, Duration growsIn) {}
+
+  /**
+   * @param changed makes all requesters look at the rules
+   */
+  SqlQueues(Database database, QueueCounts counts, InstantSource clock, Runnable changed) {
+    this.database = database;
+    this.sql = new Statements(SqlQueues.class, "queues.sql", database.dialect());
+    this.counts = counts;
+    this.clock = clock;
+    this.changed = changed;
+  }
+
+  /** Reads the rules of all queues that have ever had one. */
+  Map<WorkType, Rules> look() {
+    long now = Columns.nanos(clock.instant());
+    var query = database.reads().sql(sql.get("select_rules")).params(now, now);
+    Map<WorkType, Rules> all =
+        JournalFailures.read(query.query((row, _) -> rules(row, now))::list).stream()
+            .collect(Collectors.toMap(Rules::type, rules -> rules));
+    latest = all;
+    return all;
+  }
+
+  private static Rules rules(ResultSet row, long now) throws SQLException {
+    boolean isPaused = row.getInt("paused") == 1;
+    long changedAt = row.getLong("changed_at");
+    Duration resumedAgo = row.wasNull() || isPaused ? null : Duration.ofNanos(now - changedAt);
+    int jobs = row.getInt("rate_jobs");
+    Rate rate = row.wasNull() ? null : new Rate(jobs, Duration.ofNanos(row.getLong("rate_per")));
+    int startsMax = rate == null ? Allowance.UNLIMITED : jobs;
+    long used = row.getLong("used");
+    return new Rules(
+        new WorkType(row.getString("type")),
+        new Allowance(isPaused, resumedAgo, (int) Math.max(0, startsMax - used), startsMax),
+        rate,
+        rate == null
+            ? Rate.PER_MAX
+            : rate.per().minusNanos(used == 0 ? 0 : now - row.getLong("oldest")));
+  }
+
+  /** Counts the starts of an award in its transaction. Returns false if the rules forbid them. */
+  boolean tryStart(WriteBatch batch, WorkType type, int items) throws SQLException {
+    if (items == 0 || batch.exists(sql.get("is_unrestricted"), type.name())) {
+      return true;
+    }
+    var _ = batch.exists(sql.get("lock_rates"));
+    long now = Columns.nanos(clock.instant());
+    Rules rules =
+        batch
+            .query(
+                sql.get("select_rules_of_type"), (row, _) -> rules(row, now), now, now, type.name())
+            .getFirst();
+    boolean isAllowed = rules.allowance().allows(items);
+    if (isAllowed && rules.rate() != null) {
+      long period = rules.rate().per().toNanos();
+      long bucket = period / BUCKETS;
+      batch.execute(
+          sql.get("count_starts"), type.name(), Math.ceilDiv(now, bucket) * bucket, items);
+      batch.add(sql.get("forget_starts"), type.name(), now - period);
+    }
+    return isAllowed;
+  }
+
+  /** See {@link JobJournal#startLive}. */
+  Optional<Submission> startLive(WorkType type) {
+    Rules rules = latest.get(type);
+    if (rules != null && rules.allowance().isPaused()) {
+      return Optional.of(
+          new Submission.NotAccepting(
+              "The queue of %s is paused, and a live job cannot wait. Retry later.".formatted(type),
+              JobQueueLimits.RETRY_AFTER_MIN));
+    }
+    if (rules == null
+        || rules.rate() == null
+        || JournalFailures.await(
+            database.writer().call(batch -> tryStart(batch, type, 1)), WRITE_LIMIT)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Submission.OverQuota(
+            "The queue of %s is at its rate limit, and a live job cannot wait. Retry later."
+                .formatted(type),
+            rules.growsIn()));
+  }
+
+  @Override
+  public Map<WorkType, State> all() {
+    Map<WorkType, State> all =
+        new HashMap<>(JournalFailures.read(() -> counts.byType(clock.instant())));
+    for (Rules rules : look().values()) {
+      State jobs = all.getOrDefault(rules.type(), State.EMPTY);
+      all.put(
+          rules.type(),
+          new State(
+              jobs.waiting(),
+              jobs.longestWait(),
+              jobs.scheduled(),
+              jobs.running(),
+              jobs.dead(),
+              rules.allowance().isPaused(),
+              rules.rate()));
+    }
+    all.values().removeIf(State.EMPTY::equals);
+    return all;
+  }
+
+  @Override
+  public void setPaused(WorkType type, boolean isPaused) {
+    int paused = isPaused ? 1 : 0;
+    change(type, "set_paused", paused, Columns.nanos(clock.instant()), type.name(), paused);
+  }
+
+  @Override
+  public void setRateLimit(WorkType type, @Nullable Rate limit) {
+    change(
+        type,
+        "set_rate",
+        limit == null ? null : limit.jobs(),
+        limit == null ? null : limit.per().toNanos(),
+        type.name());
+  }
+
+  private void change(WorkType type, String statement, @Nullable Object... values) {
+    Write write =
+        batch -> {
+          batch.add(sql.get("insert_queue"), type.name());
+          batch.add(sql.get(statement), values);
+        };
+    JournalFailures.await(database.writer().submit(write), WRITE_LIMIT);
+    changed.run();
+    look();
+  }
+}

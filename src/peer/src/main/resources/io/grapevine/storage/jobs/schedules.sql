@@ -1,0 +1,53 @@
+-- The statements of SqlScheduleStore. The head of jobs.sql explains the form of this file.
+
+-- name: select
+SELECT schedules.*, coalesce((SELECT coalesce(outcome, status) FROM jobs WHERE id = last_job), last_outcome) AS last_status
+FROM schedules
+
+-- name: find
+${select} WHERE name = ? AND client = ?
+
+-- name: list
+${select} WHERE ? IN ('', client) AND (name, client) > (?, ?) ORDER BY name, client LIMIT ?
+
+-- name: due
+${select} WHERE paused = 0 AND (next_run_at <= ? OR planned_at > ?) ORDER BY next_run_at LIMIT 100
+
+-- name: count
+SELECT count(*) FROM schedules WHERE ? IN ('', client)
+
+-- name: outlook
+SELECT min(next_run_at), count(CASE WHEN skipped_in_row > 1 THEN 1 END) FROM schedules WHERE paused = 0
+
+-- name: put
+INSERT INTO schedules AS kept (name, client, origin, paused, cron, zone, template, payload, next_run_at, planned_at)
+VALUES (?, ?, ?, 0, ?, ?, ?, ?, ?, ?)
+ON CONFLICT (name, client) DO UPDATE SET origin = excluded.origin, cron = excluded.cron, zone = excluded.zone,
+  template = excluded.template, payload = excluded.payload, planned_at = excluded.planned_at,
+  next_run_at = CASE WHEN ? = 1 THEN kept.next_run_at ELSE excluded.next_run_at END
+
+-- name: set_paused
+UPDATE schedules SET paused = ?, next_run_at = ?, skipped_in_row = 0 WHERE name = ? AND client = ? AND paused <> ?
+
+-- name: cancel_waiting_job
+INSERT INTO job_cancellations (job, signal, reason)
+SELECT id, '', 'its schedule was changed before it started' FROM jobs
+WHERE id = (SELECT last_job FROM schedules WHERE name = ? AND client = ?) AND outcome IS NULL AND worker IS NULL
+ON CONFLICT DO NOTHING
+
+-- name: advance
+-- It finds no row if the schedule has been changed since it was read, or another requester has taken the turn.
+UPDATE schedules SET next_run_at = ?, planned_at = ?
+WHERE name = ? AND client = ? AND paused = 0 AND next_run_at = ? AND planned_at = ?
+
+-- name: record_job
+-- It finds no row if another job has been made since the schedule was read.
+UPDATE schedules SET last_job = ?, last_outcome = NULL, skipped_in_row = 0
+WHERE name = ? AND client = ? AND (last_job IS NULL OR last_job IN (?, ?))
+
+-- name: record_skip
+UPDATE schedules SET skipped = skipped + ?, skipped_in_row = skipped_in_row + 1, skipped_at = ?, skip_reason = ?
+WHERE name = ? AND client = ?
+
+-- name: delete
+DELETE FROM schedules WHERE name = ? AND client = ?

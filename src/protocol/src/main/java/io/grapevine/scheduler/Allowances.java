@@ -1,0 +1,61 @@
+package io.grapevine.scheduler;
+
+import io.grapevine.job.Allowance;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.WorkType;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * This requester's copy of the pauses and rate limits in the store.
+ *
+ * <p>The store enforces them, so this is optimistic concurrency control: the copy only avoids
+ * awards that would be refused. For example, two requesters both see that one more job may start in
+ * this minute, and each awards one. The store takes the first award and refuses the second. No
+ * payload leaves before its award is durable, so the second job has not begun, and simply waits
+ * again.
+ */
+final class Allowances {
+  /**
+   * During a pause, timeouts begin this far ahead, so that a very short one causes no busy loop.
+   */
+  private static final Duration PAUSE_LEAD = Duration.ofSeconds(1);
+
+  private Map<WorkType, Allowance> byType = new LinkedHashMap<>();
+  private Instant seenAt = Instant.EPOCH;
+
+  void seen(Map<WorkType, Allowance> all, Instant now) {
+    byType = new LinkedHashMap<>(all);
+    seenAt = now;
+  }
+
+  /** A live job is exempt, because its awards are not stored. It was checked at its submission. */
+  Allowance of(JobSpec job) {
+    return job.isLive() ? Allowance.ALL : byType.getOrDefault(job.type(), Allowance.ALL);
+  }
+
+  void started(JobSpec job, int items) {
+    if (of(job).hasRateLimit()) {
+      byType.put(job.type(), of(job).minus(items));
+    }
+  }
+
+  /**
+   * The copy was out of date, so nothing more of this type starts until the next look at the store.
+   */
+  void refused(JobSpec job) {
+    Allowance old = of(job);
+    byType.put(job.type(), new Allowance(old.isPaused(), old.resumedAgo(), 0, old.startsMax()));
+  }
+
+  /** When the timeout of a waiting job begins anew; empty if its queue has never been paused. */
+  Optional<Instant> timeoutStart(JobSpec job, Instant now) {
+    Allowance allowance = of(job);
+    return allowance.isPaused()
+        ? Optional.of(now.plus(PAUSE_LEAD))
+        : Optional.ofNullable(allowance.resumedAgo()).map(seenAt::minus);
+  }
+}
