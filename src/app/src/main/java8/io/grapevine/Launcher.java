@@ -14,7 +14,7 @@ public final class Launcher {
     String version = System.getProperty("java.specification.version").replaceFirst("^1[.]", "");
     if (Integer.parseInt(version) < JAVA_MIN) {
       System.err.printf(
-          "Grapevine needs Java %d or newer, but %s is Java %s.%n",
+          "Grapevine needs Java %s or newer, but %s is Java %s.%n",
           JAVA_MIN, System.getProperty("java.home"), version);
       System.err.println("Get one at https://adoptium.net/ or from your package manager.");
       System.exit(1);

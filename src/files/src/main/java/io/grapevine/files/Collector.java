@@ -111,13 +111,13 @@ final class Collector {
     long room = room(account, bytes);
     if (room < 0) {
       throw new DiskFullException(
-          ("The disk of %s is full for this sender: it holds %d MB there, and the last %d MB are"
+          ("The disk of %s is full for this sender: it holds %s MB there, and the last %s MB are"
                   + " left for others. Make room there, or wait until its files are unused.")
               .formatted(folder, packs.index.usage(account).bytes() / 1_000_000, free / 1_000_000));
     }
     if (!hasEntries(account)) {
       throw new DiskFullException(
-          ("The store in %s is full: it has %d blocks in use. Pack small files into an archive, or"
+          ("The store in %s is full: it has %s blocks in use. Pack small files into an archive, or"
                   + " give that peer a larger heap.")
               .formatted(folder, packs.index.count()));
     }

@@ -126,7 +126,7 @@ public interface JobFiles {
   }
 
   private static String tooLarge(long size) {
-    return ("has %d bytes, but the limit is 32 MiB at a peer without a block store, such as one"
+    return ("has %s bytes, but the limit is 32 MiB at a peer without a block store, such as one"
             + " with the Spring Boot starter. Store the data elsewhere and pass a reference to"
             + " it, such as a URL")
         .formatted(size);

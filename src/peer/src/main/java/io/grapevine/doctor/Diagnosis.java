@@ -75,7 +75,7 @@ public record Diagnosis(Cause cause, String message, String advice) {
     return new Diagnosis(
         isFar(nearest) ? Cause.OTHER_SUBNET : Cause.SILENT,
         "Nothing answers at %s, where %s was last known.".formatted(tried, name),
-        ("If it is on and has not moved, check that firewalls allow TCP port %d, incoming there and"
+        ("If it is on and has not moved, check that firewalls allow TCP port %s, incoming there and"
              + " outgoing here. If the two are in separate private networks, connect them by a VPN"
              + " or a forwarded port.")
             .formatted(nearest.tcpPort().orElse(0)));
@@ -99,13 +99,13 @@ public record Diagnosis(Cause cause, String message, String advice) {
     }
     return new Diagnosis(
         Cause.NO_ROUTE,
-        "This machine has IPv%d only, and %s is known by IPv%d only."
+        "This machine has IPv%s only, and %s is known by IPv%s only."
             .formatted(isIpv4 ? 6 : 4, name, isIpv4 ? 4 : 6),
         "Give one of the two both kinds of address, or add a member that has both.");
   }
 
   public static String firewall(String name, Multiaddr address) {
-    return "Allow incoming TCP port %d in the firewall of %s, and outgoing at the other end."
+    return "Allow incoming TCP port %s in the firewall of %s, and outgoing at the other end."
         .formatted(address.tcpPort().orElse(0), name);
   }
 

@@ -390,7 +390,7 @@ final class OutgoingAttempt {
           job.batch() == null ? Long.MAX_VALUE : ShareFormat.RESULT_SIZE_MAX - digest.size();
       require(
           result.size() <= sizeMax,
-          "the result has %d bytes, the limit is %d".formatted(result.size(), sizeMax));
+          "the result has %s bytes, the limit is %s".formatted(result.size(), sizeMax));
       require(
           !job.isLive() || digest.size() == 0 || result.size() == 0,
           "the output is followed by more bytes");

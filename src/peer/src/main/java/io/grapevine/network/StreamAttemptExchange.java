@@ -203,7 +203,7 @@ final class StreamAttemptExchange implements AttemptExchange {
     Bytes content = spool.read(parts, size);
     if (content.size() < size) {
       throw new MalformedException(
-          "stream ends after %d of %d bytes".formatted(content.size(), size));
+          "stream ends after %s of %s bytes".formatted(content.size(), size));
     }
     return content;
   }

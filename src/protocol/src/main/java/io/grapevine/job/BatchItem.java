@@ -25,7 +25,7 @@ public record BatchItem(int number, int attempt, Bytes payload) {
   public BatchItem {
     if (number < 1 || number > NUMBER_MAX || attempt < 1 || attempt > ATTEMPT_MAX) {
       throw new IllegalArgumentException(
-          "items are 1 to %d, their attempts 1 to %d".formatted(NUMBER_MAX, ATTEMPT_MAX));
+          "items are 1 to %s, their attempts 1 to %s".formatted(NUMBER_MAX, ATTEMPT_MAX));
     }
   }
 }

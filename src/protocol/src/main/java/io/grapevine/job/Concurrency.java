@@ -19,7 +19,7 @@ public record Concurrency(String key, int limit) {
   public Concurrency {
     if (!isKey(key)) {
       throw new IllegalArgumentException(
-          "a concurrency key has 1 to %d characters, and no NUL".formatted(KEY_LENGTH_MAX));
+          "a concurrency key has 1 to %s characters, and no NUL".formatted(KEY_LENGTH_MAX));
     }
     if (limit < 1 || limit > LIMIT_MAX) {
       throw new IllegalArgumentException("a concurrency limit is from 1 to " + LIMIT_MAX);

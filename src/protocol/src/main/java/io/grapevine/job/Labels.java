@@ -8,7 +8,7 @@ public final class Labels {
   public static final int NAME_LENGTH_MAX = 63;
   public static final int VALUE_LENGTH_MAX = 255;
   public static final String RULE =
-      ("must have a name of 1 to %d characters without = and a string of at most %d as its value,"
+      ("must have a name of 1 to %s characters without = and a string of at most %s as its value,"
               + " both without NUL characters and unpaired surrogates")
           .formatted(NAME_LENGTH_MAX, VALUE_LENGTH_MAX);
 

@@ -72,7 +72,7 @@ public final class HeapBudget {
   public Reserved reserve(long bytes) {
     if (bytes / UNIT > units) {
       throw new NoMemoryException(
-          ("Parsing this needs %d MB of memory, and this peer has %d MB for it. Send less at once,"
+          ("Parsing this needs %s MB of memory, and this peer has %s MB for it. Send less at once,"
                   + " or give the peer more memory.")
               .formatted(bytes >> 20, units / UNIT),
           false);

@@ -611,7 +611,7 @@ final class ActiveBatch extends ActiveJob {
       failure =
           new Failure(
               FailureCode.WORK_FAILED,
-              "%d of %d items failed; their results say why."
+              "%s of %s items failed; their results say why."
                   .formatted(tally.failed(), tally.items()),
               !tally.isAnyFailedForGood());
     }

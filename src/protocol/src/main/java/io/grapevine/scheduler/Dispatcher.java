@@ -451,7 +451,7 @@ final class Dispatcher {
           "this client is not allowed to send work here");
     }
     String detail =
-        "the payload has %d bytes, and grapevine.worker.payload-size-max allows %d"
+        "the payload has %s bytes, and grapevine.worker.payload-size-max allows %s"
             .formatted(job.payload().size(), worker.payloadSizeMax());
     return new Refusal(0, worker.id(), RefusalReason.UNSUITABLE, detail);
   }

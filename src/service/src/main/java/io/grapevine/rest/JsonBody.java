@@ -156,7 +156,7 @@ public final class JsonBody {
     String place =
         where == null
             ? ""
-            : " (line %d, column %d)".formatted(where.getLineNr(), where.getColumnNr());
+            : " (line %s, column %s)".formatted(where.getLineNr(), where.getColumnNr());
     return ProblemException.of(ProblemType.MALFORMED_JSON, what + place + ".");
   }
 

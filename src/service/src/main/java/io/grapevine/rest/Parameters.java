@@ -182,7 +182,7 @@ public final class Parameters {
     if (text.isBlank() || text.length() > lengthMax || !visible) {
       throw ProblemException.invalidRequest(
           ValidationError.inHeader(
-              header, "must be 1 to %d printable ASCII characters".formatted(lengthMax)));
+              header, "must be 1 to %s printable ASCII characters".formatted(lengthMax)));
     }
     return text;
   }

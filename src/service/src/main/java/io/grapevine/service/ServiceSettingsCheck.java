@@ -32,7 +32,7 @@ final class ServiceSettingsCheck
     Binder binder = Binder.get(environment);
     List<String> mistakes = new ArrayList<>();
     if (binder.bind("server.port", Integer.class).orElse(0) > PORT_MAX) {
-      mistakes.add("server.port must be at most %d.".formatted(PORT_MAX));
+      mistakes.add("server.port must be at most %s.".formatted(PORT_MAX));
     }
     // Without an audience the peer would accept tokens that are meant for another service.
     if ((environment.containsProperty(TOKENS + "issuer-uri")

@@ -111,7 +111,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
     if (pendingByClient.getOrDefault(client, 0) >= PENDING_PER_CLIENT) {
       return Optional.of(
           new Submission.OverQuota(
-              "This client has %d undelivered callbacks. Repair their receiver, or submit without a callback."
+              "This client has %s undelivered callbacks. Repair their receiver, or submit without a callback."
                   .formatted(PENDING_PER_CLIENT),
               QUOTA_RETRY_AFTER));
     }

@@ -84,7 +84,7 @@ public final class WebhookClient implements AutoCloseable {
    */
   Optional<String> objection(String url) throws InterruptedException {
     if (url.length() > URL_LENGTH_MAX) {
-      return Optional.of("the URL has more than %d characters".formatted(URL_LENGTH_MAX));
+      return Optional.of("the URL has more than %s characters".formatted(URL_LENGTH_MAX));
     }
     try {
       HttpUrl target = HttpUrl.parse(url);
@@ -112,7 +112,7 @@ public final class WebhookClient implements AutoCloseable {
         | WebhookSigningException unsigned) {
       return failed("The callback cannot be signed: " + unsigned.getMessage());
     } catch (ExchangeTimeoutException late) {
-      return failed("The receiver did not answer in %d seconds.".formatted(TIME_LIMIT.toSeconds()));
+      return failed("The receiver did not answer in %s seconds.".formatted(TIME_LIMIT.toSeconds()));
     } catch (NoRouteToHostException lost) {
       return failed("There is no route to the receiver.");
     } catch (IOException broken) {
@@ -169,7 +169,7 @@ public final class WebhookClient implements AutoCloseable {
     if (status / 100 == 2) {
       return new DeliveryResult.Accepted();
     }
-    String error = "The receiver answered with status %d.".formatted(status);
+    String error = "The receiver answered with status %s.".formatted(status);
     if (status == HttpStatus.SC_GONE) {
       return new DeliveryResult.Rejected(error);
     }

@@ -20,7 +20,7 @@ public record BatchItemResult(int index, @Nullable String json, @Nullable Failur
   public <T> T as(Class<T> type) {
     if (json == null) {
       throw new IllegalStateException(
-          "Item %d has no JSON result%s"
+          "Item %s has no JSON result%s"
               .formatted(index, failure == null ? "." : ": " + failure.detail()));
     }
     return JsonMapper.shared().readValue(json, type);

@@ -260,7 +260,7 @@ public final class PeerClient {
         location,
         (REFUSALS.contains(status) || isAboutTrust) && !detail.isEmpty()
             ? detail
-            : "The peer at %s answered with status %d. %s".formatted(service, status, detail));
+            : "The peer at %s answered with status %s. %s".formatted(service, status, detail));
   }
 
   static PeerException silent(String service, IOException cause) {

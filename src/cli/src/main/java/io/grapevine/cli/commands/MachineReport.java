@@ -60,7 +60,7 @@ record MachineReport(JsonNode worker, List<JsonNode> members) {
     if (gpus > 0) {
       String model =
           attributes.path("gpu-model").asString("GPU").replaceAll("NVIDIA |GeForce ", "");
-      parts.add(gpus == 1 ? model : "%d GPUs (%s)".formatted(gpus, model));
+      parts.add(gpus == 1 ? model : "%s GPUs (%s)".formatted(gpus, model));
     }
     if (worker.hasNonNull("modelServer")) {
       parts.add(worker.path("modelServer").asString());

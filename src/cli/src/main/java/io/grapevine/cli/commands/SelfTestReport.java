@@ -15,7 +15,7 @@ final class SelfTestReport {
   /** Runs the trials of all features, and prints their results after the versions. */
   static void run(String version, Terminal terminal) throws CommandException {
     String system =
-        "Grapevine %s; Java %s (%s); %s %s on %s; %d processors; file names in %s"
+        "Grapevine %s; Java %s (%s); %s %s on %s; %s processors; file names in %s"
             .formatted(
                 version,
                 Runtime.version(),

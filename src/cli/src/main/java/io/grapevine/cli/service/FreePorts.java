@@ -76,7 +76,7 @@ record FreePorts(Path folder, IntPredicate isFree) {
     }
     throw new CommandException(
         ("Another program listens at port %s, which this peer has used so far. Do not send your API"
-                + " key there. End that program, or choose another port: grapevine start --%s%d")
+                + " key there. End that program, or choose another port: grapevine start --%s%s")
             .formatted(kept.group(1), start, firstFree(usual)));
   }
 

@@ -62,7 +62,7 @@ record Launchd(Launch launch, Terminal terminal, Programs programs) implements S
       <key>StandardErrorPath</key>%<s
       <key>RunAtLoad</key><true/>
       <key>KeepAlive</key><dict><key>SuccessfulExit</key><false/></dict>
-      <key>ExitTimeOut</key><integer>%d</integer>
+      <key>ExitTimeOut</key><integer>%s</integer>
       <key>AbandonProcessGroup</key><true/>
       <key>ProcessType</key><string>Interactive</string>
     </dict>

@@ -97,7 +97,7 @@ public final class PeerProcess {
     if (!Polling.until(() -> !id().equals(id), STOP_LIMIT)) {
       process.ifPresent(ProcessHandle::destroyForcibly);
       if (!Polling.until(() -> !id().equals(id), Duration.ofSeconds(10))) {
-        throw new CommandException("The peer does not stop. End process %d.".formatted(id.get()));
+        throw new CommandException("The peer does not stop. End process %s.".formatted(id.get()));
       }
     }
   }

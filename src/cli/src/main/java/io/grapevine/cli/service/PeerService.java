@@ -282,7 +282,7 @@ public final class PeerService {
       status.clear();
     }
     throw new CommandException(
-        "The peer has not answered for %d minutes, and still runs. See why: grapevine logs --peer"
+        "The peer has not answered for %s minutes, and still runs. See why: grapevine logs --peer"
             .formatted(START_LIMIT.toMinutes()));
   }
 

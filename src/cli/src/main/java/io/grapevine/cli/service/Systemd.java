@@ -104,7 +104,7 @@ record Systemd(Launch launch, Terminal terminal, Programs programs) implements S
     Restart=on-failure
     RestartSec=5
     SuccessExitStatus=143
-    TimeoutStopSec=%d
+    TimeoutStopSec=%s
     # Commands go on while the peer restarts, and one that runs out of memory does not stop the peer.
     KillMode=process
     OOMPolicy=continue

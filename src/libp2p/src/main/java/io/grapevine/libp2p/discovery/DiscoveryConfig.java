@@ -23,7 +23,7 @@ public record DiscoveryConfig(List<Multiaddr> bootstrap, boolean mdns, int peers
     bootstrap = List.copyOf(bootstrap);
     if (bootstrap.size() > BOOTSTRAP_MAX) {
       throw new IllegalArgumentException(
-          "%d bootstrap addresses are configured, at most %d are allowed"
+          "%s bootstrap addresses are configured, at most %s are allowed"
               .formatted(bootstrap.size(), BOOTSTRAP_MAX));
     }
     bootstrap.forEach(DiscoveryConfig::requireDialable);

@@ -75,7 +75,7 @@ final class Trimmer {
       if (link.drain()) {
         refusals.refused(
             HostRefusal.TRIMMED,
-            "%d connections are open, and the one with %s is little used"
+            "%s connections are open, and the one with %s is little used"
                 .formatted(kept.size(), link.peer()));
       }
     }

@@ -40,7 +40,7 @@ final class ForeignKeys {
     int bits = key.getModulus().bitLength();
     if (bits < MIN_RSA_BITS || bits > MAX_RSA_BITS) {
       throw new MalformedException(
-          "RSA key has %d bits, allowed are %d to %d".formatted(bits, MIN_RSA_BITS, MAX_RSA_BITS));
+          "RSA key has %s bits, allowed are %s to %s".formatted(bits, MIN_RSA_BITS, MAX_RSA_BITS));
     }
     if (key.getPublicExponent().bitLength() > MAX_RSA_EXPONENT_BITS) {
       throw new MalformedException(

@@ -95,7 +95,7 @@ public final class CipherState {
       destroy();
       throw new NoiseException(
           Reason.MALFORMED,
-          "Noise message has %d bytes, allowed are %d to %d"
+          "Noise message has %s bytes, allowed are %s to %s"
               .formatted(length, TAG_BYTES, MAX_MESSAGE_BYTES));
     }
     return transform(Cipher.DECRYPT_MODE, associated, in, offset, length, out, outOffset);

@@ -34,7 +34,7 @@ public final class PreSharedKey {
   public static PreSharedKey of(byte[] bytes) throws MalformedException {
     if (bytes.length != BYTES) {
       throw new MalformedException(
-          "a network key has %d bytes, not %d".formatted(BYTES, bytes.length));
+          "a network key has %s bytes, not %s".formatted(BYTES, bytes.length));
     }
     return new PreSharedKey(bytes.clone());
   }

@@ -95,7 +95,7 @@ public final class ProtobufReader {
     long value = varint();
     if (value < 0 || value > limit) {
       throw new MalformedException(
-          "protobuf field %d is %s, the limit is %d"
+          "protobuf field %s is %s, the limit is %s"
               .formatted(field, Long.toUnsignedString(value), limit));
     }
     return (int) value;
@@ -183,7 +183,7 @@ public final class ProtobufReader {
     long length = rawVarint();
     if (length < 0 || length > limit) {
       throw new MalformedException(
-          "protobuf field %d has %s bytes, the limit is %d"
+          "protobuf field %s has %s bytes, the limit is %s"
               .formatted(field, Long.toUnsignedString(length), limit));
     }
     if (length > end - position) {

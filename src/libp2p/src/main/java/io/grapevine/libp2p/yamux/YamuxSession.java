@@ -146,7 +146,7 @@ public final class YamuxSession {
       return;
     }
     if (length > stream.receiveCredit) {
-      violation("%d bytes where %d fit the window".formatted(length, stream.receiveCredit));
+      violation("%s bytes where %s fit the window".formatted(length, stream.receiveCredit));
       return;
     }
     if (stream.finReceived && length > 0) {

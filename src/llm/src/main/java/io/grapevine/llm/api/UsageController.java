@@ -95,7 +95,7 @@ final class UsageController {
             >= limit) {
       throw ProblemException.temporary(
           ProblemType.QUOTA_EXCEEDED,
-          "The key %s has used its %d tokens of today. Retry after 00:00 UTC."
+          "The key %s has used its %s tokens of today. Retry after 00:00 UTC."
               .formatted(client, limit),
           Duration.between(
               Instant.now(), today.plusDays(1).atStartOfDay(ZoneOffset.UTC).toInstant()));

@@ -234,7 +234,7 @@ final class ServerCall {
     if (KEY_REFUSED.contains(response.status())) {
       // The text may quote the key.
       return lasting(
-          "the model server answered %d: it needs another grapevine.inference.key at this worker"
+          "the model server answered %s: it needs another grapevine.inference.key at this worker"
               .formatted(response.status()));
     }
     String body = new String(response.content().bytes().array(), UTF_8);
@@ -245,7 +245,7 @@ final class ServerCall {
     if (!response.isRetryable()) {
       return WorkException.badInput(message(body));
     }
-    String detail = "the model server answered %d: %s".formatted(response.status(), message(body));
+    String detail = "the model server answered %s: %s".formatted(response.status(), message(body));
     return response.isLimit() || response.status() == 503
         ? response.retry(detail, false)
         : lasting(detail);

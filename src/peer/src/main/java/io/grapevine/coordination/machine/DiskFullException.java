@@ -20,7 +20,7 @@ public final class DiskFullException extends DiskException {
 
   public DiskFullException(Path folder, long neededBytes, long freeBytes) {
     super(
-        "The disk of %s is full: %d MB are needed, and %d MB are free. Make room there."
+        "The disk of %s is full: %s MB are needed, and %s MB are free. Make room there."
             .formatted(folder, Math.ceilDiv(neededBytes, 1_000_000), freeBytes / 1_000_000));
     this.neededBytes = neededBytes;
   }

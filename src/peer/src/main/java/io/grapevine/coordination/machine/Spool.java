@@ -87,7 +87,7 @@ public final class Spool {
   public static final class FullException extends IOException {
     FullException(long size, @Nullable IOException cause) {
       super(
-          "The disk of this peer, or your share of it, has no room for %d bytes or more."
+          "The disk of this peer, or your share of it, has no room for %s bytes or more."
               .formatted(size),
           cause);
     }

@@ -52,7 +52,7 @@ final class Quotas {
     if (isStored && isReached(queue.size(request.client()).plus(ahead), limits.client())) {
       return Optional.of(
           new Submission.OverQuota(
-              ("This client has reached its quota of %d unfinished jobs or %d bytes of payloads."
+              ("This client has reached its quota of %s unfinished jobs or %s bytes of payloads."
                       + " The idempotency keys of the last 24 hours count as jobs. Wait for jobs to"
                       + " end, or cancel some.")
                   .formatted(limits.client().jobs(), limits.client().bytes()),
@@ -79,7 +79,7 @@ final class Quotas {
         ? Optional.empty()
         : Optional.of(
             new Submission.OverQuota(
-                "This client submits too fast. The limit for one client is %d jobs per second, and %d at once."
+                "This client submits too fast. The limit for one client is %s jobs per second, and %s at once."
                     .formatted(perSecond, 2 * perSecond),
                 rate.untilNext(now)));
   }

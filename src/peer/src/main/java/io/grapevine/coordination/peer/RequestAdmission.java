@@ -86,7 +86,7 @@ final class RequestAdmission {
     if (options.maxAttempts() != null && options.maxAttempts() > config.maxAttempts()) {
       return outOfRange(
           "maxAttempts",
-          "must be from 1 to %d, the grapevine.jobs.max-attempts of this peer"
+          "must be from 1 to %s, the grapevine.jobs.max-attempts of this peer"
               .formatted(config.maxAttempts()));
     }
     if (options.callback() != null && options.delivery() == Delivery.LIVE) {

@@ -187,7 +187,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
         ? Optional.empty()
         : Optional.of(
             new Submission.OverQuota(
-                "A client can have %d schedules, and a store %d. Delete one first."
+                "A client can have %s schedules, and a store %s. Delete one first."
                     .formatted(PER_CLIENT_MAX, COUNT_MAX),
                 Duration.ofMinutes(1)));
   }

@@ -160,7 +160,7 @@ public final class WireFields {
   static int between(int value, int min, int max, String name) throws MalformedException {
     if (value < min || value > max) {
       throw new MalformedException(
-          "%s is %s, not within %d to %d"
+          "%s is %s, not within %s to %s"
               .formatted(name, Integer.toUnsignedString(value), min, max));
     }
     return value;

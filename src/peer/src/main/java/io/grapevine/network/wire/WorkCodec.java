@@ -197,7 +197,7 @@ public final class WorkCodec {
         "the submitter is not the name of a client");
     require(
         award.getDigestKey().size() == Digest.SIZE_BYTES,
-        "a digest key has %d bytes".formatted(Digest.SIZE_BYTES));
+        "a digest key has %s bytes".formatted(Digest.SIZE_BYTES));
     return new WorkMessage.Award(
         WireFields.attemptId(award.getJobId(), award.getAttempt()),
         new ReservationId(award.getReservation()),

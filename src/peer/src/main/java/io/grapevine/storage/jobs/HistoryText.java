@@ -43,7 +43,7 @@ final class HistoryText {
   static List<JobEvent> read(int version, String text, int eventsMax) {
     if (version > EventCodec.VERSION) {
       throw new StoreException(
-          ("The store holds events of version %d, and this version of Grapevine reads version %d."
+          ("The store holds events of version %s, and this version of Grapevine reads version %s."
                   + " Start the version that wrote them, or a newer one.")
               .formatted(version, EventCodec.VERSION));
     }

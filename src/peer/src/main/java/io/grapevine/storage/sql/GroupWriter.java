@@ -240,7 +240,7 @@ public final class GroupWriter implements AutoCloseable {
         ? health.get()
         : new Health(
             StoreTrouble.SLOW,
-            ("the store %s has not finished a write for %d seconds. Check its disk, and its server"
+            ("the store %s has not finished a write for %s seconds. Check its disk, and its server"
                     + " if it has one.")
                 .formatted(database, waited.toSeconds()));
   }

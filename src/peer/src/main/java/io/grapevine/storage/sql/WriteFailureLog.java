@@ -47,7 +47,7 @@ final class WriteFailureLog {
       return null;
     }
     isFailing = false;
-    return "The store %s works again, after %d failed writes".formatted(store, failures);
+    return "The store %s works again, after %s failed writes".formatted(store, failures);
   }
 
   private boolean isQuiet(long nanos) {

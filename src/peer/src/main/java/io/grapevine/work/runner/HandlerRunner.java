@@ -300,7 +300,7 @@ public final class HandlerRunner implements JobRunner {
     int stuck = abandoned.get();
     return stuck < config.abandonedMax()
         ? Optional.empty()
-        : Optional.of("this worker has %d handlers that ignore their interrupts".formatted(stuck));
+        : Optional.of("this worker has %s handlers that ignore their interrupts".formatted(stuck));
   }
 
   private RunResult work(HandlerRun run, WorkHandler handler) {

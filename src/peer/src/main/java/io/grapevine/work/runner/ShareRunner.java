@@ -289,7 +289,7 @@ final class ShareRunner {
     }
     WorkException tooLarge =
         WorkException.permanent(
-            "the result has %d bytes; an item of a batch may have about %d. Submit it as a job of its own"
+            "the result has %s bytes; an item of a batch may have about %s. Submit it as a job of its own"
                 .formatted(result.size(), roomMax - roomMax / PARTS));
     return ItemResult.failed(item.number(), tooLarge.failure()).withRunTime(runTime);
   }

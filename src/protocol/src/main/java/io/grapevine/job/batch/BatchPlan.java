@@ -136,7 +136,7 @@ public interface BatchPlan {
     public Growth {
       if (itemsMax < 0 || itemsMax > ITEMS_MAX || depthMax < 0) {
         throw new IllegalArgumentException(
-            "itemsMax must be 0 to %d, and depthMax at least 0".formatted(ITEMS_MAX));
+            "itemsMax must be 0 to %s, and depthMax at least 0".formatted(ITEMS_MAX));
       }
       depthMax = Math.min(depthMax, ITEMS_MAX);
     }

@@ -124,7 +124,7 @@ public record ItemResult(int item, Kind kind, Bytes text) {
   }
 
   private static String quoted(Duration pause) {
-    return "\"PT%dS\"".formatted(pause.plusMillis(999).toSeconds());
+    return "\"PT%sS\"".formatted(pause.plusMillis(999).toSeconds());
   }
 
   private static ItemResult of(int item, Kind kind, String head, byte[] value, String tail) {

@@ -46,7 +46,7 @@ public record Offer(
     requirements = List.copyOf(requirements);
     workers = Collections.unmodifiableSet(new TreeSet<>(workers));
     if (jobs < 1 || jobs > JOBS_MAX) {
-      throw new IllegalArgumentException("an offer is for 1 to %d jobs".formatted(JOBS_MAX));
+      throw new IllegalArgumentException("an offer is for 1 to %s jobs".formatted(JOBS_MAX));
     }
     if (requirements.size() > Requirements.COUNT_MAX || workers.size() > JobOptions.WORKERS_MAX) {
       throw new IllegalArgumentException("an offer has too many requirements or workers");

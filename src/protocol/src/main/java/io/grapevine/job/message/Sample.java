@@ -33,7 +33,7 @@ public record Sample(int start, int width, int refusalWidth) {
   public Sample {
     if (start < 0 || start >= RING || refusalWidth < 1 || width < refusalWidth || width > RING) {
       throw new IllegalArgumentException(
-          "a sample starts below %d, and has 1 <= refusal width <= width <= %d"
+          "a sample starts below %s, and has 1 <= refusal width <= width <= %s"
               .formatted(RING, RING));
     }
   }

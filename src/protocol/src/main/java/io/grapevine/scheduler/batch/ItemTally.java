@@ -167,7 +167,7 @@ public final class ItemTally {
   private static Failure suspected(Failure last, int losses) {
     return Failure.transientFailure(
         last.code(),
-        "The item lost its worker %d times, the last time while it ran alone. Check whether it ends its worker. %s"
+        "The item lost its worker %s times, the last time while it ran alone. Check whether it ends its worker. %s"
             .formatted(losses, last.detail()));
   }
 

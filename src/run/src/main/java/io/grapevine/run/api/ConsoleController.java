@@ -184,7 +184,7 @@ final class ConsoleController {
       long confirmed = confirmations.readLong();
       offset = offset == APPEND ? confirmed : offset;
       if (confirmed < offset) {
-        throw new ChannelException("The input has only %d bytes so far.".formatted(confirmed));
+        throw new ChannelException("The input has only %s bytes so far.".formatted(confirmed));
       }
       int skipped = (int) Math.min(confirmed - offset, bytes.length);
       channel.output().write(bytes, skipped, bytes.length - skipped);

@@ -80,7 +80,7 @@ final class RunsController {
     Run run =
         find(number)
             .filter(it -> it.items().isSweep() && item >= 1 && item <= it.items().count())
-            .orElseThrow(() -> notFound("item %d of run %d".formatted(item, number)));
+            .orElseThrow(() -> notFound("item %s of run %s".formatted(item, number)));
     ItemLogs logs = ItemLogs.of(run);
     String name = run.items().folders().get(item - 1);
     return new LogView(
@@ -128,7 +128,7 @@ final class RunsController {
     } catch (IOException failed) {
       throw ProblemException.of(
           ProblemType.NOT_RETRIED,
-          "%s Where the run was started, use: grapevine retry %d"
+          "%s Where the run was started, use: grapevine retry %s"
               .formatted(CommandException.explain(failed).replaceFirst("\\.?$", "."), number));
     }
   }

@@ -108,7 +108,7 @@ final class Follower implements Closeable {
 
   /** The line for a run that a command leaves open. */
   static String advice(Run run) {
-    return "%s goes on. To wait for it: grapevine wait %d".formatted(run, run.number());
+    return "%s goes on. To wait for it: grapevine wait %s".formatted(run, run.number());
   }
 
   /** Such as "; localhost:6006 leads there; logs arrives as it is written", or nothing. */

@@ -101,7 +101,7 @@ record JobsCommand(Call call) {
     if (progress.problem().isEmpty()) {
       return isOver ? now + "; its files are on the way" : now;
     }
-    return "%s; for its files: grapevine fetch %d; %s"
+    return "%s; for its files: grapevine fetch %s; %s"
         .formatted(now, run.number(), progress.problem());
   }
 

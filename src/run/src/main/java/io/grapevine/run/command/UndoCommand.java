@@ -46,7 +46,7 @@ record UndoCommand(Call call) {
     try (var _ = run.lockFiles()) {
       if (run.items().isSweep() && !run.isClosed()) {
         throw new CommandException(
-            "%s still brings files back. Wait for it with grapevine wait %d, or end it with grapevine cancel %<d"
+            "%s still brings files back. Wait for it with grapevine wait %s, or end it with grapevine cancel %<d"
                 .formatted(run, run.number()));
       } else if (Files.notExists(run.undoLog())) {
         throw new CommandException(
@@ -54,11 +54,11 @@ record UndoCommand(Call call) {
                 ? run
                     + " has nothing to undo: it changed no file, is undone already, or is more than"
                     + " a week old."
-                : "%s has brought nothing back yet. To end it: grapevine cancel %d"
+                : "%s has brought nothing back yet. To end it: grapevine cancel %s"
                     .formatted(run, run.number()));
       } else if (!run.isClosed() && !call.jobs().isOver(run.job())) {
         throw new CommandException(
-            "%s is not over, so its files would come again. End it first: grapevine cancel %d"
+            "%s is not over, so its files would come again. End it first: grapevine cancel %s"
                 .formatted(run, run.number()));
       } else if (!run.isClosed()) {
         // Otherwise the peer would bring the files back again.

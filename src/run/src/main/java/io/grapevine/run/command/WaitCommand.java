@@ -65,7 +65,7 @@ record WaitCommand(Call call) {
     if (ending.exitCode() == Command.DONE) {
       return run + " has succeeded";
     }
-    return "%s has ended with exit code %d%s"
+    return "%s has ended with exit code %s%s"
         .formatted(
             run,
             ending.exitCode(),

@@ -111,7 +111,7 @@ public final class Listing {
   public Listing requireComplete(Path root) throws IOException {
     if (!isComplete() || leftOut.containsValue(FolderScan.TOO_MANY)) {
       throw new IOException(
-          "%s has too many files: the limit is %d. Name their folders in .grapevineignore, or pack them into an archive."
+          "%s has too many files: the limit is %s. Name their folders in .grapevineignore, or pack them into an archive."
               .formatted(root, ENTRIES_MAX));
     }
     return this;

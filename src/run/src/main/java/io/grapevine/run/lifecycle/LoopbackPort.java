@@ -41,7 +41,7 @@ final class LoopbackPort implements Closeable {
     } catch (IOException refused) {
       port.close();
       throw new CommandException(
-          "localhost:%d cannot be used (%s). %s"
+          "localhost:%s cannot be used (%s). %s"
               .formatted(mapping.local(), refused.getMessage(), mapping.remedy()));
     }
   }

@@ -112,7 +112,7 @@ final class PortForwarder implements Closeable {
         }
       } catch (CommandException taken) {
         warn.accept(
-            "another program has taken localhost:%d; it leads to the run when it is free again"
+            "another program has taken localhost:%s; it leads to the run when it is free again"
                 .formatted(mapping.local()));
       }
     }

@@ -142,7 +142,7 @@ public final class Runs implements AutoCloseable {
             && ForwardedPort.of(other.run().arguments()).stream()
                 .anyMatch(it -> it.local() == mapping.local())) {
           throw new CommandException(
-              "localhost:%d leads to %s. %s"
+              "localhost:%s leads to %s. %s"
                   .formatted(mapping.local(), other.run(), mapping.remedy()));
         }
       }
@@ -160,8 +160,8 @@ public final class Runs implements AutoCloseable {
     if (ending == null) {
       throw new CommandException(
           (jobs.isOver(run.job())
-                  ? "%s is over, but its files are not here. Get them first: grapevine fetch %d"
-                  : "%s is not over. Wait for it: grapevine wait %d")
+                  ? "%s is over, but its files are not here. Get them first: grapevine fetch %s"
+                  : "%s is not over. Wait for it: grapevine wait %s")
               .formatted(run, run.number()));
     }
     return ending.exitCode() == 0 ? List.of() : run.unfinished();

@@ -102,7 +102,7 @@ final class Submitter implements Upload.Observer {
       run.discard(failure);
     } else {
       String report =
-          "%s did not start: %s\nTo try again: grapevine retry %d"
+          "%s did not start: %s\nTo try again: grapevine retry %s"
               .formatted(run, CommandException.explain(failure), run.number());
       run.close(Run.Ending.withoutResult(Run.FAILED, report, false));
     }

@@ -17,7 +17,7 @@ public record ForwardedPort(int local, int remote) {
       ForwardedPort one = new ForwardedPort(port(parts[0]), port(parts[parts.length - 1]));
       if (all.stream().anyMatch(other -> other.local == one.local && !other.equals(one))) {
         throw new UsageException(
-            "--port names localhost:%d twice. Give each its own port.".formatted(one.local));
+            "--port names localhost:%s twice. Give each its own port.".formatted(one.local));
       } else if (!all.contains(one)) {
         all.add(one);
       }
@@ -47,6 +47,6 @@ public record ForwardedPort(int local, int remote) {
   /** What to do about a local port that cannot be used. */
   public String remedy() {
     int other = local < 1024 ? local + 8000 : local % 65_000 + 1;
-    return "Take another port here, as in --port %d:%d".formatted(other, remote);
+    return "Take another port here, as in --port %s:%s".formatted(other, remote);
   }
 }

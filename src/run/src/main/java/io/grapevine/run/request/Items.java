@@ -58,7 +58,7 @@ public record Items(Map<String, List<String>> lists) {
         throw new UsageException("--each %s has no items, so nothing runs.".formatted(option));
       } else if (count > COUNT_MAX) {
         throw new UsageException(
-            "A run has at most %d items. Split it, or give each item more work."
+            "A run has at most %s items. Split it, or give each item more work."
                 .formatted(COUNT_MAX));
       }
     }

@@ -199,7 +199,7 @@ public final class RunRequest {
     for (String text : arguments.all(option)) {
       if (!text.matches("[0-9]{1,6}") || Integer.parseInt(text) < least) {
         throw new UsageException(
-            "%s needs a whole number, at least %d.".formatted(option.word(), least));
+            "%s needs a whole number, at least %s.".formatted(option.word(), least));
       }
       needs.put(member, Integer.valueOf(text));
     }

@@ -62,8 +62,8 @@ public abstract class RunPorts implements ChannelHandler {
 
   static ChannelException foreign(int port) {
     return new ChannelException(
-        ("Port %d of that machine belongs to a program outside the run. Let the command listen"
-                + " on another port, and name that, as in --port %<d:%d.")
+        ("Port %s of that machine belongs to a program outside the run. Let the command listen"
+                + " on another port, and name that, as in --port %<d:%s.")
             .formatted(port, port % 60_000 + 1));
   }
 }

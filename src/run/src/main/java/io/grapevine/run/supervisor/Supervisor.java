@@ -414,7 +414,7 @@ public abstract class Supervisor {
         for (long left = head; left > 0; left -= 1 << 16) {
           to.write(in.readNBytes((int) Math.min(left, 1 << 16)));
         }
-        to.write("\ngrapevine: %d bytes are left out here\n".formatted(middle).getBytes(UTF_8));
+        to.write("\ngrapevine: %s bytes are left out here\n".formatted(middle).getBytes(UTF_8));
         file.position(head + middle);
       }
       in.transferTo(to);

@@ -174,7 +174,7 @@ final class Execution {
         return result(status, end.nanos(), space, peer, console, job.share().isPresent());
       }
       supervisor.note(
-          "exit code %d; retry %d of %d"
+          "exit code %s; retry %s of %s"
               .formatted(status, slot.attempt().starts(), payload.retries()));
       slot.start(job, payload, space, console);
     }

@@ -104,7 +104,7 @@ public final class RunDisk {
 
   private Optional<String> below(Free now, int part) {
     if (now.bytes() < RESERVE / part) {
-      return Optional.of("%s: less than %d MiB are free".formatted(FULL, RESERVE >> 20));
+      return Optional.of("%s: less than %s MiB are free".formatted(FULL, RESERVE >> 20));
     }
     if (now.inodes() < INODE_RESERVE / part) {
       return Optional.of(FULL + ": it has no inodes for more files");

@@ -67,7 +67,7 @@ public final class SharedFiles {
   }
 
   private static String nameOf(Entry entry) {
-    String key = "%s %o %d ".formatted(entry.content(), entry.mode(), entry.modifiedNanos());
+    String key = "%s %o %s ".formatted(entry.content(), entry.mode(), entry.modifiedNanos());
     return Digest.of((key + entry.path()).getBytes(UTF_8)).hex().substring(0, 32);
   }
 

@@ -75,7 +75,7 @@ final class CrawlReader {
     if (pages.size() > pagesMax) {
       errors.add(
           new PayloadError(
-              "/maxPages", "must be at least %d, since so many start".formatted(pages.size())));
+              "/maxPages", "must be at least %s, since so many start".formatted(pages.size())));
     }
     String settings = crawl.path("page").toString();
     if ((long) pagesMax * settings.length() > SETTINGS_LENGTH_MAX) {

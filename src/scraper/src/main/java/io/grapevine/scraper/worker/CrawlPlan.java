@@ -162,7 +162,7 @@ public final class CrawlPlan extends HostPlan {
       int depth, int pagesMax, CrawlScope scope, List<String> urls, String settings) {
     String tail = (settings.isEmpty() ? "\"" : "\",") + settings + "}\n";
     String lines = urls.stream().map(url -> HEAD + url + tail).collect(Collectors.joining());
-    String type = "%s;depth=%d;pages=%d;scope=%s".formatted(TYPE, depth, pagesMax, scope);
+    String type = "%s;depth=%s;pages=%s;scope=%s".formatted(TYPE, depth, pagesMax, scope);
     return Content.of(type, lines.getBytes(UTF_8));
   }
 

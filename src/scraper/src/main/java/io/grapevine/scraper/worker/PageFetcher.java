@@ -148,7 +148,7 @@ final class PageFetcher implements AutoCloseable {
       timeLeft -= System.nanoTime() - start;
     }
     throw WorkException.permanent(
-        "%s redirects more than %d times".formatted(request.url(), redirectsMax));
+        "%s redirects more than %s times".formatted(request.url(), redirectsMax));
   }
 
   /**

@@ -131,7 +131,7 @@ final class SiteManners {
     String site = target.uri().getRawAuthority();
     Duration wait = pace.reserve(WebScrapeHandler.TYPE, site, interval);
     if (wait.compareTo(WAIT_TOLD) > 0) {
-      job.progress(0, "waits %d s for its turn at %s".formatted(wait.toSeconds(), target.host()));
+      job.progress(0, "waits %s s for its turn at %s".formatted(wait.toSeconds(), target.host()));
     }
     while (wait.compareTo(SharedPace.WAIT_MAX) > 0) {
       job.pause(wait.minus(SharedPace.WAIT_MAX));
@@ -178,7 +178,7 @@ final class SiteManners {
         pause.map(time -> " and asked it to wait for " + time.toSeconds() + " s").orElse("");
     throw refusal(
         page,
-        "%s refused this worker with status %d%s%s"
+        "%s refused this worker with status %s%s%s"
             .formatted(
                 page.address(),
                 page.statusCode(),
@@ -310,7 +310,7 @@ final class SiteManners {
       }
       throw refusal(
           page,
-          "%s answered with status %d, so its site wants no robots now"
+          "%s answered with status %s, so its site wants no robots now"
               .formatted(page.address(), page.statusCode()));
     }
     return new Rules(NO_RULES, clock.instant().plus(RULES_LIFE));

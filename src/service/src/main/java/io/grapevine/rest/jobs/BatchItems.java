@@ -109,7 +109,7 @@ record BatchItems(@Nullable String type, Content content) {
         return "has more than " + BatchItem.SIZE_MAX + " bytes";
       }
       if (size > CommonMembers.TOTAL_SIZE_MAX) {
-        return "is one too many: with their common members, all items have at most %d bytes"
+        return "is one too many: with their common members, all items have at most %s bytes"
             .formatted(CommonMembers.TOTAL_SIZE_MAX);
       }
       return JsonBody.objection(common == null ? text : new String(whole, UTF_8));

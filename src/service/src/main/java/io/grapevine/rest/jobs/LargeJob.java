@@ -74,7 +74,7 @@ record LargeJob(Bytes options, Bytes payload) {
     if (body.size() - (end - start) > OPTIONS_SIZE_MAX) {
       throw ProblemException.of(
           ProblemType.CONTENT_TOO_LARGE,
-          "The job has more than %d bytes outside of its payload.".formatted(OPTIONS_SIZE_MAX));
+          "The job has more than %s bytes outside of its payload.".formatted(OPTIONS_SIZE_MAX));
     }
     Bytes filler = Bytes.wrap(end == 0 ? new byte[0] : new byte[] {'0'});
     Bytes payload = body.slice(start, end);

@@ -69,7 +69,7 @@ final class SubmissionReader {
   private static final int TREE_COPIES = 7;
 
   private static final String BULK_SIZE =
-      "must be a list of 1 to %d jobs".formatted(BulkSubmission.JOBS_MAX);
+      "must be a list of 1 to %s jobs".formatted(BulkSubmission.JOBS_MAX);
 
   private static final Set<String> OPTIONS =
       Arrays.stream(OptionsView.class.getRecordComponents())

@@ -53,7 +53,7 @@ public final class ValidationErrors {
     int item = index.lookingAt() ? Integer.parseInt(index.group(1)) + 1 : 1;
     return ProblemException.of(
         ProblemType.INVALID_BATCH,
-        "Item %d (line %d) is wrong: %s %s. Nothing was submitted."
+        "Item %s (line %s) is wrong: %s %s. Nothing was submitted."
             .formatted(item, item, shown.getFirst().pointer(), shown.getFirst().detail()),
         shown);
   }

@@ -346,7 +346,7 @@ public record NetworkCheck(
   private static Finding clock(String owner, long ahead, String other, String where) {
     return Finding.warning(
         "clock",
-        "The clock of %s is %d s %s %s."
+        "The clock of %s is %s s %s %s."
             .formatted(owner, Math.abs(ahead), ahead > 0 ? "ahead of" : "behind", other),
         "Turn on time synchronisation (NTP) %s.".formatted(where));
   }
@@ -381,7 +381,7 @@ public record NetworkCheck(
           advice += " If one is a former installation: grapevine remove " + off;
         }
         String name = names.find(bearers.getFirst()).orElseThrow();
-        String message = "%d machines have the name %s.".formatted(bearers.size(), name);
+        String message = "%s machines have the name %s.".formatted(bearers.size(), name);
         found.add(Finding.warning("name", message, advice));
       }
     }

@@ -160,7 +160,7 @@ public final class SettingsCheck implements BindHandler {
                 rule.message().replaceAll("\\{([a-z-]+)}", prefix + ".$1") + ".";
             // The built-in message of this constraint needs the Expression Language.
             case DurationMin min ->
-                "%s must be at least %dms.".formatted(name, min.seconds() * 1000 + min.millis());
+                "%s must be at least %sms.".formatted(name, min.seconds() * 1000 + min.millis());
             default -> "%s %s.".formatted(name, violation.getMessage());
           });
     }

@@ -124,7 +124,7 @@ final class EndpointCall {
       // That message blames the client's input, so the one below is used instead.
     }
     throw WorkException.retryable(
-        "%s answered %d with a Location that %s; it has to be a path"
+        "%s answered %s with a Location that %s; it has to be a path"
             .formatted(endpoint, response.status(), fault));
   }
 

@@ -77,7 +77,7 @@ final class AttemptChannels {
           "The job has no channel \"%s\", or has not begun yet.".formatted(channel.kind()));
     } else if (open.size() >= OPEN_MAX) {
       throw ChannelException.temporary(
-          "The job has %d open channels, which is the limit. Close some.".formatted(OPEN_MAX));
+          "The job has %s open channels, which is the limit. Close some.".formatted(OPEN_MAX));
     }
     FutureTask<Boolean> task =
         new FutureTask<>(
