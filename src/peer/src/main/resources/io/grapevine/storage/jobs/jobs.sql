@@ -25,7 +25,10 @@ INSERT INTO job_predecessors (predecessor, job, vital) VALUES (?, ?, ?) ON CONFL
 
 -- name: take_unique_key
 -- It returns the job that has the key, and locks the row, so that job's award cannot commit before this submission.
-INSERT INTO unique_jobs AS taken (name, job) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET job = taken.job RETURNING job
+-- A job that is about to be cancelled passes the key on.
+INSERT INTO unique_jobs AS taken (name, job) VALUES (?, ?) ON CONFLICT (name) DO UPDATE
+SET job = CASE WHEN EXISTS (SELECT 1 FROM job_cancellations WHERE job_cancellations.job = taken.job) THEN excluded.job ELSE taken.job END
+RETURNING job
 
 -- name: has_started
 SELECT 1 FROM jobs WHERE id = ? AND coalesce(outcome, worker) IS NOT NULL
@@ -161,6 +164,7 @@ UPDATE jobs SET waits_for = 'TIME', due_at = ${greatest}(due_at, ?)
 WHERE id IN (SELECT job FROM job_predecessors WHERE predecessor = ? AND vital <= ?)
   AND coalesce(waits_for, '') = 'PREDECESSOR'
   AND NOT EXISTS (SELECT 1 FROM job_predecessors WHERE job = jobs.id AND predecessor <> ?)
+  AND NOT EXISTS (SELECT 1 FROM job_cancellations WHERE job = jobs.id)
 
 -- name: cancel_job
 INSERT INTO job_cancellations (job, signal, reason) VALUES (?, ?, ?) ON CONFLICT DO NOTHING

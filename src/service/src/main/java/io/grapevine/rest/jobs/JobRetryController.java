@@ -22,6 +22,7 @@ import jakarta.validation.constraints.Min;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -52,8 +53,16 @@ final class JobRetryController {
   private static final List<String> UNFINISHED =
       Stream.of(JobStatus.values()).filter(status -> !status.isFinal()).map(Enum::name).toList();
 
-  /** The parameters that select no jobs. */
-  private static final Set<String> PAGING = Set.of("limit", "cursor");
+  private static final Set<String> FILTERS =
+      Set.of(
+          "status",
+          "type",
+          "label",
+          "worker",
+          "submitter",
+          "concurrencyKey",
+          "submittedAfter",
+          "submittedBefore");
 
   /** How long an answer waits for the outcomes of cancellations that are durable already. */
   private static final Duration OUTCOME_LIMIT = Duration.ofSeconds(5);
@@ -153,9 +162,10 @@ final class JobRetryController {
       @RequestParam MultiValueMap<String, String> parameters,
       Caller caller)
       throws InterruptedException {
-    if (PAGING.containsAll(parameters.keySet())) {
+    if (Collections.disjoint(FILTERS, parameters.keySet())) {
       throw Parameters.wrong(
-          "type", "or another filter must be given, so that no call cancels all jobs by mistake");
+          "type",
+          "or another filter must be in the query, so that no call cancels all jobs by mistake");
     }
     for (var parameter : parameters.entrySet()) {
       if (parameter.getValue().stream().anyMatch(String::isBlank)) {
