@@ -465,7 +465,7 @@ paths:
       tags: [jobs]
       summary: Cancel the unfinished jobs that match a filter
       description: >-
-        Cancels the newest jobs that match. At least one filter must be given. If the answer has a nextCursor, call again
+        Cancels the newest jobs that match, but no batches. At least one filter must be given. If the answer has a nextCursor, call again
         with it for older ones.
       security: [{key: [submit]}]
       parameters:
@@ -4181,7 +4181,7 @@ components:
     RateLimit:
       type: object
       additionalProperties: false
-      description: At most so many attempts and items of batches start in any period of this length.
+      description: At most so many attempts and items of batches are awarded in any period of this length. Each starts a moment later.
       x-errorMessage: {type: must be an object with jobs and per, required: is missing, additionalProperties: is not a member of a rate limit}
       properties:
         jobs: {type: integer, format: int32, minimum: 1, maximum: 1000000000, x-errorMessage: must be a whole number from 1 to 1000000000}

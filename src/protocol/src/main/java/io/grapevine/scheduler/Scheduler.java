@@ -297,6 +297,11 @@ public final class Scheduler {
     return backlog.find(lane).map(it -> waitReason(it.id, dispatcher.limits(it.spec(), now), now));
   }
 
+  /** Whether the queue of a job is paused, whichever requester has that job. */
+  public boolean isPaused(JobSpec job) {
+    return allowances.of(job).isPaused();
+  }
+
   private WaitReason waitReason(JobId id, List<Refusal> limits, Instant now) {
     if (limits.isEmpty()) {
       return dispatcher.waitReason(id, now);

@@ -415,6 +415,10 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     if (job.status() != JobStatus.QUEUED && job.status() != JobStatus.SOLICITING) {
       return Optional.empty();
     }
+    Optional<WaitReason> pause = scheduler.pauseOf(job.spec());
+    if (pause.isPresent()) {
+      return pause;
+    }
     WaitReason.Cause cause;
     if (directory.capable(job.spec().type(), clock.instant()) == 0) {
       cause = WaitReason.Cause.NO_WORKER;

@@ -374,6 +374,12 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     return ask(() -> scheduler.waitReason(lane, clock.instant()));
   }
 
+  /** The reason for a job of another requester; empty unless its queue is paused. */
+  Optional<WaitReason> pauseOf(JobSpec job) {
+    var paused = new WaitReason(WaitReason.Cause.PAUSED, List.of(), List.of(), 1);
+    return ask(() -> Optional.of(paused).filter(_ -> scheduler.isPaused(job)));
+  }
+
   private Optional<WaitReason> ask(Supplier<Optional<WaitReason>> question) {
     CompletableFuture<Optional<WaitReason>> answer = new CompletableFuture<>();
     return loop.post(EventPriority.COMMANDS, () -> answer.complete(question.get()))

@@ -175,6 +175,8 @@ final class SqlQueues implements Queues {
         batch -> {
           batch.add(sql.get("insert_queue"), type.name());
           batch.add(sql.get(statement), values);
+          long now = Columns.nanos(clock.instant());
+          batch.add(sql.get("close_bucket"), now, type.name(), now);
         };
     JournalFailures.await(database.writer().submit(write), WRITE_LIMIT);
     changed.run();

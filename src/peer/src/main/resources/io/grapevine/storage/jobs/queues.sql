@@ -29,5 +29,10 @@ INSERT INTO queues (type) VALUES (?) ON CONFLICT DO NOTHING
 -- name: set_paused
 UPDATE queues SET paused = ?, changed_at = ? WHERE type = ? AND paused <> ?
 
+-- name: close_bucket
+-- The open bucket of a long period would otherwise count against a shorter one until its end.
+UPDATE queue_starts SET at = ?
+WHERE type = ? AND at > ? AND at = (SELECT max(at) FROM queue_starts latest WHERE latest.type = queue_starts.type)
+
 -- name: set_rate
 UPDATE queues SET rate_jobs = ?, rate_per = ? WHERE type = ?
