@@ -52,6 +52,7 @@ nav:
           - guides/schedules.md
           - guides/retries.md
           - guides/ordering.md
+          - guides/queues.md
           - guides/batches.md
           - guides/callbacks.md
           - guides/choosing-a-worker.md

@@ -37,13 +37,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} {{ $labels.type }} jobs wait"
-          description: No worker does this type, or jobs arrive faster than workers finish them. The waitsFor of a job says which. Add workers, or raise grapevine.jobs.active-max if workers are idle.
+          description: No worker does this type, its queue is paused or rate-limited, or jobs arrive faster than workers finish them. The waitsFor of a job says which. Add workers, or raise grapevine.jobs.active-max if workers are idle.
       - alert: GrapevineDeadJobs
         expr: sum by (instance, type) (increase(grapevine_jobs_finished_total{kind!="share",outcome=~"failed|expired|refused"}[15m])) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.type }} jobs of {{ $labels.instance }} have failed, expired or were refused"
           description: GET /api/v1/jobs?status=FAILED,EXPIRED,REFUSED&retried=false lists the single jobs among them, and POST /api/v1/jobs/retry retries them.
+      - alert: GrapevineSchedulesStuck
+        expr: max by (store) (grapevine_schedules_stuck) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} schedules keep skipping their turns"
+          description: GET /api/v1/schedules shows the lastSkipReason of each. Usually the previous job is unfinished, or the schedule's key was revoked.
       - alert: GrapevineWorkersLost
         expr: sum by (instance) (increase(grapevine_failovers_total{after=~"connection_lost|heartbeats_missed"}[15m])) > 5
         labels: {severity: warning}
