@@ -148,8 +148,10 @@ class PageIT extends PageFixture {
     browser.see("Cancelled after");
     browser.click("Retry");
 
-    browser.see("Succeeded after");
     browser.see("Retry of");
+    browser.see("It starts at its time");
+    browser.click("Cancel");
+    browser.see("Cancelled after");
     browser.back();
     browser.see("Retried by");
   }
@@ -187,6 +189,84 @@ class PageIT extends PageFixture {
     browser.see("new-year echo 0 3 1 1 * UTC");
     assertThat(browser.script("return document.querySelector('td time').dateTime"))
         .endsWith("-01-01T03:00:00Z");
+  }
+
+  @Test
+  void scheduleIsPausedAndRunAndItsJobRunsAgain() {
+    browser.open(page("laptop") + "#/schedules");
+    String schedule = "{cron: '0 3 2 1 *', zone: 'Asia/Tokyo', job: {type: 'echo', payload: 1}}";
+    callApi("PUT", "schedules/yearly-report", schedule);
+    String row = "[data-key^=yearly-report] ";
+    assertThat(browser.textOf(row + "time")).contains("3:00:00", "GMT+9");
+
+    browser.clickOn(row + "button");
+    browser.see("Asia/Tokyo Paused");
+    browser.clickOn(row + "button + button");
+    browser.see("Paused Succeeded");
+
+    browser.click("Succeeded");
+    browser.see("schedule=yearly-report");
+    browser.click("Run again");
+    browser.seeNo("schedule=yearly-report");
+    browser.see("Succeeded after");
+  }
+
+  @Test
+  void pausedQueueHoldsItsJobUntilItIsResumed() {
+    browser.open(page("studio") + "#/queues");
+    callApi("PUT", "queues/summarise", "{rateLimit: {jobs: 100, per: '1m'}}");
+
+    browser.clickOn("[data-key=summarise] button");
+    browser.see("summarise Paused");
+    callApi("POST", "jobs", "{type: 'summarise', payload: 1}");
+
+    browser.see("summarise Paused 1 0 0 0");
+    browser.see("100 per 1m");
+    browser.textOf("[data-key=summarise] .chart i");
+    browser.click("Resume");
+    browser.see("summarise 0 0 0 0");
+  }
+
+  @Test
+  void deadJobsAreRetriedByTheirErrorOrTheirQueue() {
+    browser.open(page("attic-nas") + "#/queues");
+    String labels = "labels: {customer: 'the-vineyard-on-the-southern-slope', order: '2031-0042'}";
+    for (String payload : List.of("failure: 'permanent'", "failure: 'permanent'", "failFirst: 1")) {
+      callApi(
+          "POST",
+          "jobs",
+          "{type: 'echo', maxAttempts: 1, payload: {%s}, %s}".formatted(payload, labels));
+    }
+    browser.see("echo 0 0 0 3");
+    browser.clickOn("[data-key=echo] a.danger");
+    browser.see("Dead 3");
+    browser.see("1 × echo");
+    assertThat(browser.textOf(".groups")).doesNotContain("at worker");
+    browser.see("order=2031-0042");
+    assertThat(
+            browser.script(
+                "const it = document.querySelector('.job .labels');"
+                    + " return it.scrollWidth - it.clientWidth"))
+        .isEqualTo("0");
+
+    browser.click("Retry 2 jobs");
+    browser.see("Retried 2 of 2 jobs.");
+
+    // The retries fail too.
+    browser.reload();
+    browser.see("2 × echo");
+    browser.click("Queues");
+    browser.script("window.confirm = () => true");
+    browser.clickOn("[data-key=echo] button + button");
+    browser.see("Retried 3 jobs.");
+  }
+
+  @Test
+  void tabsOfFeaturesThatNoMachineOffersAreHidden() {
+    browser.open(page("laptop"));
+    browser.see("this one");
+
+    assertThat(browser.textOf("nav")).contains("Queues").doesNotContain("Models", "Runs");
   }
 
   /** Sends an object in JavaScript's notation from the open page, and gives the answer's id. */

@@ -70,6 +70,9 @@ class ModelsPageIT extends PageFixture {
         .atMost(PATIENCE)
         .until(() -> browser.textOf("table").matches("(?s).*tiny\\s+[0-9.]+\\s[MG]B.*"));
     browser.see("allow-pull");
+    browser.click("Jobs");
+    browser.see("New job");
+    assertThat(browser.textOf("nav")).contains("Models");
   }
 
   @Test

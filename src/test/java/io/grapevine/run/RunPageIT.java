@@ -146,6 +146,11 @@ class RunPageIT extends PageFixture {
     assertThat(browser.text()).containsOnlyOnce("train.sh").contains("5 done");
     browser.open(page("garage-pc") + "#/batches/" + run.path("job").asString());
     browser.see("Lowest: 0.27 at rate=0.01. Highest: 0.9 at rate=1.");
+
+    browser.click("Machines");
+    browser.see("Latest runs");
+    browser.see("0 running jobs");
+    assertThat(browser.text()).doesNotContain("Latest jobs", "Latest batches", "No job has been");
   }
 
   @Test

@@ -15,14 +15,15 @@ import * as machine from './machine.js';
 import { network } from './network.js';
 import * as outcomes from './outcomes.js';
 import { problem, tick } from './parts.js';
+import * as queues from './queues.js';
 import { current, link } from './router.js';
 import * as schedules from './schedules.js';
 import * as submit from './submit.js';
 
 /** By the first part of the address; those of one thing have its id as the second. */
-const VIEWS = new Map(Object.entries({ jobs, batches, schedules, new: submit, outcomes, add }));
+const VIEWS = new Map(Object.entries({ jobs, queues, batches, schedules, new: submit, outcomes, add }));
 const VIEWS_OF_ONE = new Map(Object.entries({ jobs: job, batches: batch, machines: machine }));
-const PAGES = [['', 'Machines'], ['jobs', 'Jobs'], ['batches', 'Batches'], ['schedules', 'Schedules'], ['outcomes', 'Outcomes']];
+const PAGES = [['', 'Machines'], ['jobs', 'Jobs'], ['queues', 'Queues'], ['batches', 'Batches'], ['schedules', 'Schedules'], ['outcomes', 'Outcomes']];
 const LOGIN = '#login=';
 
 const main = document.getElementById('main');
@@ -52,6 +53,7 @@ async function route() {
   const element = h('div', { class: 'view' });
   main.replaceChildren(element);
   drawNavigation(name);
+  network.addEventListener('change', () => drawNavigation(name), { signal });
   try {
     await view.show({ element, id, parameters, signal, isReturn, may });
   } catch (failure) {
@@ -73,8 +75,10 @@ async function route() {
 
 function drawNavigation(name) {
   const page = { machines: '', add: '' }[name] ?? name;
-  render(document.getElementById('nav'), PAGES.filter(([, , right]) => !right || may(right)).map(([path, text]) =>
-    h('a', { href: link(path), 'aria-current': path === page && 'page' }, text)));
+  const isOffered = type => network.machines.some(one => one.workTypes.includes(type));
+  const isShown = ([path, , { right, types } = {}]) => (!right || may(right)) && (!types || path === page || types.some(isOffered));
+  render(document.getElementById('nav'), PAGES.filter(isShown).map(([path, text]) =>
+    h('a', { href: link(path), 'data-key': path, 'aria-current': path === page && 'page' }, text)));
 }
 
 /** Logs in with the code of a link or with a key, and takes the code out of the address. */

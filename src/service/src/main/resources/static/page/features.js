@@ -4,11 +4,13 @@
 //
 //   views     views by the first part of their address, each with a function show
 //   viewsOfOne   the same for addresses that have an id as their second part
-//   pages     entries of the navigation, as [address, text] or [address, text, the right that it needs]
+//   pages     entries of the navigation, as [address, text] or [address, text, {right, types}]; the second kind is shown
+//             only if the client has the right, and a machine offers one of the work types
 //   showLatest(view)    fills the element of the view with a short list for the first page
 //   machineNote(view)   resolves to a function that returns a line for the card of a machine
 //   types     by the name of a work type, an object that may have:
 //     hasNoForm                 whether the page offers no form for a new job
+//     isInLatest(job, may)      whether showLatest covers this job or batch, so that the other lists leave it out
 //     name(beginning)           the name of a job or a share, from the first bytes of its payload
 //     panel(view)               replaces the stored result, and folds the history away; returns {element, update(job)}
 //     input(payload)            replaces the view of the payload
@@ -48,6 +50,9 @@ export const aboutType = name => features.find(one => Object.hasOwn(one.types ??
 
 /** What a feature says about the kind of a batch; empty for an ordinary one. */
 export const aboutKind = batch => features.find(one => Object.hasOwn(one.batchKinds ?? {}, batch.kind))?.batchKinds[batch.kind] ?? {};
+
+/** Leaves out the jobs or batches that a feature lists on the first page itself. */
+export const withoutFeatured = (jobs, may) => jobs.filter(job => !aboutType(job.type).isInLatest?.(job, may));
 
 /** The prose that a feature finds in a JSON value; empty if none does. */
 export const answerText = value => features.map(one => one.answerText?.(value)).find(Boolean) ?? '';

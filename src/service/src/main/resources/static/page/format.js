@@ -45,6 +45,15 @@ export function clock(time) {
   return isToday ? date.toLocaleTimeString() : date.toLocaleString();
 }
 
+/** A date and time in a zone, with the zone's name. It is in UTC if the browser does not know the zone. */
+export function zonedClock(time, timeZone) {
+  try {
+    return new Date(time).toLocaleString([], { timeZone, timeZoneName: 'short' });
+  } catch {
+    return zonedClock(time, 'UTC');
+  }
+}
+
 export function bytes(size) {
   const units = ['B', 'kB', 'MB', 'GB'];
   let unit = 0;

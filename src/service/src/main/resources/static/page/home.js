@@ -4,7 +4,7 @@ import { showActivity } from './activity.js';
 import { call, get, now } from './api.js';
 import { showLatestBatches } from './batches.js';
 import { h, render } from './dom.js';
-import { features } from './features.js';
+import { features, withoutFeatured } from './features.js';
 import { clock, count, elapsed, milliseconds, plural, span } from './format.js';
 import { jobName } from './job-name.js';
 import { emptyJobs, jobHeads, jobRow } from './jobs.js';
@@ -18,6 +18,8 @@ const RUNNING_MAX = 100;
 /** The jobs that the headline counts besides the running ones, each with its filter. */
 const COUNTED = [['waiting', { status: WAITING }], ['scheduled', { status: 'SCHEDULED' }], ['dead', { status: DEAD, retried: 'false' }]];
 const LATEST = 6;
+/** More jobs are read than shown, because features list some of them. */
+const LATEST_READ = 24;
 const SHOWN_PER_MACHINE = 3;
 const OFF_MAX = 24;
 const PAUSE_HOURS = 2;
@@ -46,7 +48,7 @@ export async function show(view) {
   const readJobs = paced(async () => {
     try {
       const [running, all] = await Promise.all([
-        get('jobs', { status: 'RUNNING', limit: RUNNING_MAX }, signal), get('jobs', { limit: LATEST }, signal)]);
+        get('jobs', { status: 'RUNNING', limit: RUNNING_MAX }, signal), get('jobs', { limit: LATEST_READ }, signal)]);
       Object.assign(seen, { running: running.items, latest: all.items, isRead: true });
       draw();
     } catch {
@@ -87,7 +89,7 @@ export async function show(view) {
   every(NOTES_PAUSE, signal, readNotes);
   showRecentWork(parts.timeline, view.parameters.period, signal);
   showActivity(parts.activity, signal);
-  showLatestBatches(parts.batches, signal);
+  showLatestBatches(parts.batches, signal, may);
   features.forEach(one => one.showLatest?.({ ...view, element: parts.features.appendChild(h('div')) }));
   readJobs();
   readTotals();
@@ -217,9 +219,10 @@ function latest(jobs, may) {
   if (!jobs.length) {
     return emptyJobs(may);
   }
-  return [
+  const shown = withoutFeatured(jobs, may).slice(0, LATEST);
+  return shown.length > 0 && [
     h('div', { class: 'heading' }, h('h2', null, 'Latest jobs'), h('a', { href: link('jobs') }, 'All jobs')),
     jobHeads(),
-    h('ul', { class: 'rows short' }, jobs.map(job => h('li', { 'data-key': job.id }, jobRow(job)))),
+    h('ul', { class: 'rows short' }, shown.map(job => h('li', { 'data-key': job.id }, jobRow(job)))),
   ];
 }

@@ -199,6 +199,8 @@ function settings(job) {
     ['Submitted', [age(job.submittedAt), job.submitter ? ` by ${job.submitter}` : '', ' to ', machine(job.requester, job.requesterName)]],
     ['Not before', job.runAt && clock(job.runAt)],
     ['After', job.after?.length > 0 && job.after.map(id => [jobLink(id), ' '])],
+    ['After the end of', job.afterAny?.length > 0 && job.afterAny.map(id => [jobLink(id), ' '])],
+    ['Unique key', job.uniqueKey],
     ['Concurrency key', job.concurrencyKey && `${job.concurrencyKey}, ${job.concurrencyLimit} at a time`],
     ['Next attempt', job.nextAttemptAt && clock(job.nextAttemptAt)],
     ['Retry of', job.retryOf && jobLink(job.retryOf)],

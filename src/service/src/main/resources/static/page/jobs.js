@@ -1,13 +1,15 @@
 // The list of all jobs at this peer.
 
 import { call, get, now } from './api.js';
+import { deadGroups } from './dead-jobs.js';
 import { h, render } from './dom.js';
-import { clock, peerName, plural } from './format.js';
+import { clock, count, peerName, plural } from './format.js';
 import { queryOf, searchField, timeFilter } from './job-filters.js';
 import { jobName } from './job-name.js';
-import { live, paced } from './live.js';
+import { every, live, paced } from './live.js';
 import { network } from './network.js';
 import { action, age, choice, columnHeads, DEAD, duration, heading, problem, status, STATUS_TEXT, STATUSES, WAITING } from './parts.js';
+import { COUNTS } from './queues.js';
 import { link, replace } from './router.js';
 import { Selection } from './selection.js';
 import { VirtualList } from './virtual-list.js';
@@ -15,8 +17,12 @@ import { VirtualList } from './virtual-list.js';
 /** The first jobs come soon, and those behind them in few parts. */
 const FIRST = 100;
 const FURTHER = 1000;
+const COUNTS_PAUSE = 3000;
 
 const STATUS_CHOICES = [[WAITING, 'Waiting for a worker'], [DEAD, 'Dead'], ...STATUSES.map(name => [name, STATUS_TEXT[name]])];
+
+/** The filters that only links set. */
+const REMOVABLE = [['label', 'Label'], ['submitter', 'Client'], ['concurrencyKey', 'Concurrency key']];
 
 /** What was read for the latest filters, so that the way back leads to the same place in a long list. */
 let remembered = { filters: '', items: [], cursor: null };
@@ -26,14 +32,14 @@ export const jobHeads = () => columnHeads('Status', 'Job', 'Machine', 'Labels', 
 export function jobRow(job) {
   const worker = peerName(job.workerName, job.worker);
   const tries = job.attempts?.length ?? 0;
+  const labels = Object.entries(job.labels ?? {}).map(([name, value]) => `${name}=${value}`);
   return h('a', { class: 'row job', href: link('jobs/' + job.id) },
     status(job.status),
     h('span', { class: 'type' }, jobName(job)),
     job.status === 'SCHEDULED'
       ? h('span', { class: 'where', title: job.waitsFor }, due(job))
       : h('span', { class: 'where' }, worker, tries > 1 && h('span', { class: 'tries' }, `${tries} attempts`)),
-    h('span', { class: 'labels' }, Object.entries(job.labels ?? {}).map(([name, value]) =>
-      h('span', { class: 'label' }, `${name}=${value}`))),
+    h('span', { class: 'labels', title: labels.join('\n') }, labels.map(text => h('span', { class: 'label' }, text))),
     h('span', { class: 'took' }, job.finishedAt || job.status === 'RUNNING' ? duration(job.runAt ?? job.submittedAt, job.finishedAt) : ''),
     age(job.submittedAt));
 }
@@ -49,6 +55,8 @@ function matches(job, filters) {
   return (!filters.status || filters.status.split(',').includes(job.status))
     && (!filters.retried || String(Boolean(job.retriedBy)) === filters.retried)
     && (!filters.type || job.type === filters.type)
+    && (!filters.submitter || job.submitter === filters.submitter)
+    && (!filters.concurrencyKey || job.concurrencyKey === filters.concurrencyKey)
     && (!filters.worker || job.worker === filters.worker || job.workerName === filters.worker)
     && (!filters.submittedAfter || new Date(job.submittedAt) > new Date(filters.submittedAfter))
     && (!filters.submittedBefore || new Date(job.submittedAt) < new Date(filters.submittedBefore))
@@ -57,12 +65,15 @@ function matches(job, filters) {
 
 export function show(view) {
   const { parameters: filters, signal } = view;
-  const found = h('div');
+  const found = h('div', { class: 'job-list' });
+  const states = h('div', { class: 'actions states' });
   let listing = null;
   const list = isReturn => {
     listing?.abort();
     listing = new AbortController();
-    showList({ ...view, element: found, isReturn, signal: AbortSignal.any([signal, listing.signal]) });
+    const part = { ...view, isReturn, signal: AbortSignal.any([signal, listing.signal]) };
+    showStates({ ...part, element: states });
+    showList({ ...part, element: found });
   };
   /** Replaces the list alone, so that the field keeps the focus. */
   const search = text => {
@@ -79,14 +90,30 @@ export function show(view) {
     choice('Machine', filters.worker, network.workerChoices(filters.worker), change('worker')),
     choice('Retried', filters.retried, [['false', 'no'], ['true', 'yes']], change('retried')),
     timeFilter(filters),
-    filters.label && h('span', { class: 'filter' }, h('span', null, 'Label'),
-      h('a', { class: 'label removable', href: link('jobs', { ...filters, label: '' }), title: 'Show all labels' }, filters.label)));
+    REMOVABLE.map(([name, title]) => filters[name] && h('span', { class: 'filter' }, h('span', null, title),
+      h('a', { class: 'label removable', href: link('jobs', { ...filters, [name]: '' }), title: 'Remove this filter' }, filters[name]))));
   network.addEventListener('change', drawChoices, { signal });
   drawChoices();
   render(view.element,
     heading('Jobs', view.may('submit') && h('a', { class: 'button', href: link('new', { type: filters.type }) }, 'New job')));
-  view.element.append(choices, found);
+  view.element.append(states, choices, found);
   list(view.isReturn);
+}
+
+/** Links to the main states. The counts cover the whole store, so they need a list of all clients' jobs, filtered at most by type. */
+function showStates({ element, parameters: { status: chosen, retried, type, ...others }, signal, may }) {
+  const draw = queues => render(element, [[null, 'All', {}], ...COUNTS].map(([name, title, filter]) => h('a', {
+    href: link('jobs', { ...others, type, ...filter }),
+    'aria-current': filter.status === chosen && filter.retried === retried && 'true',
+  }, title, name && queues && [' ', h('strong', { title: 'Each batch counts as one job, but is listed under Batches.' },
+    count(queues.reduce((sum, queue) => sum + queue[name], 0)))])));
+  const read = () => get('queues', {}, signal).then(
+    ({ items, nextCursor }) => draw(!nextCursor && items.filter(queue => !type || queue.type === type)), () => {});
+  draw(null);
+  if (may('admin') && !Object.values(others).some(Boolean)) {
+    every(COUNTS_PAUSE, signal, read);
+    read();
+  }
 }
 
 function showList(view) {
@@ -95,6 +122,7 @@ function showList(view) {
   const key = link('jobs', filters);
   const isReturn = remembered.filters === key && view.isReturn;
   let { items, cursor } = isReturn ? remembered : { items: [], cursor: null };
+  const isDead = Boolean(filters.status?.split(',').every(name => DEAD.split(',').includes(name)));
   let isRead = isReturn;
   let reading = null;
   let waiting = [];
@@ -104,20 +132,29 @@ function showList(view) {
   const note = h('div');
   const row = view.may('submit') ? job => [selection.checkbox(job), jobRow(job)] : jobRow;
   const list = new VirtualList('Jobs', row, () => cursor && more().catch(fail), signal);
-  const selection = new Selection(list, async () => {
+  const readAll = async () => {
     while (cursor) {
       await more();
     }
+  };
+  const selection = new Selection(list, readAll);
+  const retry = jobs => selection.retry(jobs, job => {
+    changed(job);
+    drawChanges();
   });
   selection.element.hidden = !view.may('submit');
   view.element.replaceChildren(selection.element, note, jobHeads(), list.element);
 
   function draw() {
     remembered = { filters: key, items, cursor };
+    list.element.classList.toggle('labelled', items.some(job => Object.keys(job.labels ?? {}).length));
     list.items = items;
     selection.draw();
     const isFiltered = Object.values(filters).some(Boolean);
     render(note,
+      isDead && deadGroups(items, view.may('submit') && retry),
+      isDead && cursor && h('p', { class: 'hint' },
+        `The groups cover the newest ${plural(items.length, 'job')}. `, action('Include all', readAll, { class: 'link' })),
       waiting.length > 0 && h('button', { type: 'button', class: 'news', onclick: showWaiting }, `${plural(waiting.length, 'new job')}, show`),
       cursor && !items.length && h('p', { class: 'empty' }, 'Searching older jobs…'),
       isRead && !cursor && !items.length && (isFiltered

@@ -88,6 +88,14 @@ export function columnHeads(...titles) {
   return h('div', { class: 'row heads', 'aria-hidden': 'true' }, titles.map((title, place) => h('span', { class: COLUMNS[place] }, title)));
 }
 
+/** A table whose rows become cards on a narrow screen. Each row is a pair of its key and its cells. */
+export function recordTable(titles, rows) {
+  return h('div', { class: 'scroll' }, h('table', { class: 'records' },
+    h('thead', null, h('tr', null, titles.map(title => h('th', null, title)))),
+    h('tbody', null, rows.map(([key, cells]) =>
+      h('tr', { 'data-key': key }, cells.map((cell, place) => h('td', { 'data-title': titles[place] }, cell)))))));
+}
+
 /** A filter that changes the address. */
 export function choice(label, value, options, change) {
   return h('label', { class: 'filter' }, h('span', null, label),

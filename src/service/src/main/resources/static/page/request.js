@@ -10,9 +10,11 @@ const OPTIONS = ['timeout', 'maxAttempts', 'attemptTimeout', 'labels', 'workers'
 /** Values that mean the same as no option, as JSON. */
 const DEFAULTS = ['null', 'false', '[]', '{}', '"NORMAL"', '"AT_LEAST_ONCE"'];
 
-/** The options that make a new job equal to this one. */
+/** The options that make a new job equal to this one. Only a schedule may set the label "schedule". */
 export function optionsOf(job) {
-  return Object.fromEntries(OPTIONS.map(name => [name, job[name]]).filter(([, value]) => !DEFAULTS.includes(JSON.stringify(value))));
+  const { schedule, ...labels } = job.labels ?? {};
+  const options = { ...job, labels };
+  return Object.fromEntries(OPTIONS.map(name => [name, options[name]]).filter(([, value]) => !DEFAULTS.includes(JSON.stringify(value))));
 }
 
 /** The payload is JSON text and stays as it is. Empty options are left out. */

@@ -60,6 +60,13 @@ export class Selection {
       h('span', { class: 'quiet' }, this.#report));
   }
 
+  /** Retries jobs one after another, so that they keep their order. Each retried job is passed to "changed". */
+  retry(jobs, changed) {
+    if (!this.#left) {
+      this.#apply(jobs, async job => changed({ ...job, retriedBy: (await call('POST', path(job) + '/retry')).id }), 'Retried', 1);
+    }
+  }
+
   #select(jobs) {
     this.#ids = new Set(jobs.map(job => job.id));
     this.#report = '';
@@ -68,7 +75,7 @@ export class Selection {
   }
 
   /** Jobs for which the action fails stay selected. */
-  async #apply(jobs, act, verb) {
+  async #apply(jobs, act, verb, atOnce = AT_ONCE) {
     let done = 0;
     let trouble = '';
     const work = async () => {
@@ -86,7 +93,7 @@ export class Selection {
     };
     this.#left = [...jobs];
     this.draw();
-    await Promise.all(Array.from({ length: AT_ONCE }, work));
+    await Promise.all(Array.from({ length: atOnce }, work));
     this.#left = null;
     this.#list.draw();
     this.draw();

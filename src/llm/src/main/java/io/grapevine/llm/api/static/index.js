@@ -7,7 +7,7 @@ const isModel = requirement => requirement.attribute === 'model';
 
 export default {
   views: { models },
-  pages: [['models', 'Models']],
+  pages: [['models', 'Models', { types: ['inference', 'pull-model'] }]],
   answerText,
   thoughtText,
   types: {

@@ -10,13 +10,14 @@ import { itemName } from './sweep-rows.js';
 export default {
   views: { runs },
   viewsOfOne: { runs: run },
-  pages: [['runs', 'Runs', 'admin']],
+  pages: [['runs', 'Runs', { right: 'admin', types: [RUN] }]],
   showLatest: runs.showLatest,
   machineNote: lendingNote,
   types: {
     [RUN]: {
       right: 'run',
       hasNoForm: true,
+      isInLatest: (job, may) => may('admin') && Boolean(job.labels?.run),
       redirect: run.addressOf,
       panel: runResult,
       input: runInput,
