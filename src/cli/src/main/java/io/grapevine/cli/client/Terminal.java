@@ -1,5 +1,7 @@
 package io.grapevine.cli.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.os.BaseDirectory;
 import java.io.BufferedReader;
 import java.io.Console;
@@ -92,7 +94,7 @@ public record Terminal(
 
   /** The same, but stdout gets the JSON lines, and the text for {@link #out} is discarded. */
   public Terminal withJson() {
-    PrintStream discarded = new PrintStream(OutputStream.nullOutputStream());
+    PrintStream discarded = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
     return new Terminal(
         environment, folder, in, discarded, errors, isInteractive, new JsonLines(out));
   }

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -106,7 +107,8 @@ public record MemberCommands(PeerClient peer, PrintStream out, JsonLines json) {
     }
     JsonNode seen = member.path("lastSeen");
     return seen.isString()
-        ? "last seen %tF %<tR".formatted(Instant.parse(seen.asString()).toEpochMilli())
+        ? String.format(
+            Locale.ROOT, "last seen %tF %<tR", Instant.parse(seen.asString()).toEpochMilli())
         : "not connected";
   }
 

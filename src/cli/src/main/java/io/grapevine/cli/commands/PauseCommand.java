@@ -7,6 +7,7 @@ import io.grapevine.cli.client.Words;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Locale;
 import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
@@ -61,7 +62,7 @@ record PauseCommand(Terminal terminal, PeerClient peer) {
 
   /** Such as "paused until 2030-01-31 14:30", in the time zone of this machine. */
   static String state(Instant end) {
-    return "paused until %tF %<tR".formatted(end.toEpochMilli());
+    return String.format(Locale.ROOT, "paused until %tF %<tR", end.toEpochMilli());
   }
 
   /** When the pause of a member ends; empty if it has none. */

@@ -92,13 +92,13 @@ public final class CliExtension implements CommandSet {
   /** The open and the latest runs, as {@code jobs --json} prints them; none without a peer. */
   private static List<JsonNode> runs(PeerClient peer, Terminal terminal) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    PrintStream none = new PrintStream(OutputStream.nullOutputStream());
+    PrintStream none = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
     Terminal quiet =
         new Terminal(
             terminal.environment(),
             terminal.folder(),
             InputStream.nullInputStream(),
-            new PrintStream(out),
+            new PrintStream(out, false, UTF_8),
             none,
             false);
     try {

@@ -29,7 +29,8 @@ final class JsonOutput implements Closeable {
   /** The terminal to which the output is to be copied; without {@code --json}, the given one. */
   Terminal terminal() {
     return terminal.json().isOn()
-        ? terminal.withOutput(new PrintStream(out), new PrintStream(errors))
+        ? terminal.withOutput(
+            new PrintStream(out, false, UTF_8), new PrintStream(errors, false, UTF_8))
         : terminal;
   }
 

@@ -46,7 +46,7 @@ record UndoCommand(Call call) {
     try (var _ = run.lockFiles()) {
       if (run.items().isSweep() && !run.isClosed()) {
         throw new CommandException(
-            "%s still brings files back. Wait for it with grapevine wait %s, or end it with grapevine cancel %<d"
+            "%s still brings files back. Wait for it with grapevine wait %s, or end it with grapevine cancel %<s"
                 .formatted(run, run.number()));
       } else if (Files.notExists(run.undoLog())) {
         throw new CommandException(

@@ -143,7 +143,7 @@ public final class RunStore {
       return Optional.of(run);
     } catch (RuntimeException | UsageException damaged) {
       throw new CommandException(
-          "The record of run %s is damaged, so its files cannot be brought back. Its job has the label run=%<d on the page of your peer."
+          "The record of run %s is damaged, so its files cannot be brought back. Its job has the label run=%<s on the page of your peer."
               .formatted(number));
     }
   }

@@ -1,5 +1,7 @@
 package io.grapevine.run.store;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.cli.client.Terminal;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,7 +35,7 @@ public record User(Map<String, String> environment, String umask) {
 
   /** Surroundings without streams, by which to find the user's folders. */
   public Terminal terminal() {
-    PrintStream none = new PrintStream(OutputStream.nullOutputStream());
+    PrintStream none = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
     return new Terminal(
         environment, Path.of("/"), InputStream.nullInputStream(), none, none, false);
   }

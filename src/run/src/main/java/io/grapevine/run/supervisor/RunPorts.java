@@ -63,7 +63,7 @@ public abstract class RunPorts implements ChannelHandler {
   static ChannelException foreign(int port) {
     return new ChannelException(
         ("Port %s of that machine belongs to a program outside the run. Let the command listen"
-                + " on another port, and name that, as in --port %<d:%s.")
+                + " on another port, and name that, as in --port %<s:%s.")
             .formatted(port, port % 60_000 + 1));
   }
 }

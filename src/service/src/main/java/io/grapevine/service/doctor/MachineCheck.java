@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -75,7 +76,8 @@ public final class MachineCheck implements Finding.Check {
   private Finding disk() {
     try {
       long free = Files.getFileStore(data).getUsableSpace();
-      String message = "%s has %.1f GB of free disk space.".formatted(data, free / 1e9);
+      String message =
+          String.format(Locale.ROOT, "%s has %.1f GB of free disk space.", data, free / 1e9);
       String advice =
           "Free some space, or keep fewer jobs: grapevine.storage.kept-for and kept-size-max.";
       if (free < FULL_BYTES) {

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -181,7 +182,10 @@ public record NetworkCheck(
     }
     message +=
         peer.flatMap(names::lastSeen)
-            .map(at -> " %s was last seen on %tF at %<tR.".formatted(name, at.toEpochMilli()))
+            .map(
+                at ->
+                    String.format(
+                        Locale.ROOT, " %s was last seen on %tF at %<tR.", name, at.toEpochMilli()))
             .orElse("");
     Severity severity =
         isCutOff || why.cause() == Cause.FIREWALL ? Severity.WARNING : Severity.NOTE;
