@@ -17,4 +17,6 @@ import com.tngtech.archunit.junit.CacheMode;
 class ArchitectureTest {
   @ArchTest static final ArchTests packageArrows = ArchTests.in(PackageArrows.class);
   @ArchTest static final ArchTests pureCores = ArchTests.in(PureCores.class);
+
+  @ArchTest static final ArchTests platformDefaults = ArchTests.in(PlatformDefaults.class);
 }
