@@ -4094,7 +4094,12 @@ components:
           type: [string, "null"]
           format: uuid
           description: The latest job that it has made; null before the first.
-        lastJobStatus: {type: [string, "null"], description: The status of that job.}
+        lastJobStatus:
+          anyOf:
+            - type: string
+              enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, FAILED, CANCELLED, EXPIRED, REFUSED]
+            - type: "null"
+          description: The status of that job.
         paused: {type: boolean}
         stopped:
           type: [string, "null"]
