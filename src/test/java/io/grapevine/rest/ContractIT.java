@@ -58,6 +58,7 @@ class ContractIT {
     assertThat(contract.errors("WorkerPage", get("/api/v1/workers"))).isEmpty();
     assertThat(contract.errors("WorkTypePage", get("/api/v1/work-types"))).isEmpty();
     assertThat(contract.errors("Network", get("/api/v1/network"))).isEmpty();
+    assertThat(contract.errors("QueuePage", get("/api/v1/queues"))).isEmpty();
   }
 
   private String get(String path) throws Exception {

@@ -3,8 +3,13 @@ package io.grapevine.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.time.zone.ZoneOffsetTransition;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -39,9 +44,44 @@ class CronTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "* * * *", "* * * * * * *", "61 * * * *", "0 0 30 2 *", "@never"})
+  @ValueSource(
+      strings = {
+        "",
+        "* * * *",
+        "* * * * * * *",
+        "61 * * * *",
+        "0 0 30 2 *",
+        "@never",
+        "*/90 * * * *",
+        "0 1,*/25 * * *",
+        "*/61 * * * * *"
+      })
   void malformedOrImpossibleExpressionIsRefused(String expression) {
     assertThatIllegalArgumentException().isThrownBy(() -> new Cron(expression, BERLIN));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"0 * * * *", "*/20 * * * *", "30 2 * * *", "0 0-3 * * *"})
+  void nextTickIsLaterAndNearAroundTheTransitionsOfAllZones(String expression) {
+    Duration gapMax = Duration.ofMinutes(expression.endsWith("* * * *") ? 90 : 26 * 60);
+    Set<ZoneOffsetTransition> seen = new HashSet<>();
+    for (String name : ZoneId.getAvailableZoneIds()) {
+      ZoneId zone = ZoneId.of(name);
+      for (String start : List.of("01-01T00:00:00", "07-01T00:00:00")) {
+        ZoneOffsetTransition change = zone.getRules().nextTransition(utc(start));
+        if (change == null || !seen.add(change)) {
+          continue;
+        }
+        Cron cron = new Cron(expression, zone);
+        for (int minutes = -150; minutes <= 150; minutes += 5) {
+          Instant after = change.getInstant().plus(Duration.ofMinutes(minutes));
+          assertThat(cron.next(after))
+              .as(name)
+              .isAfter(after)
+              .isBeforeOrEqualTo(after.plus(gapMax));
+        }
+      }
+    }
   }
 
   private static Instant utc(String time) {

@@ -46,19 +46,29 @@ public class ContractAgreementTest extends RestTest {
   private static final Map<String, String> READ_BY_HAND =
       Map.of(
           "listJobs",
-          "label status",
+          "label status submitter concurrencyKey",
           "retryJobs",
-          "label status",
+          "label status submitter concurrencyKey",
+          "cancelJobs",
+          "label status submitter concurrencyKey",
+          "getSchedule",
+          "submitter",
+          "putSchedule",
+          "submitter",
+          "runSchedule",
+          "submitter",
+          "deleteSchedule",
+          "submitter",
           "followJobs",
           "label status",
           "submitBatch",
           "type delivery policy timeout label maxAttempts priority requirements worker reader"
               + " attemptTimeout preferredWorker callback runAt delay backoff concurrencyKey"
-              + " concurrencyLimit after",
+              + " concurrencyLimit after afterAny",
           "submitCrawl",
           "depth maxPages scope sitemap timeout label maxAttempts priority requirements"
               + " attemptTimeout preferredWorker worker reader callback runAt delay backoff"
-              + " concurrencyKey concurrencyLimit after");
+              + " concurrencyKey concurrencyLimit after afterAny");
 
   private static final Map<Class<?>, String> JSON_TYPES =
       Map.of(

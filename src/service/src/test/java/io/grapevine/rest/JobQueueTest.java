@@ -4,7 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
+import io.grapevine.coordination.Cron;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.ScheduleService;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.WorkType;
 import io.grapevine.service.GrapevineService;
+import io.grapevine.work.WorkResult;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -17,6 +24,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -91,6 +99,7 @@ class JobQueueTest {
   void delayedJobStartsNoEarlierThanItsTime() {
     JsonNode done = awaitStatus(echo("1", "'delay':'1s'"), "SUCCEEDED");
 
+    assertThat(text(done, "/delay")).isEqualTo("PT1S");
     assertThat(time(done, "/runAt")).isAfter(time(done, "/submittedAt"));
     assertThat(time(done, "/attempts/0/awardedAt")).isAfterOrEqualTo(time(done, "/runAt"));
     assertThat(eventKinds(text(done, "/id"))).startsWith("SUBMITTED", "RELEASED");
@@ -207,9 +216,10 @@ class JobQueueTest {
     assertThat(values(call(BOB, "POST", path, "", 202), "retryOf")).isEmpty();
     assertThat(values(call(ADA, "POST", path, "", 202), "retryOf")).containsExactly(failed);
     JsonNode retries = call(ADA, "POST", path + "&status=CANCELLED", "", 202);
-    assertThat(SCHEMAS.errors("Retries", retries.toString())).isEmpty();
+    assertThat(SCHEMAS.errors("JobChanges", retries.toString())).isEmpty();
     assertThat(values(retries, "retryOf")).containsExactly(first, second);
-    values(retries, "id").forEach(id -> awaitStatus(id, "SUCCEEDED"));
+    assertThat(text(retries, "/items/0/runAt"))
+        .isEqualTo(text(get("jobs/" + first, "Job"), "/runAt"));
     assertThat(values(call(ADA, "POST", path + "&status=CANCELLED", "", 202), "id")).isEmpty();
   }
 
@@ -235,13 +245,15 @@ class JobQueueTest {
     String path = "schedules/of-ada";
     call(ADA, "PUT", path, YEARLY, 201);
 
-    assertThat(text(call(BOB, "PUT", path, YEARLY, 409), "/type"))
-        .isEqualTo("/problems/schedule-taken");
+    call(BOB, "PUT", path, YEARLY, 201);
+    call(BOB, "DELETE", path, "", 204);
+    call(BOB, "POST", path + "/run?submitter=ada", "", 403);
     call(BOB, "GET", path, "", 404);
     call(BOB, "DELETE", path, "", 404);
     assertThat(call(BOB, "GET", "schedules", "", 200).path("items")).isEmpty();
     assertThat(values(call(ADMIN, "GET", "schedules", "", 200), "name")).contains("of-ada");
-    call(ADMIN, "DELETE", path, "", 204);
+    call(ADMIN, "DELETE", path, "", 404);
+    call(ADMIN, "DELETE", path + "?submitter=ada", "", 204);
   }
 
   @ParameterizedTest
@@ -267,6 +279,9 @@ class JobQueueTest {
           jobs      | 'after':['yesterday']                            | /after/0
           jobs      | 'after':[null]                                   | /after/0
           jobs      | 'after':['00000000-0000-7000-8000-000000000007'] | /after
+          jobs      | 'afterAny':['yesterday']                         | /afterAny/0
+          jobs      | 'uniqueKey':''                                   | /uniqueKey
+          jobs      | 'labels':{'schedule':'forged'}                   | /labels/schedule
           jobs/live | 'delay':'1s'                                     | /delay
           """)
   void wrongOptionIsNamed(String path, String options, String pointer) {
@@ -305,6 +320,13 @@ class JobQueueTest {
     "POST, batches?type=echo&after=x, after",
     "POST, jobs/retry?status=RUNNING, status",
     "POST, jobs/retry?limit=1001, limit",
+    "POST, jobs/cancel, type",
+    "POST, jobs/cancel?limit=5, type",
+    "POST, jobs/cancel?label=, label",
+    "POST, 'jobs/cancel?label=,', label",
+    "POST, 'jobs/cancel?status=,', status",
+    "POST, jobs/cancel?tpye=echo, tpye",
+    "POST, jobs/cancel?status=FAILED, status",
     "GET, 'jobs?status=FAILED,DEAD', status",
     "GET, jobs?retried=maybe, retried",
     "GET, jobs/events?retried=true, retried",
@@ -344,7 +366,8 @@ class JobQueueTest {
   /** Swagger UI keeps the order of the contract. Its user copies an id from an earlier answer. */
   @Test
   void callsForJobsComeFirstAndTheirExamplesRun() {
-    assertThat(CONTRACT.path("tags").findValuesAsString("name")).startsWith("jobs", "schedules");
+    assertThat(CONTRACT.path("tags").findValuesAsString("name"))
+        .startsWith("jobs", "queues", "schedules");
     String succeeded = text(awaitStatus(echo("1", "'priority':'LOW'"), "SUCCEEDED"), "/id");
     String cancelled = echo("1", "'delay':'2h'");
     for (var path : CONTRACT.path("paths").properties()) {
@@ -359,6 +382,7 @@ class JobQueueTest {
         String target =
             path.getKey()
                 .replace("/api/v1/", "")
+                .replace("jobs/cancel", "jobs/cancel?label=test=none")
                 .replace("{id}", method.equals("GET") ? succeeded : cancelled)
                 .replace("{name}", text(CONTRACT, "/components/parameters/ScheduleName/example"));
         List<String> bodies =
@@ -370,12 +394,94 @@ class JobQueueTest {
                     .toList()
                 : List.of("");
         assertThat(bodies).as(target).isNotEmpty();
+        if (target.endsWith("/run")) {
+          // The call before this one has deleted the schedule.
+          call(ADA, "PUT", target.replace("/run", ""), YEARLY, 201);
+        }
         for (String body : bodies) {
           HttpResponse<String> answer = send(ADA, method, target, body);
           assertThat(answer.statusCode()).as(target + answer.body()).isBetween(200, 204);
         }
       }
     }
+  }
+
+  @Test
+  void queueIsChangedByAdministratorsAndKeepsOmittedMembers() {
+    String path = "queues/steered";
+    call(ADA, "PUT", path, "{'paused':true}", 403);
+    call(ADMIN, "PUT", path, "{'paused':true}", 200);
+    String job = "{'type':'steered','payload':1}";
+    awaitReason(text(call(ADA, "POST", "jobs", job, 202), "/id"), "is paused");
+    call(ADA, "POST", "jobs/live", job, 503);
+
+    JsonNode both = call(ADMIN, "PUT", path, "{'rateLimit':{'jobs':5,'per':'1m'}}", 200);
+    assertThat(text(both, "/paused")).isEqualTo("true");
+    await()
+        .atMost(PATIENCE)
+        .until(() -> text(call(ADMIN, "PUT", path, both.toString(), 200), "/waiting").equals("1"));
+    assertThat(values(get("queues", "QueuePage"), "type")).contains("echo", "steered");
+    assertThat(text(call(ADMIN, "PUT", path, "{'paused':false}", 200), "/rateLimit/per"))
+        .isEqualTo("PT1M");
+    assertThat(call(ADMIN, "PUT", path, "{'rateLimit':null}", 200).hasNonNull("rateLimit"))
+        .isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {
+        "'paused':'yes' | /paused",
+        "'pause':true | /pause",
+        "'rateLimit':{'jobs':0,'per':'1m'} | /rateLimit/jobs",
+        "'rateLimit':{'jobs':1} | /rateLimit/per",
+        "'rateLimit':{'jobs':1,'per':'0s'} | /rateLimit/per"
+      })
+  void wrongMemberOfAQueueIsNamed(String members, String pointer) {
+    JsonNode problem = call(ADMIN, "PUT", "queues/wrong", "{" + members + "}", 400);
+    assertThat(problem.findValuesAsString("pointer")).containsExactly(pointer);
+  }
+
+  @Test
+  void cancellationByFilterTakesOnlyMatchingJobsOfItsClient() {
+    String doomed = echo("1", "'delay':'2h','concurrencyKey':'doomed'");
+    String spared = echo("1", "'delay':'2h','concurrencyKey':'spared'");
+    assertThat(values(call(BOB, "POST", "jobs/cancel?concurrencyKey=spared", "", 202), "id"))
+        .isEmpty();
+    assertThat(values(call(ADA, "POST", "jobs/cancel?concurrencyKey=doomed", "", 202), "id"))
+        .containsExactly(doomed);
+    awaitStatus(doomed, "CANCELLED");
+    awaitStatus(spared, "SCHEDULED");
+  }
+
+  @Test
+  void uniqueKeyAnswersWithTheWaitingJob() {
+    String first = echo("1", "'delay':'2h','uniqueKey':'u'");
+    assertThat(echo("2", "'uniqueKey':'u'")).isEqualTo(first);
+    assertThat(text(get("jobs/" + first, "Job"), "/uniqueKey")).isEqualTo("u");
+  }
+
+  @Test
+  void pausedScheduleCanBeRunAndShowsItsLastJob() {
+    String path = "schedules/by-hand";
+    call(ADA, "PUT", path, YEARLY, 201);
+    assertThat(text(call(ADA, "PUT", path, "{'paused':true}", 200), "/nextRunAt")).isEmpty();
+    awaitStatus(text(call(ADA, "POST", path + "/run", "", 202), "/id"), "SUCCEEDED");
+    assertThat(text(get(path, "Schedule"), "/lastJobStatus")).isEqualTo("SUCCEEDED");
+  }
+
+  @Test
+  void scheduleOfARevokedKeySaysThatItHasStopped() {
+    var job =
+        new JobRequest(
+            new WorkType("echo"), WorkResult.json(1).content(), JobOptions.DEFAULTS, "eve", null);
+    peer.getBean(ScheduleService.class)
+        .put("left", new Cron("@yearly", ZoneOffset.UTC), job, Schedule.Origin.KEY, null);
+
+    assertThat(text(call(ADMIN, "GET", "schedules/left?submitter=eve", "", 200), "/stopped"))
+        .contains("revoked");
+    call(ADMIN, "POST", "schedules/left/run?submitter=eve", "", 409);
   }
 
   private static String echo(String payload, String options) {

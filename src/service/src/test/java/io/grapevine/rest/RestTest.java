@@ -4,10 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.coordination.monitoring.Finding;
 import io.grapevine.coordination.peer.Schedules;
+import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.access.LoginStore;
@@ -33,6 +35,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -172,6 +175,23 @@ public abstract class RestTest {
     @SuppressWarnings("NullAway")
     Schedules schedules() {
       return new Schedules(null, null, InstantSource.system());
+    }
+
+    /** Only lets the controller start, like the schedules. */
+    @Bean
+    Queues queues() {
+      return new Queues() {
+        @Override
+        public Map<WorkType, State> all() {
+          return Map.of();
+        }
+
+        @Override
+        public void setPaused(WorkType type, boolean isPaused) {}
+
+        @Override
+        public void setRateLimit(WorkType type, @Nullable Rate limit) {}
+      };
     }
 
     @Bean

@@ -52,6 +52,8 @@ class StrangersTourTest extends RestTest {
           "cancelBatch",
           "retryJob",
           "retryJobs",
+          "cancelJobs",
+          "runSchedule",
           "putSchedule",
           "deleteSchedule");
 

@@ -4,13 +4,19 @@ import static io.grapevine.starter.TestApplications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobRejectedException;
+import io.grapevine.coordination.Queues;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.WorkType;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -255,6 +261,46 @@ abstract class TransactionsContract {
     assertThatIllegalStateException()
         .isThrownBy(() -> readOnly.execute(_ -> jobs.submit("letter", "Ada")))
         .withMessageContaining("read-only");
+  }
+
+  @Test
+  void uniqueKeyIsResolvedAfterTheCommit() throws Exception {
+    Supplier<JobId> submit =
+        () -> jobs.job("letter", "unique").uniqueKey("u").delay(Duration.ofHours(1)).submit();
+    assertNoJob(rolledBack(transaction, submit));
+    JobId first = transaction.execute(_ -> submit.get());
+    awaitArrivals();
+    JobId duplicate = transaction.execute(_ -> submit.get());
+
+    assertThat(duplicate).isNotEqualTo(first);
+    awaitArrivals();
+    assertThat(context.getBean(Peer.class).coordination().await(duplicate, PATIENCE))
+        .map(Job::status)
+        .contains(JobStatus.CANCELLED);
+    assertThat(submit.get()).isEqualTo(first);
+    JobId next =
+        transaction.execute(_ -> jobs.job("letter", "anyhow").afterAny(duplicate).submit());
+    assertThat(letter(next)).isEqualTo("Dear anyhow");
+  }
+
+  @Test
+  void changeIsNotMissedIfTheJobWithItsUniqueKeyStartsBeforeTheCommit() throws Exception {
+    Queues queues = context.getBean(Queues.class);
+    WorkType type = new WorkType("letter");
+    queues.setPaused(type, true);
+    jobs.job("letter", "before the change").uniqueKey("change").submit();
+    JobId late =
+        transaction.execute(
+            _ -> {
+              JobId id = jobs.job("letter", "after the change").uniqueKey("change").submit();
+              CompletableFuture.runAsync(() -> queues.setPaused(type, false)).join();
+              await()
+                  .atMost(PATIENCE)
+                  .until(
+                      () -> context.getBean(Letters.class).written.contains("before the change"));
+              return id;
+            });
+    assertThat(letter(late)).isEqualTo("Dear after the change");
   }
 
   String letter(JobId id) throws Exception {

@@ -2,8 +2,12 @@ package io.grapevine.coordination.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.StoredQueue.Reason;
+import io.grapevine.coordination.Submission;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestPostgres;
@@ -75,5 +79,40 @@ class PostgresScheduledJobsTest extends ScheduledJobsContract {
     requester.succeed(next);
     clock.jump(HOUR);
     requester.succeed(later);
+  }
+
+  @Test
+  void pauseAndRateLimitHoldAcrossRequesters() {
+    List<Requester> both = List.of(requester, start(2));
+    queues().setPaused(MAIL, true);
+    queues().setRateLimit(MAIL, new Queues.Rate(3, HOUR));
+    for (int i = 0; i < 12; i++) {
+      both.get(i % 2).submit(mail(JobOptions.builder()));
+    }
+    assertStarts(0);
+
+    queues().setPaused(MAIL, false);
+    for (int period = 1; period <= 4; period++) {
+      assertStarts(3 * period);
+      clock.jump(HOUR.plusMinutes(1));
+    }
+  }
+
+  @Test
+  void uniqueKeyGivesOneJobWhenRequestersRace() {
+    JobRequest request = mail(at(HOUR).uniqueKey("u"));
+    List<Submission> answers =
+        Stream.of(requester, start(2))
+            .map(
+                one ->
+                    CompletableFuture.supplyAsync(
+                        () -> one.peer.submit(request), Thread::startVirtualThread))
+            .toList()
+            .stream()
+            .map(CompletableFuture::join)
+            .toList();
+    assertThat(answers)
+        .hasAtLeastOneElementOfType(Submission.Accepted.class)
+        .hasAtLeastOneElementOfType(Submission.Repeated.class);
   }
 }

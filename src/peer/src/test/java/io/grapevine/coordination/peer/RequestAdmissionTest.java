@@ -135,7 +135,10 @@ class RequestAdmissionTest {
         .containsExactly(NEAR, TINY);
     Requirement[] all =
         IntStream.range(0, Requirements.COUNT_MAX).mapToObj(_ -> NEAR).toArray(Requirement[]::new);
-    assertThat(hard(submit(Content.JSON, item, all))).containsExactly(all);
+    assertThat(submit(Content.JSON, item, all))
+        .isInstanceOfSatisfying(
+            Submission.OutOfRange.class,
+            refusal -> assertThat(refusal.field()).isEqualTo("requirements"));
   }
 
   @Test

@@ -6,12 +6,17 @@ import static io.grapevine.testing.CoordinationSamples.peer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.grapevine.coordination.BulkSubmission;
+import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.Retries;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.StoreLimits;
@@ -20,9 +25,11 @@ import io.grapevine.coordination.StoredQueue.Reason;
 import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.machine.MonotonicClock;
+import io.grapevine.job.AttemptId;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
@@ -64,8 +71,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -85,6 +96,11 @@ abstract class ScheduledJobsContract {
 
   /** The worker does not bid for this type. */
   private static final WorkType UNSERVED = new WorkType("unserved");
+
+  /**
+   * The type that gets pauses and rate limits, which must not hold up {@link Requester#awaitPass}.
+   */
+  static final WorkType MAIL = new WorkType("mail");
 
   final JumpingClock clock = new JumpingClock();
   private final List<Requester> started = new ArrayList<>();
@@ -461,6 +477,7 @@ abstract class ScheduledJobsContract {
 
     requester.succeed(tickAfter(HOUR.multipliedBy(50)).getFirst());
     assertThat(tickAfter(MINUTE)).hasSize(2);
+    assertSkips(49, "No requester");
   }
 
   @Test
@@ -500,7 +517,7 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
-  void damagedScheduleIsNotReadAgainAtOnce() {
+  void damagedScheduleSaysSoIsNotReadAgainAtOnceAndCanBeDeleted() {
     putHourlySchedule();
     requester
         .database
@@ -509,6 +526,379 @@ abstract class ScheduledJobsContract {
         .join();
     clock.jump(HOUR);
     assertThat(requester.schedules.tick()).isEqualTo(Duration.ofSeconds(1));
+    assertSkips(1, "damaged");
+    assertThat(requester.schedules.run(schedule())).isEmpty();
+    requester.schedules.delete(schedule().id());
+    assertThat(requester.journal.schedules().count(null)).isZero();
+  }
+
+  @Test
+  void scheduleCountsSkippedTurnsAndIsStuckUntilItMakesAJob() {
+    putHourlySchedule();
+    JobId first = tickAfter(HOUR).getFirst();
+    for (int turn = 1; turn <= 2; turn++) {
+      assertThat(tickAfter(HOUR)).containsExactly(first);
+      assertSkips(turn, first.toString());
+      assertThat(requester.journal.schedules().outlook().stuck()).isEqualTo(turn - 1);
+    }
+    cancel(first);
+    assertThat(schedule().lastStatus()).isEqualTo(JobStatus.CANCELLED);
+    assertThat(tickAfter(HOUR)).hasSize(2);
+    assertThat(requester.journal.schedules().outlook().stuck()).isZero();
+  }
+
+  @Test
+  void pausedScheduleRunsOnlyByHandAndMakesUpForNoTurn() {
+    putHourlySchedule();
+    requester.schedules.setPaused(schedule(), true);
+    putHourlySchedule();
+    assertThat(tickAfter(HOUR.multipliedBy(3))).isEmpty();
+
+    Schedule stale = schedule();
+    JobId byHand = requester.schedules.run(stale).orElseThrow().id();
+    assertThat(requester.schedules.run(stale)).isEmpty();
+    assertThat(requester.schedules.run(schedule())).isEmpty();
+    requester.succeed(byHand);
+
+    requester.schedules.setPaused(schedule(), false);
+    assertThat(tickAfter(MINUTE)).containsExactly(byHand);
+    assertThat(tickAfter(HOUR)).hasSize(2);
+    assertThat(schedule().skips()).isNull();
+  }
+
+  @Test
+  void scheduleCancelsItsJobOnlyIfThatWasChangedAndHasNotStarted() {
+    putSchedule(unserved(JobOptions.builder()), Schedule.Origin.CLIENT);
+    JobId mistyped = tickAfter(HOUR).getFirst();
+    putSchedule(mail(JobOptions.builder()), Schedule.Origin.CLIENT);
+    assertCancelledUnrun(mistyped, "schedule was changed");
+
+    queues().setPaused(MAIL, true);
+    JobId corrected = tickAfter(HOUR).getFirst();
+    putSchedule(mail(JobOptions.builder()), Schedule.Origin.CLIENT);
+    queues().setPaused(MAIL, false);
+    requester.dial(corrected, 1);
+    putHourlySchedule();
+    requester.succeed(corrected);
+  }
+
+  @Test
+  void scheduleStopsWhileItsKeyIsRevoked() {
+    AtomicBoolean isRevoked = new AtomicBoolean(true);
+    requester.schedules.start(_ -> Optional.of("It was revoked.").filter(_ -> isRevoked.get()));
+    putHourlySchedule();
+    assertThat(requester.schedules.obstacle(schedule())).isEmpty();
+    putSchedule(mail(JobOptions.builder()), Schedule.Origin.KEY);
+    assertThat(tickAfter(HOUR)).isEmpty();
+    assertSkips(1, "revoked");
+    assertThat(requester.schedules.run(schedule())).isEmpty();
+
+    isRevoked.set(false);
+    assertThat(tickAfter(HOUR)).hasSize(1);
+  }
+
+  @Test
+  void pausedQueueFinishesRunningJobsAndStartsNoneAlsoAfterARestart() {
+    JobId running = requester.submit(mail(JobOptions.builder()));
+    requester.dial(running, 1);
+    queues().setPaused(MAIL, true);
+    JobId job = requester.submit(mail(JobOptions.builder()));
+    JobId batch = requester.submit(mails(1));
+    requester.succeed(running);
+    restart();
+    assertStarts(0);
+    assertThat(requester.peer.submit(mail(JobOptions.builder().delivery(Delivery.LIVE))))
+        .isInstanceOf(Submission.NotAccepting.class);
+
+    queues().setPaused(MAIL, false);
+    requester.succeed(job);
+    requester.succeedBatch(batch);
+  }
+
+  @Test
+  void timeoutCountsAnewFromTheEndOfAPause() {
+    JobId before = requester.submit(unserved(JobOptions.builder().timeout(HOUR)));
+    queues().setPaused(UNSERVED, true);
+    JobId during = requester.submit(unserved(JobOptions.builder().timeout(HOUR)));
+    List<JobId> both = List.of(before, during);
+    assertUnfinishedAfter(Duration.ZERO, both);
+    assertUnfinishedAfter(HOUR.multipliedBy(5), both);
+    restart();
+    assertUnfinishedAfter(MINUTE.multipliedBy(30), both);
+
+    queues().setPaused(UNSERVED, false);
+    assertUnfinishedAfter(MINUTE.multipliedBy(50), both);
+    clock.jump(MINUTE.multipliedBy(11));
+    both.forEach(job -> awaitEnd(job, JobStatus.REFUSED));
+  }
+
+  @Test
+  void jobRunsAfterAPauseThatWasLongerThanItsTimeout() {
+    queues().setPaused(MAIL, true);
+    JobId job = requester.submit(mail(JobOptions.builder().timeout(HOUR)));
+    assertUnfinishedAfter(Duration.ZERO, List.of(job));
+    clock.jump(HOUR.multipliedBy(5));
+    queues().setPaused(MAIL, false);
+    requester.succeed(job);
+  }
+
+  @Test
+  void awardThatTheStoreRefusesSendsNoPayloadAndCostsNoAttempt() {
+    requester.succeed(requester.submit(mail(JobOptions.builder())));
+    // This pause commits only after the scheduler has made its award.
+    CompletableFuture<Void> awarded = new CompletableFuture<>();
+    var pause =
+        requester
+            .database
+            .writer()
+            .submit(
+                rows -> {
+                  awarded.join();
+                  rows.execute(
+                      "INSERT INTO queues (type, paused, changed_at) VALUES ('mail', 1, 0)");
+                });
+    var submitted =
+        CompletableFuture.supplyAsync(
+            () -> requester.submit(mail(JobOptions.builder().delivery(Delivery.AT_MOST_ONCE))),
+            Thread::startVirtualThread);
+    try {
+      await(() -> requester.mailAwards.size() == 2);
+    } finally {
+      awarded.complete(null);
+    }
+    pause.join();
+    JobId job = submitted.join();
+    assertStarts(1);
+    assertThat(job(job).attempts()).isEmpty();
+
+    queues().setPaused(MAIL, false);
+    requester.succeed(job);
+    assertThat(job(job).attempts()).hasSize(1);
+  }
+
+  @Test
+  void rateLimitIsASlidingWindowAndCanBeRemoved() {
+    queues().setRateLimit(MAIL, new Queues.Rate(3, HOUR));
+    requester.submit(mail(JobOptions.builder()));
+    assertStarts(1);
+    clock.jump(MINUTE.multipliedBy(30));
+    for (int i = 0; i < 6; i++) {
+      requester.submit(mail(JobOptions.builder()));
+    }
+    assertStarts(3);
+    clock.jump(MINUTE.multipliedBy(29));
+    assertStarts(3);
+    clock.jump(MINUTE.multipliedBy(2));
+    assertStarts(4);
+
+    queues().setRateLimit(MAIL, null);
+    assertStarts(7);
+  }
+
+  @Test
+  void rateLimitCountsEachAttemptAndSurvivesARestart() {
+    queues().setRateLimit(MAIL, new Queues.Rate(1, HOUR));
+    JobId job =
+        requester.submit(mail(JobOptions.builder().backoff(new BackoffPolicy(MINUTE, MINUTE))));
+    requester.fail(job, 1);
+    await(() -> hold(job).isPresent());
+    restart();
+    clock.jump(MINUTE.multipliedBy(5));
+    assertStarts(0);
+    assertThat(requester.peer.submit(mail(JobOptions.builder().delivery(Delivery.LIVE))))
+        .isInstanceOf(Submission.OverQuota.class);
+    clock.jump(HOUR);
+    requester.dial(job, 2);
+  }
+
+  @Test
+  void rateLimitCountsTheItemsOfABatch() {
+    queues().setRateLimit(MAIL, new Queues.Rate(3, HOUR));
+    requester.awaitPass();
+    requester.submit(mails(500));
+    assertStarts(3);
+    clock.jump(HOUR.plus(MINUTE));
+    assertStarts(6);
+  }
+
+  @Test
+  void uniqueKeyGivesTheFirstJobOfItsClientAndType() {
+    JobId first = requester.submit(at(HOUR).uniqueKey("u"));
+    requester.submit(request("bob", at(HOUR).uniqueKey("u")));
+    requester.submit(mail(at(HOUR).uniqueKey("u")));
+    restart();
+    var later =
+        new JobRequest(
+            ECHO, content("y"), JobOptions.builder().uniqueKey("u").build(), "ada", "once");
+    assertRepeats(later, first);
+    assertWaits(first, Reason.TIME);
+    assertThat(requester.peer.payload(first)).contains(content("x"));
+
+    cancel(first);
+    assertRepeats(later, first);
+    assertThat(requester.submit(at(HOUR).uniqueKey("u"))).isNotEqualTo(first);
+  }
+
+  @Test
+  void uniqueKeyIsFreedForGoodByTheFirstAward() {
+    JobId first =
+        requester.submit(
+            JobOptions.builder().uniqueKey("u").backoff(new BackoffPolicy(HOUR, HOUR)));
+    requester.fail(first, 1);
+    await(() -> hold(first).isPresent());
+    JobId second = requester.submit(at(HOUR).uniqueKey("u"));
+    cancel(first);
+    assertRepeats(request("ada", at(HOUR).uniqueKey("u")), second);
+  }
+
+  @Test
+  void uniqueKeysInBulkGiveTheSameJobsAlsoWhenTheCallIsRepeated() {
+    JobId old = requester.submit(at(HOUR).uniqueKey("old"));
+    List<JobRequest> bulk =
+        Stream.of("old", "new", "new")
+            .map(
+                key ->
+                    new JobRequest(
+                        ECHO, content("x"), at(HOUR).uniqueKey(key).build(), "ada", "bulk"))
+            .toList();
+    List<JobId> ids = submitAll(bulk);
+    assertThat(ids).containsExactly(old, ids.getLast(), ids.getLast());
+    awaitCount(2);
+    cancel(ids.getLast());
+    assertThat(submitAll(bulk)).isEqualTo(ids);
+  }
+
+  @Test
+  void afterAnyWaitsForEveryEndAndDoesNotWeakenAfter() {
+    JobId failing = requester.submit(JobOptions.builder().maxAttempts(1));
+    JobId batch = requester.submit(batch(at(HOUR)));
+    JobId summary = requester.submit(JobOptions.builder().afterAny(List.of(failing, batch)));
+    JobId strict = requester.submit(after(failing).afterAny(List.of(failing, batch)));
+    requester.fail(failing, 1);
+    assertCancelledUnrun(strict, "ended as FAILED");
+    assertWaits(summary, Reason.PREDECESSOR);
+
+    cancel(batch);
+    requester.succeed(summary);
+    requester.succeed(requester.submit(JobOptions.builder().afterAny(List.of(failing))));
+  }
+
+  @Test
+  void retryWaitsForTheLatestRetryOfItsPredecessorOrIsRefused() throws Exception {
+    JobId charge = requester.submit(JobOptions.builder().maxAttempts(1));
+    JobId ship = requester.submit(after(charge));
+    requester.fail(charge, 1);
+    assertCancelledUnrun(ship, charge.toString());
+    assertThatExceptionOfType(Retries.NotRetriedException.class)
+        .isThrownBy(() -> retry(ship))
+        .withMessageContaining(charge.toString());
+
+    JobId secondCharge = retry(charge);
+    JobId secondShip = retry(ship);
+    requester.fail(secondCharge, 1);
+    assertCancelledUnrun(secondShip, secondCharge.toString());
+    assertRepeats(new Retries(requester.peer, requester.journal).requestFor(job(ship)), secondShip);
+
+    requester.succeed(retry(secondCharge));
+    requester.succeed(retry(secondShip));
+  }
+
+  @Test
+  void retryKeepsATimeInTheFuture() throws Exception {
+    JobId job = requester.submit(at(HOUR));
+    cancel(job);
+    JobId retry = retry(job);
+    assertWaits(retry, Reason.TIME);
+    clock.jump(HOUR);
+    requester.succeed(retry);
+  }
+
+  @Test
+  void jobsOfAConcurrencyKeyAreListedAndCancelledTogether() {
+    List<JobId> jobs = Stream.generate(() -> requester.submit(key("k", 1))).limit(3).toList();
+    JobId other = requester.submit(key("other", 1));
+    requester.submit(request("bob", key("k", 1)));
+    requester.dial(jobs.getFirst(), 1);
+    var query =
+        new JobQuery(
+            Set.of(),
+            null,
+            null,
+            Map.of(),
+            null,
+            null,
+            null,
+            null,
+            10,
+            new JobQuery.Scope.Jobs(),
+            Caller.ADMINISTRATOR,
+            "ada",
+            "k");
+    List<Job> found = requester.journal.list(query).jobs();
+    assertThat(found).map(Job::id).containsExactlyInAnyOrderElementsOf(jobs);
+
+    requester.peer.cancelAll(found.stream().map(Job::spec).toList(), "no need");
+    awaitEnd(jobs.getFirst(), JobStatus.CANCELLED);
+    jobs.subList(1, 3).forEach(job -> assertCancelledUnrun(job, "no need"));
+    requester.succeed(other);
+  }
+
+  Queues queues() {
+    return requester.journal.queues();
+  }
+
+  static JobRequest mail(JobOptions.Builder options) {
+    return new JobRequest(MAIL, content("x"), options.build(), "ada", null);
+  }
+
+  private static JobRequest mails(int count) {
+    Content items = Content.of(ShareFormat.ITEMS_MEDIA_TYPE, "1\n".repeat(count).getBytes(UTF_8));
+    return new JobRequest(MAIL, items, JobOptions.DEFAULTS, "ada", null);
+  }
+
+  /** Checks how many mails the running requesters have sent to the worker, counting each item. */
+  void assertStarts(int expected) {
+    IntSupplier starts =
+        () ->
+            started.stream()
+                .flatMap(one -> one.mailsSent.values().stream())
+                .mapToInt(items -> items)
+                .sum();
+    requester.awaitPass();
+    await(() -> starts.getAsInt() >= expected);
+    requester.awaitPass();
+    assertThat(starts.getAsInt()).isEqualTo(expected);
+  }
+
+  private void assertUnfinishedAfter(Duration jump, List<JobId> jobs) {
+    clock.jump(jump);
+    requester.succeed(requester.submit(key("marker", 1)));
+    assertThat(jobs).map(id -> job(id).status()).noneMatch(JobStatus::isFinal);
+  }
+
+  void assertRepeats(JobRequest request, JobId job) {
+    assertThat(requester.peer.submit(request))
+        .isInstanceOfSatisfying(
+            Submission.Repeated.class, same -> assertThat(same.job().id()).isEqualTo(job));
+  }
+
+  private List<JobId> submitAll(List<JobRequest> requests) {
+    return ((BulkSubmission.Accepted) requester.peer.submitAll(requests))
+        .jobs().stream().map(Job::id).toList();
+  }
+
+  private JobId retry(JobId dead) throws Retries.NotRetriedException {
+    return requester.submit(new Retries(requester.peer, requester.journal).requestFor(job(dead)));
+  }
+
+  private Schedule schedule() {
+    return requester.schedules.find(new Schedule.Id(SCHEDULE, "ada")).orElseThrow();
+  }
+
+  private void assertSkips(int count, String reason) {
+    Schedule.Skips skips = requireNonNull(schedule().skips());
+    assertThat(skips.count()).isEqualTo(count);
+    assertThat(skips.reason()).contains(reason);
   }
 
   static JobOptions.Builder key(String key, int limit) {
@@ -534,6 +924,12 @@ abstract class ScheduledJobsContract {
 
   void putHourlySchedule() {
     putSchedule("0 * * * *");
+  }
+
+  private void putSchedule(JobRequest job, Schedule.Origin origin) {
+    Cron hourly = new Cron("0 * * * *", ZoneOffset.UTC);
+    assertThat(requester.schedules.put(SCHEDULE, hourly, job, origin, null))
+        .isInstanceOf(ScheduleService.Stored.class);
   }
 
   private void putSchedule(String expression) {
@@ -659,6 +1055,12 @@ abstract class ScheduledJobsContract {
     private final PeerFixture fixture;
     volatile boolean reachesWorker = true;
 
+    /** The number of items in each award of a mail. */
+    private final Map<AttemptId, Integer> mailAwards = new ConcurrentHashMap<>();
+
+    /** After a jump of the clock, the requester sends the payload of the same attempt again. */
+    private final Map<AttemptId, Integer> mailsSent = new ConcurrentHashMap<>();
+
     private Requester(PeerId id, Duration lease) {
       this.id = id;
       journal =
@@ -675,7 +1077,18 @@ abstract class ScheduledJobsContract {
       schedules = new Schedules(journal.schedules(), peer, clock);
     }
 
+    private void countMails(Object sent) {
+      if (sent instanceof Dial dial && dial.job().type().equals(MAIL)) {
+        mailAwards.put(
+            dial.attempt(),
+            dial.job().batch() == null ? 1 : ShareFormat.count(dial.job().payload()));
+      } else if (sent instanceof SchedulerEffect.SendPayload payload) {
+        mailsSent.put(payload.attempt(), mailAwards.getOrDefault(payload.attempt(), 0));
+      }
+    }
+
     private List<SchedulerEvent> answers(Object sent) {
+      countMails(sent);
       return switch (sent) {
         case Offer offer when !reachesWorker || offer.type().equals(UNSERVED) ->
             List.of(new SchedulerEvent.OfferPublished(offer.id(), 1, 1));
@@ -755,6 +1168,7 @@ abstract class ScheduledJobsContract {
 
     void stop() {
       started.remove(this);
+      schedules.close();
       fixture.close();
       journal.close();
       database.close();

@@ -82,6 +82,11 @@ class QueryPlansTest {
       statements.remove(tables.sql("cancellations_of_owner"));
       assertThat(plan(database, tables.sql("cancellations_of_owner")))
           .noneMatch(SCAN.asPredicate());
+      // This one reads an index that has no waiting and no successful job.
+      statements.remove(tables.sql("count_dead"));
+      assertThat(plan(database, tables.sql("count_dead")))
+          .filteredOn(SCAN.asPredicate())
+          .containsExactly("SCAN jobs USING COVERING INDEX jobs_dead");
       // This one sorts only the uses of one key.
       statements.remove(tables.sql("key_use"));
       assertThat(plan(database, tables.sql("key_use"))).noneMatch(step -> step.startsWith("SCAN"));

@@ -1,5 +1,6 @@
 package io.grapevine.work.runner;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -36,6 +37,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -45,6 +47,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.test.util.ReflectionTestUtils;
 
 @Tag("slow")
 class HandlerRunnerTest {
@@ -586,5 +589,25 @@ class HandlerRunnerTest {
         .startsWith("paused by its owner until ");
     runner.pause(Duration.ZERO, Duration.ZERO);
     assertThat(runner.offDuty()).isEmpty();
+  }
+
+  @Test
+  void timerOfAnEarlierPauseEvictsNoJob() throws Exception {
+    HandlerRunner runner = runner(_ -> blockIgnoringInterrupts());
+    start(runner, FIRST, Duration.ofHours(1));
+    var timer = (ExecutorService) requireNonNull(ReflectionTestUtils.getField(runner, "timer"));
+    // On the timer's only thread, so that the first grace ends within the second pause.
+    timer
+        .submit(
+            () -> {
+              runner.pause(LONG, Duration.ZERO);
+              runner.pause(Duration.ZERO, Duration.ZERO);
+              runner.pause(LONG, LONG);
+              return true;
+            })
+        .get();
+    timer.execute(release::countDown);
+
+    assertThat(heard.awaitDone()).isNotNull();
   }
 }

@@ -62,6 +62,8 @@ class GetJobTest extends RestTest {
             "concurrencyKey",
             "concurrencyLimit",
             "after",
+            "afterAny",
+            "uniqueKey",
             "queuedFor",
             "waitsFor",
             "nextAttemptAt",

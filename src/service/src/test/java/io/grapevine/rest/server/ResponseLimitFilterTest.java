@@ -1,5 +1,6 @@
 package io.grapevine.rest.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.rest.ClientMemory;
@@ -81,6 +82,27 @@ class ResponseLimitFilterTest {
     assertThat(second.get().getStatus()).isEqualTo(503);
     assertThat(second.get().getHeader("Retry-After")).isEqualTo("5");
     assertThat(json(6).getStatus()).isEqualTo(200);
+  }
+
+  @Test
+  void acceptedJobGetsAShortAnswerIfMemoryIsExhausted() throws Exception {
+    ClientMemory memory = new ClientMemory(UNIT, Duration.ZERO);
+    MockHttpServletResponse response = new MockHttpServletResponse();
+    response.setHeader("Location", "/api/v1/jobs/7");
+    String job = "{\"id\":\"7\",\"result\":\"" + "x".repeat(UNIT) + "\"}";
+    FilterChain chain =
+        (_, answer) -> {
+          answer.setContentType("application/json");
+          answer.getOutputStream().write(job.getBytes(UTF_8));
+        };
+    try (var _ = memory.await("ada", UNIT);
+        var _ = memory.await("bob", UNIT)) {
+      new ResponseLimitFilter(memory).doFilter(new MockHttpServletRequest(), response, chain);
+    }
+
+    assertThat(response.getStatus()).isEqualTo(202);
+    assertThat(response.getHeader("Location")).isEqualTo("/api/v1/jobs/7");
+    assertThat(response.getContentAsString()).isEqualTo("{\"id\":\"7\"}");
   }
 
   private static FilterChain jsonOf(int size) {

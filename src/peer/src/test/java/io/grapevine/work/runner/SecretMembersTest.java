@@ -1,0 +1,21 @@
+package io.grapevine.work.runner;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.coordination.PayloadError;
+import io.grapevine.job.Content;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class SecretMembersTest {
+  @Test
+  void placeholderIsRefusedOnlyInPlaceOfASecret() {
+    String json = "{'env':{'A':'***','B':'real'},'text':'***','other':{'env':'***'}}";
+    Content payload = Content.of(Content.JSON, json.replace('\'', '"').getBytes(UTF_8));
+
+    assertThat(SecretMembers.placeholders(payload, Set.of("env")))
+        .map(PayloadError::pointer)
+        .containsExactly("/env/A");
+  }
+}
