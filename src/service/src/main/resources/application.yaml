@@ -47,7 +47,6 @@ logging:
     # What the store has to say of itself is said by io.grapevine.storage.
     com.zaxxer.hikari: error
     org.sqlite: off
-    org.flywaydb: warn
     # Why a start failed is said at its end, in a sentence.
     org.springframework.boot.web.server.servlet.context: error
     org.hibernate.validator: error

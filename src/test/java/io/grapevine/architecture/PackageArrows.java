@@ -278,7 +278,6 @@ class PackageArrows {
           "org.springframework.core.io",
           "org.springframework.dao",
           "org.springframework.jdbc",
-          "org.flywaydb.core",
           "com.zaxxer.hikari",
           "org.sqlite",
           "org.postgresql",

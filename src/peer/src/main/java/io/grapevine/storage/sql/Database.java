@@ -9,14 +9,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Arrays;
-import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
-import org.flywaydb.core.Flyway;
-import org.flywaydb.core.api.FlywayException;
-import org.flywaydb.core.api.MigrationInfo;
-import org.flywaydb.core.api.exception.FlywayValidateException;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,20 +25,12 @@ public final class Database implements AutoCloseable {
   /** The schema that has the tables on PostgreSQL, unless another one is set. */
   public static final String SCHEMA = "grapevine";
 
-  /**
-   * The location of a module's migrations. Flyway's default, {@code db/migration}, is left to the
-   * application that embeds the peer.
-   */
-  private static final String MIGRATIONS = "classpath:io/grapevine/%s/migration";
-
-  private static final String CORE = MIGRATIONS.formatted("storage");
-  private static final String CORE_HISTORY = "grapevine_schema";
   private static final Logger LOG = LoggerFactory.getLogger(Database.class);
   private static final Duration READER_WAIT = Duration.ofSeconds(5);
 
   private final Dialect dialect;
   private final String name;
-  private final Migrations migrations;
+  private final DatabaseConfig config;
   private final DataSource tables;
   private final GroupWriter writer;
   private final HikariDataSource pool;
@@ -55,23 +42,16 @@ public final class Database implements AutoCloseable {
   /** The lock on the SQLite file, or the connection that keeps an in-memory database alive. */
   private final AutoCloseable held;
 
-  /** Applies the scripts at a location, and records them in a history table. */
-  @FunctionalInterface
-  private interface Migrations {
-    void apply(String location, String history);
-  }
-
   private Database(
       Dialect dialect,
       String name,
       ConnectionFactory writing,
       DataSource reading,
-      Migrations migrations,
       DatabaseConfig config,
       AutoCloseable held) {
     this.dialect = dialect;
     this.name = name;
-    this.migrations = migrations;
+    this.config = config;
     this.tables = reading;
     this.writer = new GroupWriter(dialect, name, writing, config);
     this.pool = readers(config, reading, dialect);
@@ -106,12 +86,10 @@ public final class Database implements AutoCloseable {
       PGSimpleDataSource source = Postgres.source(config);
       String name = Postgres.name(source);
       String schema = Postgres.schema(config);
-      Migrations migrations =
-          flyway(Postgres.migrating(config), Dialect.POSTGRESQL, name, List.of(schema));
-      migrations.apply(CORE, CORE_HISTORY);
+      Postgres.migrate(config, Migrations.CORE, Database.class.getClassLoader());
       DataSource tables = new SchemaDataSource(source, schema);
       ConnectionFactory writing = wrapper.apply(tables::getConnection);
-      return new Database(Dialect.POSTGRESQL, name, writing, tables, migrations, config, () -> {});
+      return new Database(Dialect.POSTGRESQL, name, writing, tables, config, () -> {});
     }
     throw new StoreException(
         "grapevine.storage.url begins with jdbc:sqlite: or jdbc:postgresql:, or is 'memory'");
@@ -121,10 +99,9 @@ public final class Database implements AutoCloseable {
     DataSource source = SqliteMemory.source();
     try {
       Connection first = source.getConnection();
-      Migrations migrations = (location, _) -> SqliteMemory.createTables(first, location);
-      migrations.apply(CORE, CORE_HISTORY);
+      createCore(source, "in memory");
       return new Database(
-          Dialect.SQLITE, "in memory", source::getConnection, source, migrations, config, first);
+          Dialect.SQLITE, "in memory", source::getConnection, source, config, first);
     } catch (SQLException failed) {
       SqliteFile.requireSupportedPlatform();
       throw new StoreException(
@@ -142,17 +119,10 @@ public final class Database implements AutoCloseable {
     try {
       SqliteFile.prepare(file);
       DataSource source = SqliteFile.writing(file);
-      Migrations migrations = flyway(source, Dialect.SQLITE, file.toString(), List.of());
-      migrations.apply(CORE, CORE_HISTORY);
+      createCore(source, file.toString());
       ConnectionFactory writing = wrapper.apply(() -> SqliteFile.connect(source));
       return new Database(
-          Dialect.SQLITE,
-          file.toString(),
-          writing,
-          SqliteFile.reading(file),
-          migrations,
-          config,
-          lock);
+          Dialect.SQLITE, file.toString(), writing, SqliteFile.reading(file), config, lock);
     } catch (SQLException broken) {
       release(lock);
       throw new StoreException(
@@ -171,60 +141,13 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  private static Migrations flyway(
-      DataSource source, Dialect dialect, String name, List<String> schemas) {
-    return (location, history) ->
-        run(
-            Flyway.configure(Database.class.getClassLoader())
-                .dataSource(source)
-                .schemas(schemas.toArray(String[]::new))
-                .locations(location)
-                .placeholders(dialect.placeholders())
-                .table(history)
-                // The core refuses a schema that has other tables. A module must accept them.
-                .baselineOnMigrate(!history.equals(CORE_HISTORY))
-                .baselineVersion("0")
-                .ignoreMigrationPatterns(new String[0])
-                .load(),
-            dialect,
-            name);
-  }
-
-  private static void run(Flyway flyway, Dialect dialect, String name) {
-    try {
-      flyway.migrate();
-    } catch (FlywayValidateException other) {
-      throw new StoreException(describeOtherSchema(flyway, dialect, name), other);
-    } catch (FlywayException failed) {
-      String advice =
-          " Check that the server runs, and check grapevine.storage.url, grapevine.storage.user and"
-              + " grapevine.storage.password.";
-      throw new StoreException(
-          "The store %s cannot be opened: %s%s"
-              .formatted(
-                  name, StoreException.reason(failed), dialect == Dialect.POSTGRESQL ? advice : ""),
-          failed);
+  private static void createCore(DataSource sqlite, String name) throws SQLException {
+    try (Connection connection = sqlite.getConnection()) {
+      connection.setAutoCommit(false);
+      new Migrations(Dialect.SQLITE, name, "")
+          .apply(connection, Migrations.CORE, Database.class.getClassLoader());
+      connection.commit();
     }
-  }
-
-  /**
-   * Explains a schema that fails validation. Releases only add migrations, so a checksum mismatch
-   * means that a development build created the store.
-   */
-  private static String describeOtherSchema(Flyway flyway, Dialect dialect, String name) {
-    if (Arrays.stream(flyway.info().applied()).allMatch(MigrationInfo::isChecksumMatching)) {
-      return ("The store %s was made by a newer version of Grapevine. Start that version, or give"
-              + " this one another store.")
-          .formatted(name);
-    }
-    return ("The store %s was made by a development build of Grapevine, and this version cannot"
-            + " convert it. Let that build finish the jobs that you need. Then %s. The peer keeps"
-            + " its identity and its keys, and starts without jobs.")
-        .formatted(
-            name,
-            dialect == Dialect.SQLITE
-                ? "delete the file, and those beside it that end in -wal and -shm"
-                : "set grapevine.storage.url to an empty database");
   }
 
   private static HikariDataSource readers(
@@ -244,13 +167,24 @@ public final class Database implements AutoCloseable {
 
   /**
    * Brings the tables of a module up to date, with the scripts in {@code
-   * io/grapevine/<module>/migration}. Call it once for each module, before the database is in use:
-   * the scripts bypass the writer, and SQLite allows only one writing connection at a time.
+   * io/grapevine/<module>/migration} that the thread's class loader finds.
    *
    * @throws StoreException if that fails; says what to do
    */
   public void migrate(String module) {
-    migrations.apply(MIGRATIONS.formatted(module), "grapevine_" + module + "_schema");
+    ClassLoader loader = Thread.currentThread().getContextClassLoader();
+    if (dialect == Dialect.POSTGRESQL) {
+      Postgres.migrate(config, module, loader);
+      return;
+    }
+    try {
+      writer
+          .submit(
+              batch -> new Migrations(dialect, name, "").apply(batch.connection(), module, loader))
+          .join();
+    } catch (CompletionException failed) {
+      throw failed.getCause() instanceof StoreException own ? own : failed;
+    }
   }
 
   public Dialect dialect() {

@@ -2,13 +2,12 @@ package io.grapevine.storage.sql;
 
 import static java.util.Objects.requireNonNullElse;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.StringJoiner;
 import java.util.regex.Pattern;
-import javax.sql.DataSource;
-import org.postgresql.PGProperty;
 import org.postgresql.ds.PGSimpleDataSource;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Connections to a PostgreSQL server. Every wait has a timeout. */
 final class Postgres {
@@ -85,22 +84,32 @@ final class Postgres {
   }
 
   /**
-   * Returns a data source for migrations. It waits long for an answer, because migrations are slow.
+   * Applies the migrations of a module, on a connection that waits long for an answer.
+   *
+   * @throws StoreException if that fails; says what to do
    */
-  static DataSource migrating(DatabaseConfig config) {
+  static void migrate(DatabaseConfig config, String module, ClassLoader loader) {
     PGSimpleDataSource source = source(config);
-    source.setSocketTimeout(MIGRATION_SECONDS);
-
-    // Strip the default properties from the URL. Flyway would take half a second to scan them all
-    // for a password.
-    String url = source.getUrl();
-    for (PGProperty property : PGProperty.values()) {
-      url = url.replace("&" + property.getName() + "=" + property.getDefaultValue() + "&", "&");
+    source.setPrepareThreshold(0);
+    try (Connection connection = source.getConnection()) {
+      connection.setNetworkTimeout(Runnable::run, MIGRATION_SECONDS * 1_000);
+      connection.setAutoCommit(false);
+      new Migrations(Dialect.POSTGRESQL, name(source), schema(config))
+          .apply(connection, module, loader);
+      connection.commit();
+    } catch (SQLException failed) {
+      throw cannotOpen(source, failed);
     }
-    DriverManagerDataSource brief = new DriverManagerDataSource(url);
-    brief.setUsername(source.getUser());
-    brief.setPassword(source.getPassword());
-    return brief;
+  }
+
+  private static StoreException cannotOpen(PGSimpleDataSource source, SQLException failure) {
+    String advice =
+        "Check that the server runs, and check grapevine.storage.url, grapevine.storage.user and"
+            + " grapevine.storage.password.";
+    return new StoreException(
+        "The store %s cannot be opened: %s %s"
+            .formatted(name(source), StoreException.reason(failure), advice),
+        failure);
   }
 
   /** Servers and database for an operator, without user and password. */

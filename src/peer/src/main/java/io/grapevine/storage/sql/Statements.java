@@ -41,11 +41,17 @@ public final class Statements {
   private void add(String section) {
     List<String> lines = section.lines().filter(line -> !line.startsWith("--")).toList();
     String text = String.join("\n", lines.subList(1, lines.size())).strip();
-    texts.put(
-        lines.getFirst(),
-        PLACEHOLDER
-            .matcher(text)
-            .replaceAll(found -> Matcher.quoteReplacement(get(found.group(1)))));
+    texts.put(lines.getFirst(), resolve(text, texts));
+  }
+
+  /** Fills in the placeholders of a text. */
+  static String resolve(String text, Map<String, String> values) {
+    return PLACEHOLDER
+        .matcher(text)
+        .replaceAll(
+            found ->
+                Matcher.quoteReplacement(
+                    requireNonNull(values.get(found.group(1)), found.group())));
   }
 
   /** The text of a statement, which must exist. */

@@ -16,7 +16,7 @@
  * V<next number>__<what>.sql} there. Write SQL that both databases accept. Where they differ, use
  * the placeholders of {@link io.grapevine.storage.sql.Dialect}: {@code ${bytes}} is the type of a
  * binary column, {@code ${clustered}} ends a table whose rows are small and are found by their
- * primary key. Never change a migration that was released: Flyway keeps its checksum in every
+ * primary key. Never change a migration that was released: a peer keeps its checksum in every
  * database and refuses a database that differs. Times are whole numbers, of nanoseconds since 1970
  * where they are compared with a job's times.
  *

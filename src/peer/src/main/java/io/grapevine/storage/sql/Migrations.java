@@ -1,0 +1,168 @@
+package io.grapevine.storage.sql;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.job.Version;
+import io.grapevine.job.data.Digest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.springframework.core.io.Resource;
+import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
+import org.springframework.jdbc.core.RowMapper;
+
+/**
+ * Brings the tables of one module up to date, with its scripts {@code
+ * io/grapevine/<module>/migration/V<n>__<name>.sql}.
+ *
+ * <p>All happens in one transaction of the caller, with nothing that outlasts it. So peers may
+ * start together, and behind a pooler. Flyway would need the state of a session, and its jars would
+ * change how Spring Boot configures the Flyway of an application.
+ *
+ * <p>A peer accepts a store with migrations that it does not know, which is what lets a release be
+ * rolled back. A script that older peers cannot live with says so: with the line {@code -- oldest:
+ * 3}, a peer that knows only two scripts refuses to start.
+ */
+final class Migrations {
+  /** The module with the tables of the queue. */
+  static final String CORE = "storage";
+
+  private static final String HISTORY = "grapevine_migrations";
+  private static final Pattern OLDEST = Pattern.compile("(?m)^-- oldest: (\\d+)$");
+
+  private final Dialect dialect;
+  private final String store;
+  private final String schema;
+
+  private record Applied(int version, int oldest, String checksum, String release) {}
+
+  /**
+   * @param store its name for an operator
+   * @param schema of PostgreSQL, which needs no escaping
+   */
+  Migrations(Dialect dialect, String store, String schema) {
+    this.dialect = dialect;
+    this.store = store;
+    this.schema = schema;
+  }
+
+  /**
+   * Applies the scripts that the store lacks. If there are none, it needs no right to change the
+   * schema.
+   *
+   * @throws StoreException if this version cannot use the store
+   */
+  void apply(Connection transaction, String module, ClassLoader loader) throws SQLException {
+    NavigableMap<Integer, String> scripts = scripts(module, loader);
+    WriteBatch sql = new WriteBatch(transaction);
+    try (Statement ddl = transaction.createStatement()) {
+      createHistory(sql, ddl);
+      List<Applied> history =
+          sql.query(
+              "SELECT version, oldest, checksum, applied_by FROM " + HISTORY + " WHERE module = ?",
+              (row, _) ->
+                  new Applied(row.getInt(1), row.getInt(2), row.getString(3), row.getString(4)),
+              module);
+      history.forEach(applied -> check(applied, scripts));
+      history.forEach(applied -> scripts.remove(applied.version()));
+      for (Map.Entry<Integer, String> script : scripts.entrySet()) {
+        String text = script.getValue();
+        Matcher oldest = OLDEST.matcher(text);
+        ddl.executeUpdate(Statements.resolve(text, dialect.placeholders()));
+        sql.execute(
+            "INSERT INTO " + HISTORY + " VALUES (?, ?, ?, ?, ?)",
+            module,
+            script.getKey(),
+            oldest.find() ? Integer.parseInt(oldest.group(1)) : 1,
+            checksum(text),
+            Version.CURRENT);
+      }
+    } finally {
+      sql.close();
+    }
+  }
+
+  private void createHistory(WriteBatch sql, Statement ddl) throws SQLException {
+    RowMapper<String> name = (row, _) -> row.getString(1);
+    List<String> tables;
+    if (dialect == Dialect.POSTGRESQL) {
+      // With a stricter isolation, a peer would not see the work of the one that it has waited for.
+      ddl.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+      ddl.execute(
+          "SELECT pg_advisory_xact_lock(%s, %s)".formatted(HISTORY.hashCode(), schema.hashCode()));
+      // A change that waits for a table would hold up all running peers behind it.
+      ddl.execute("SET LOCAL lock_timeout = '2s'; SET LOCAL search_path = \"" + schema + "\"");
+      if (!sql.exists("SELECT 1 FROM pg_namespace WHERE nspname = ?", schema)) {
+        ddl.execute("CREATE SCHEMA \"" + schema + "\"");
+      }
+      tables =
+          sql.query(
+              "SELECT tablename FROM pg_tables WHERE schemaname = ? ORDER BY 1", name, schema);
+    } else {
+      tables = sql.query("SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY 1", name);
+    }
+    if (tables.isEmpty()) {
+      ddl.executeUpdate(
+          "CREATE TABLE "
+              + HISTORY
+              + " (module TEXT NOT NULL, version INTEGER NOT NULL, oldest INTEGER NOT NULL,"
+              + " checksum TEXT NOT NULL, applied_by TEXT NOT NULL, PRIMARY KEY (module,"
+              + " version))");
+    } else if (!tables.contains(HISTORY)) {
+      throw new StoreException(
+          "The store %s has tables of another program or of a development build, such as %s. %s"
+              .formatted(store, tables.getFirst(), useAnother()));
+    }
+  }
+
+  private void check(Applied applied, NavigableMap<Integer, String> scripts) {
+    if (applied.oldest() > scripts.lastKey()) {
+      throw new StoreException(
+          "The store %s was changed by the newer version %s, and version %s is too old for it. Start that version, or restore a backup from before the upgrade."
+              .formatted(store, applied.release(), Version.CURRENT));
+    }
+    String own = scripts.get(applied.version());
+    if (own != null && !checksum(own).equals(applied.checksum())) {
+      throw new StoreException(
+          "The store %s was made by a development build, and this version cannot convert it. Let that build finish the jobs that you need. %s"
+              .formatted(store, useAnother()));
+    }
+  }
+
+  private String useAnother() {
+    return dialect == Dialect.SQLITE
+        ? "Move the file away, with those that end in -wal and -shm, or set grapevine.storage.url."
+        : "Set grapevine.storage.schema to a new or empty schema, in place of " + schema + ".";
+  }
+
+  /** Comments and line ends may change without harm. */
+  private static String checksum(String script) {
+    return Digest.of(script.replaceAll("--.*|\\s", "").getBytes(UTF_8)).hex();
+  }
+
+  private static NavigableMap<Integer, String> scripts(String module, ClassLoader loader) {
+    NavigableMap<Integer, String> scripts = new TreeMap<>();
+    try {
+      for (Resource script :
+          new PathMatchingResourcePatternResolver(loader)
+              .getResources("classpath*:io/grapevine/%s/migration/V*.sql".formatted(module))) {
+        String name = requireNonNull(script.getFilename());
+        scripts.put(
+            Integer.parseInt(name.substring(1, name.indexOf('_'))),
+            script.getContentAsString(UTF_8));
+      }
+    } catch (IOException unreadable) {
+      throw new UncheckedIOException(unreadable);
+    }
+    return scripts;
+  }
+}
