@@ -2932,7 +2932,10 @@ components:
         progress:
           anyOf: [{$ref: "#/components/schemas/Progress"}, {type: "null"}]
           description: The latest progress report.
-      required: [awardedAt, detail, end, endedAt, number, progress, startedAt, worker, workerName]
+        stackTrace:
+          type: [string, "null"]
+          description: What a handler method of a Spring application has thrown; otherwise null.
+      required: [awardedAt, detail, end, endedAt, number, progress, stackTrace, startedAt, worker, workerName]
 
     Batch:
       type: object

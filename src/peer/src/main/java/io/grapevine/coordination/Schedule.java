@@ -44,6 +44,8 @@ public record Schedule(
   public enum Origin {
     /** A client with an API key has put it. It stops while that key may not submit its job. */
     KEY,
+    /** A method of an application declares it. It is deleted when no running instance does. */
+    ANNOTATION,
     /** Any other client has put it. */
     CLIENT
   }

@@ -1,13 +1,19 @@
 package io.grapevine.network;
 
 import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
+import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Bid;
+import io.grapevine.job.message.Offer;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.BoundedMap;
 import io.grapevine.network.wire.BidCodec;
 import io.grapevine.network.wire.BidMessage;
 import io.grapevine.scheduler.SchedulerEvent;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
 
 /** Receives bids and refusals for the offers of this peer. */
 final class BidReceiver {
@@ -22,6 +28,9 @@ final class BidReceiver {
   private static final Duration SILENCE_MAX = Duration.ofMinutes(10);
 
   private final NetworkContext context;
+
+  /** The types of the latest offers, since a bid does not repeat its type. */
+  private final Map<Long, WorkType> offers = Collections.synchronizedMap(new BoundedMap<>(10_000));
 
   BidReceiver(NetworkContext context) {
     this.context = context;
@@ -41,10 +50,30 @@ final class BidReceiver {
     context.host().register(new ProtocolBinding(Topics.BID_PROTOCOL, STREAMS_PER_PEER, server));
   }
 
+  void offered(Offer offer) {
+    offers.put(offer.id(), offer.type());
+  }
+
+  private boolean mayDo(Bid bid) {
+    WorkType type = offers.get(bid.offer());
+    Guests guests = context.config().guests();
+    return type == null ? !guests.isGuest(bid.worker()) : guests.mayDo(bid.worker(), type);
+  }
+
   /** Passes a message from an authenticated sender to the scheduler. */
   void receive(PeerId sender, BidMessage message) {
     var allowed = context.config().allowedWorkers();
     switch (message) {
+      case BidMessage.Placed(Bid bid) when !mayDo(bid) ->
+          receive(
+              sender,
+              new BidMessage.Refused(
+                  new Refusal(
+                      bid.offer(),
+                      sender,
+                      RefusalReason.NOT_ALLOWED,
+                      "it is a remote worker, and the type is not in"
+                          + " grapevine.jobs.remote-types")));
       case BidMessage.Placed(Bid bid) when allowed.isEmpty() || allowed.contains(sender) ->
           context.events().schedulerEvent(new SchedulerEvent.BidReceived(bid));
       case BidMessage.Placed _ -> context.observer().bidDropped();

@@ -35,7 +35,9 @@ final class GossipSubscriber {
           Topics.offers(type),
           (author, message) -> {
             Offer offer = offer(type, author, message);
-            return () -> context.events().offerHeard(offer);
+            return context.config().guests().isGuest(author)
+                ? () -> {}
+                : () -> context.events().offerHeard(offer);
           });
     }
     gossip.subscribe(
@@ -51,6 +53,8 @@ final class GossipSubscriber {
           return () -> {
             context.events().announcementHeard(decoded.announcement());
             discover(decoded);
+            // This finds a new instance before its first offer or bid.
+            var _ = context.config().guests().isGuest(author);
           };
         });
   }

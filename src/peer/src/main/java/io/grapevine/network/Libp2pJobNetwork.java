@@ -124,7 +124,10 @@ public final class Libp2pJobNetwork implements JobNetwork {
   public void send(SchedulerEffect.ToNetwork effect) {
     OutgoingAttempts outgoing = parts().outgoing();
     switch (effect) {
-      case SchedulerEffect.PublishOffer(var offer) -> parts().publisher().publish(offer);
+      case SchedulerEffect.PublishOffer(var offer) -> {
+        parts().bidReceiver().offered(offer);
+        parts().publisher().publish(offer);
+      }
       case SchedulerEffect.Publish(var outcome) -> parts().publisher().publish(outcome);
       case SchedulerEffect.Dial award -> outgoing.dial(award);
       case SchedulerEffect.SendPayload(var id, var payload) ->

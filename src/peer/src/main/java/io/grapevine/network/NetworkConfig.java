@@ -16,7 +16,11 @@ import java.util.function.Predicate;
  * @param allowedWorkers the only peers that may work for this one; empty for all
  */
 public record NetworkConfig(
-    Spool spool, JobFiles files, Predicate<WorkType> hasSecrets, Set<PeerId> allowedWorkers) {
+    Spool spool,
+    JobFiles files,
+    Predicate<WorkType> hasSecrets,
+    Set<PeerId> allowedWorkers,
+    Guests guests) {
   public NetworkConfig {
     allowedWorkers = Set.copyOf(allowedWorkers);
   }

@@ -14,7 +14,8 @@ import java.time.Duration;
 public final class WorkException extends RuntimeException {
   private Failure failure;
 
-  private WorkException(Failure failure) {
+  /** For a failure that the methods below cannot express. */
+  public WorkException(Failure failure) {
     super(failure.detail());
     this.failure = failure;
   }

@@ -42,6 +42,11 @@ public interface WorkHandler {
     return "{}";
   }
 
+  /** Whether payloads are checked against the schema. If not, it only describes them. */
+  default boolean enforcesSchema() {
+    return true;
+  }
+
   /** A valid payload as JSON text; null if there is no example. */
   default @Nullable String example() {
     return null;

@@ -31,7 +31,11 @@ class BidReceiverTest {
           new NetworkContext(
               network,
               new NetworkConfig(
-                  PeerSettings.spool(), Networks.CONFIG.files(), _ -> true, Set.of(FRIEND)),
+                  PeerSettings.spool(),
+                  Networks.CONFIG.files(),
+                  _ -> true,
+                  Set.of(FRIEND),
+                  Guests.NONE),
               events,
               new NetworkObserver() {
                 @Override

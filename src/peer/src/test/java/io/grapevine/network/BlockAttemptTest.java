@@ -56,7 +56,7 @@ class BlockAttemptTest implements JobFiles {
   private final NetworkContext context =
       new NetworkContext(
           network,
-          new NetworkConfig(PeerSettings.spool(), this, _ -> false, Set.of()),
+          new NetworkConfig(PeerSettings.spool(), this, _ -> false, Set.of(), Guests.NONE),
           events,
           NetworkObserver.NONE,
           JobTracing.NONE);

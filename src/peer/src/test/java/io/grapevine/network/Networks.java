@@ -21,7 +21,7 @@ import java.util.Set;
 public interface Networks {
   /** The limits of a peer without settings, which takes no blocks. */
   NetworkConfig CONFIG =
-      new NetworkConfig(PeerSettings.spool(), JobFiles.NONE, _ -> true, Set.of());
+      new NetworkConfig(PeerSettings.spool(), JobFiles.NONE, _ -> true, Set.of(), Guests.NONE);
 
   /** On the own stack. */
   Networks OWN = () -> own(KeyPair.generate(new SecureRandom()));

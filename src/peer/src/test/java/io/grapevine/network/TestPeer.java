@@ -74,7 +74,8 @@ public final class TestPeer implements AutoCloseable {
     network = networks.start();
     PeerNetwork watched = new PeerNetwork(network.host(), new WatchedGossip(), network.discovery());
     JobFiles files = filesOfHost.apply(network.host());
-    var config = new NetworkConfig(PeerSettings.spool(), files, _ -> hasSecrets, Set.of());
+    var config =
+        new NetworkConfig(PeerSettings.spool(), files, _ -> hasSecrets, Set.of(), Guests.NONE);
     exchange = new Libp2pJobNetwork(watched, config, new Complaints(), JobTracing.NONE);
     PeerComponentsBuilder setup =
         new PeerComponentsBuilder(exchange, new InMemoryJobJournal(), new EmptyCatalog())

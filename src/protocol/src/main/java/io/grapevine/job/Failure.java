@@ -12,9 +12,19 @@ import org.jspecify.annotations.Nullable;
  * @param retryable whether the same request may succeed later, or at another worker
  * @param retryAfter the pause that the failed worker asks for, from 1 ms to a day; absent if it
  *     asks for none
+ * @param stackTrace of the handler; absent unless that wants its requester to store it
  */
 public record Failure(
-    FailureCode code, String detail, boolean retryable, @Nullable Duration retryAfter) {
+    FailureCode code,
+    String detail,
+    boolean retryable,
+    @Nullable Duration retryAfter,
+    @Nullable String stackTrace) {
+  /**
+   * The maximum length of a stack trace, in characters. With the detail, it fits a frame of 16 KiB.
+   */
+  public static final int STACK_TRACE_LENGTH_MAX = 3_000;
+
   /** The maximum length of the detail, in characters. */
   public static final int DETAIL_LENGTH_MAX = 2_000;
 
@@ -26,6 +36,10 @@ public record Failure(
    */
   public Failure {
     detail = WellFormedText.shortened(detail, DETAIL_LENGTH_MAX);
+    stackTrace =
+        stackTrace == null || stackTrace.isEmpty()
+            ? null
+            : WellFormedText.shortened(stackTrace, STACK_TRACE_LENGTH_MAX);
     if (retryAfter != null && retryAfter.compareTo(RETRY_AFTER_MAX) > 0) {
       retryAfter = RETRY_AFTER_MAX;
     } else if (retryAfter != null && retryAfter.compareTo(Duration.ofMillis(1)) < 0) {
@@ -33,9 +47,20 @@ public record Failure(
     }
   }
 
+  /** Creates a failure without a stack trace. */
+  public Failure(
+      FailureCode code, String detail, boolean retryable, @Nullable Duration retryAfter) {
+    this(code, detail, retryable, retryAfter, null);
+  }
+
   /** Creates a failure without a {@code retryAfter}. */
   public Failure(FailureCode code, String detail, boolean retryable) {
     this(code, detail, retryable, null);
+  }
+
+  /** The same failure with a stack trace. */
+  public Failure with(String trace) {
+    return new Failure(code, detail, retryable, retryAfter, trace);
   }
 
   /** Whether this worker will never reach what the job needs, so that only others may try. */

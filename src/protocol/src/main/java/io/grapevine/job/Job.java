@@ -103,8 +103,7 @@ public record Job(
       case JobEvent.ProgressReported(var _, Instant at, AttemptId id, Progress progress) ->
           with(status, change(id, attempt -> attempt.reported(progress, at)));
       case JobEvent.AttemptEnded ended -> {
-        List<Attempt> all =
-            change(ended.attempt(), one -> one.ended(ended.at(), ended.end(), ended.detail()));
+        List<Attempt> all = change(ended.attempt(), one -> one.ended(ended));
         boolean waits =
             mayBeRetried(ended) && all.stream().allMatch(attempt -> attempt.end() != null);
         yield with(waits ? JobStatus.QUEUED : status, all);
@@ -152,6 +151,7 @@ public record Job(
    * @param detail more about the end, for people; may be empty
    * @param progress the latest report of the handler, also after the end; absent before the first
    * @param progressAt when that report came
+   * @param stackTrace of the handler, if it has failed with one
    */
   public record Attempt(
       AttemptId id,
@@ -163,7 +163,8 @@ public record Job(
       @Nullable AttemptEnd end,
       String detail,
       @Nullable Progress progress,
-      @Nullable Instant progressAt) {
+      @Nullable Instant progressAt,
+      @Nullable String stackTrace) {
 
     private static Attempt of(JobEvent.Awarded awarded) {
       return new Attempt(
@@ -176,21 +177,34 @@ public record Job(
           null,
           "",
           null,
+          null,
           null);
     }
 
     Attempt started(Instant at) {
       return new Attempt(
-          id, worker, bids, awardedAt, at, endedAt, end, detail, progress, progressAt);
+          id, worker, bids, awardedAt, at, endedAt, end, detail, progress, progressAt, stackTrace);
     }
 
     Attempt reported(Progress next, Instant at) {
-      return new Attempt(id, worker, bids, awardedAt, startedAt, endedAt, end, detail, next, at);
+      return new Attempt(
+          id, worker, bids, awardedAt, startedAt, endedAt, end, detail, next, at, stackTrace);
     }
 
-    Attempt ended(Instant at, AttemptEnd why, String more) {
+    Attempt ended(JobEvent.AttemptEnded it) {
+      String trace = it.verdict() == null ? null : it.verdict().stackTrace();
       return new Attempt(
-          id, worker, bids, awardedAt, startedAt, at, why, more, progress, progressAt);
+          id,
+          worker,
+          bids,
+          awardedAt,
+          startedAt,
+          it.at(),
+          it.end(),
+          it.detail(),
+          progress,
+          progressAt,
+          trace);
     }
   }
 }

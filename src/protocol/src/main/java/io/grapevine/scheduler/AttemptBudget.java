@@ -20,9 +20,15 @@ final class AttemptBudget {
   static final int LIMITED_MAX = 200;
 
   private final int startsMax;
+  private final boolean forgivesStops;
   private final List<Attempt> attempts = new ArrayList<>();
 
-  AttemptBudget(int startsMax) {
+  /**
+   * @param forgivesStops whether an attempt is free if its worker has handed it back in order to
+   *     stop
+   */
+  AttemptBudget(int startsMax, boolean forgivesStops) {
+    this.forgivesStops = forgivesStops;
     this.startsMax = startsMax;
   }
 
@@ -59,7 +65,11 @@ final class AttemptBudget {
   }
 
   int starts() {
-    return (int) attempts.stream().filter(Attempt::isCharged).count();
+    return (int)
+        attempts.stream()
+            .filter(Attempt::isCharged)
+            .filter(each -> !forgivesStops || each.end != AttemptEnd.HANDED_BACK)
+            .count();
   }
 
   boolean isUsedUp() {

@@ -106,7 +106,10 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
     this.config = config;
     this.registry = dispatcher.registry(Kind.of(spec));
 
-    this.attempts = new AttemptBudget(spec.maxAttempts());
+    this.attempts =
+        new AttemptBudget(
+            spec.maxAttempts(),
+            config.isPlain(spec) && spec.options().delivery() != Delivery.AT_MOST_ONCE);
     this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
 
     this.backoff = new RetryBackoff(spec.options().backoff() != null);

@@ -1,24 +1,8 @@
 package io.grapevine.client;
 
-import io.grapevine.job.BackoffPolicy;
-import io.grapevine.job.Concurrency;
-import io.grapevine.job.Delivery;
-import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
-import io.grapevine.job.Labels;
-import io.grapevine.job.Priority;
-import io.grapevine.job.data.WellFormedText;
-import io.grapevine.job.selection.Requirements;
-import io.grapevine.job.selection.SelectionPolicy;
-import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.function.BiFunction;
-import org.jspecify.annotations.Nullable;
+import java.time.ZoneId;
 
 /**
  * A job or batch with its options, which {@link #submit} hands to the peer. For one thread.
@@ -34,46 +18,47 @@ import org.jspecify.annotations.Nullable;
  * <p>A malformed value causes an {@link IllegalArgumentException}, at the latest in {@link
  * #submit}.
  */
-public final class JobBuilder {
-  private static final int KEY_LENGTH_MAX = 255;
+public interface JobBuilder {
+  /** While jobs of all priorities wait, these get six, three and one of ten starts. */
+  enum Priority {
+    HIGH,
+    NORMAL,
+    LOW
+  }
 
-  private final BiFunction<JobOptions, @Nullable String, JobId> submitter;
-  private final JobOptions.Builder options = JobOptions.builder();
-  private final Map<String, String> labels = new HashMap<>();
-  private @Nullable String idempotencyKey;
+  /** How a worker is chosen. */
+  enum Policy {
+    /** The one that is expected to finish first. */
+    SOONEST,
+    /** The one that has done the least work lately. */
+    FAIR
+  }
 
-  /**
-   * For implementations of {@link JobClient}.
-   *
-   * @param submitter gets the options and the idempotency key, if there is one
-   */
-  public JobBuilder(BiFunction<JobOptions, @Nullable String, JobId> submitter) {
-    this.submitter = submitter;
+  /** How a worker's attribute is compared with a value. */
+  enum Comparison {
+    EQUALS,
+    DIFFERS,
+    /** It is among the values, which are separated by commas. */
+    ONE_OF,
+    /** It is a list with commas that has the value. */
+    CONTAINS,
+    AT_LEAST,
+    AT_MOST,
+    /** The job reserves so much of it while it runs. */
+    USES
   }
 
   /** The job starts no earlier than this. A time in the past means now. */
-  public JobBuilder runAt(Instant time) {
-    options.runAt(time).delay(null);
-    return this;
-  }
+  JobBuilder runAt(Instant time);
 
   /** The job starts no earlier than this long after {@link #submit}. */
-  public JobBuilder delay(Duration delay) {
-    options.delay(delay).runAt(null);
-    return this;
-  }
+  JobBuilder delay(Duration delay);
 
   /** The job starts when these jobs or batches have succeeded, and is cancelled if one does not. */
-  public JobBuilder after(JobId... predecessors) {
-    options.after(List.of(predecessors));
-    return this;
-  }
+  JobBuilder after(JobId... predecessors);
 
   /** The job starts when these jobs or batches have ended, with whatever outcome. */
-  public JobBuilder afterAny(JobId... predecessors) {
-    options.afterAny(List.of(predecessors));
-    return this;
-  }
+  JobBuilder afterAny(JobId... predecessors);
 
   /**
    * While a job of this type and key has not started, a further submission creates nothing and
@@ -82,108 +67,78 @@ public final class JobBuilder {
    *
    * @param key 1 to 255 characters
    */
-  public JobBuilder uniqueKey(String key) {
-    options.uniqueKey(key);
-    return this;
-  }
+  JobBuilder uniqueKey(String key);
 
   /** Jobs with this key run one at a time, in the order of their submission. */
-  public JobBuilder concurrencyKey(String key) {
-    return concurrencyKey(key, 1);
-  }
+  JobBuilder concurrencyKey(String key);
 
   /** At most so many jobs with this key run at once. */
-  public JobBuilder concurrencyKey(String key, int limit) {
-    options.concurrency(new Concurrency(key, limit));
-    return this;
-  }
+  JobBuilder concurrencyKey(String key, int limit);
 
-  /** How often the job may be started: 3 times by default, and at most 25. */
-  public JobBuilder maxAttempts(int attempts) {
-    options.maxAttempts(attempts);
-    return this;
-  }
+  /**
+   * How often the job may be started: at most 25 times, and by default as {@link
+   * JobHandler#maxAttempts} says.
+   */
+  JobBuilder maxAttempts(int attempts);
 
   /** The pause before the second attempt, which doubles for each further one up to a limit. */
-  public JobBuilder backoff(Duration initial, Duration max) {
-    options.backoff(new BackoffPolicy(initial, max));
-    return this;
-  }
+  JobBuilder backoff(Duration initial, Duration max);
 
   /** The job is not tried again once it has started, even if its worker dies. */
-  public JobBuilder atMostOnce() {
-    options.delivery(Delivery.AT_MOST_ONCE);
-    return this;
-  }
+  JobBuilder atMostOnce();
 
   /** The time from when the job first becomes due to its end; by default a day plus its backoff. */
-  public JobBuilder timeout(Duration timeout) {
-    options.timeout(timeout);
-    return this;
-  }
+  JobBuilder timeout(Duration timeout);
 
   /** The time for one attempt; by default ten minutes, or no limit if the job has a timeout. */
-  public JobBuilder attemptTimeout(Duration timeout) {
-    options.attemptTimeout(timeout);
-    return this;
-  }
+  JobBuilder attemptTimeout(Duration timeout);
 
   /** Jobs with a higher priority leave the queue first. */
-  public JobBuilder priority(Priority priority) {
-    options.priority(priority);
-    return this;
-  }
+  JobBuilder priority(Priority priority);
 
-  /** What the worker must have or should have. */
-  public JobBuilder requirements(Requirements requirements) {
-    options.requirements(requirements);
-    return this;
-  }
+  /**
+   * Only a worker whose attribute meets this condition may do the job. A job has at most 16
+   * conditions.
+   */
+  JobBuilder require(String attribute, Comparison is, String value);
 
-  /** Only these peers may do the job. */
-  public JobBuilder workers(Set<PeerId> workers) {
-    options.workers(workers);
-    return this;
-  }
+  /** A worker whose attribute meets this condition is preferred. */
+  JobBuilder prefer(String attribute, Comparison is, String value);
+
+  /** Only the peers with these ids may do the job. */
+  JobBuilder workers(String... peerIds);
+
+  /** The peer with this id gets the job if it has a free slot. */
+  JobBuilder preferredWorker(String peerId);
+
+  /** These clients of the REST API may read and cancel the job. */
+  JobBuilder readers(String... clients);
 
   /** How the worker is chosen; by default it is the one that is expected to finish first. */
-  public JobBuilder policy(SelectionPolicy policy) {
-    options.policy(policy);
-    return this;
-  }
+  JobBuilder policy(Policy policy);
 
   /** Adds a label, by which the service can list jobs. A job has at most 32. */
-  public JobBuilder label(String name, String value) {
-    require(Labels.isValid(name, value), "A label " + Labels.RULE + ".");
-    labels.put(name, value);
-    require(
-        labels.size() <= Labels.COUNT_MAX, "A job has at most " + Labels.COUNT_MAX + " labels.");
-    return this;
-  }
+  JobBuilder label(String name, String value);
 
   /**
    * Repeating the request with the same key gives the id of the first job. Applications with the
    * same {@code spring.application.name} share their keys. Of two open transactions with one key,
-   * the second fails with Spring's {@code DuplicateKeyException}.
+   * only one gets a job that runs.
    *
    * @param key 1 to 255 characters
    */
-  public JobBuilder idempotencyKey(String key) {
-    require(
-        !key.isEmpty() && key.length() <= KEY_LENGTH_MAX && WellFormedText.isWellFormed(key),
-        "An idempotency key has 1 to " + KEY_LENGTH_MAX + " characters.");
-    idempotencyKey = key;
-    return this;
-  }
+  JobBuilder idempotencyKey(String key);
 
   /** Submits the job, as {@link JobClient#submit} describes, and returns its id. */
-  public JobId submit() {
-    return submitter.apply(options.labels(labels).build(), idempotencyKey);
-  }
+  JobId submit();
 
-  private static void require(boolean condition, String message) {
-    if (!condition) {
-      throw new IllegalArgumentException(message);
-    }
-  }
+  /**
+   * Stores a schedule that submits this job at each tick, in place of one with the same name. That
+   * is not part of the caller's transaction.
+   *
+   * @param name 1 to 63 letters, digits and {@code . _ -}
+   * @param cron as in {@link JobHandler#cron}
+   * @throws JobRejectedException if the job has an option that decides when it runs
+   */
+  void schedule(String name, String cron, ZoneId zone);
 }

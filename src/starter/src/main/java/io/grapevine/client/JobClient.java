@@ -1,7 +1,5 @@
 package io.grapevine.client;
 
-import io.grapevine.job.Job;
-import io.grapevine.job.JobId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -22,8 +20,7 @@ import org.jspecify.annotations.Nullable;
  * application. An accepted job survives a restart, so its id can be stored and used later.
  *
  * <p>The client knows the jobs in the store of its own peer. It does not ask other peers for
- * theirs. If the store cannot be read, its methods throw {@link
- * io.grapevine.coordination.JournalException}.
+ * theirs. If the store cannot be read, its methods throw {@link JobStoreException}.
  */
 public interface JobClient {
 
@@ -35,9 +32,7 @@ public interface JobClient {
    * is stored.
    *
    * @param type the name of a work type, which this application need not have itself
-   * @param payload an object that is written as JSON, or a {@link io.grapevine.job.Content} that is
-   *     sent as it is. JSON is written with Jackson's defaults and not with the application's
-   *     mapper, because another application may read it
+   * @param payload an object that is written as JSON, with the application's mapper
    * @throws JobRejectedException if the peer does not accept the job; it says whether to retry
    * @throws IllegalArgumentException if the type is malformed, or the payload cannot be written
    * @throws IllegalStateException if the transaction is read-only, or the outbox has no table
@@ -66,7 +61,7 @@ public interface JobClient {
    * Returns the current state of a job, with its attempts and outcome. It is empty if the job is
    * unknown, or has not left the outbox yet.
    */
-  Optional<Job> find(JobId id);
+  Optional<JobInfo> find(JobId id);
 
   /**
    * Returns the result of a job as a future, which completes on a virtual thread.
@@ -97,4 +92,69 @@ public interface JobClient {
    * @return false if the job has ended already, or if {@link #find} does not know it
    */
   boolean cancel(JobId id);
+
+  /**
+   * Submits jobs in one commit, or with the caller's transaction, and returns their ids in order.
+   *
+   * @param jobs at most 1 000, from {@link #job}, and without idempotency keys
+   * @throws JobRejectedException if one is not accepted; outside a transaction, none is stored then
+   */
+  List<JobId> submitAll(List<JobBuilder> jobs);
+
+  /** Begins a selection of jobs, to list, retry or cancel them. */
+  JobSelection select();
+
+  /**
+   * Makes a new job with the payload and the options of one that has ended without success. It
+   * waits for the retries of its predecessors. Repeating the call gives the same job. Like all
+   * calls below, this is not part of the caller's transaction.
+   *
+   * @throws JobRejectedException if the job cannot be retried; it says why
+   * @throws java.util.NoSuchElementException if the job is unknown
+   */
+  JobId retry(JobId id);
+
+  /**
+   * Starts no more jobs of a type, at any instance on this store, until {@link #resume}. They do
+   * not expire meanwhile.
+   */
+  void pause(String type);
+
+  void resume(String type);
+
+  /**
+   * Lets at most so many attempts of a type start in any period, at all instances on this store
+   * together.
+   *
+   * @param period from 100 ms to 366 days
+   */
+  void limitRate(String type, int attempts, Duration period);
+
+  void removeRateLimit(String type);
+
+  /**
+   * The schedules of this application, in the order of their names. {@link JobBuilder#schedule}
+   * adds one.
+   */
+  List<ScheduleInfo> schedules();
+
+  /**
+   * Begins or ends the pause of a schedule, which also outlasts deployments.
+   *
+   * @throws java.util.NoSuchElementException if there is no such schedule
+   */
+  void setSchedulePaused(String name, boolean paused);
+
+  /**
+   * Makes the job of a schedule now; empty if its previous one is unfinished.
+   *
+   * @throws java.util.NoSuchElementException if there is no such schedule
+   */
+  Optional<JobId> runSchedule(String name);
+
+  /**
+   * Deletes a schedule, if it exists. One that a {@link JobHandler} declares comes back, so pause
+   * that instead.
+   */
+  void deleteSchedule(String name);
 }

@@ -1,11 +1,5 @@
 package io.grapevine.client;
 
-import static java.util.Objects.requireNonNull;
-
-import io.grapevine.job.Failure;
-import io.grapevine.job.JobId;
-import io.grapevine.job.JobStatus;
-import io.grapevine.job.Outcome;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -13,42 +7,28 @@ import org.jspecify.annotations.Nullable;
 public final class JobFailedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  private final transient Outcome outcome;
+  private final transient JobInfo job;
   private final transient @Nullable JobResult result;
 
   /**
-   * Creates the exception for an outcome other than {@link JobStatus#SUCCEEDED}.
-   *
    * @param result that reports the failure; absent if the job has none
    */
-  public JobFailedException(Outcome outcome, @Nullable JobResult result) {
-    super(
-        "Job %s ended as %s: %s"
-            .formatted(
-                outcome.job(), outcome.status(), requireNonNull(outcome.failure()).detail()));
-    this.outcome = outcome;
+  public JobFailedException(JobInfo job, @Nullable JobResult result) {
+    super("Job %s ended as %s: %s".formatted(job.id(), job.status(), job.failure().orElse("")));
+    this.job = job;
     this.result = result;
   }
 
+  /** The job with its status, its failure and its attempts. */
+  public JobInfo job() {
+    return job;
+  }
+
   /**
-   * Returns the result that {@linkplain io.grapevine.work.WorkResult#asFailure reports the
-   * failure}; empty if no worker has finished the work.
+   * The result of work that ran to its end and reported a failure, as a command does by its exit
+   * code.
    */
   public Optional<JobResult> result() {
     return Optional.ofNullable(result);
-  }
-
-  public JobId job() {
-    return outcome.job();
-  }
-
-  /** Returns {@code FAILED}, {@code REFUSED}, {@code CANCELLED} or {@code EXPIRED}. */
-  public JobStatus status() {
-    return outcome.status();
-  }
-
-  /** Returns the cause: a code, a text for people, and whether a new job might succeed. */
-  public Failure failure() {
-    return requireNonNull(outcome.failure());
   }
 }

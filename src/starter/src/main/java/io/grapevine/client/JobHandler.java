@@ -14,14 +14,14 @@ import java.lang.annotation.Target;
  * Letter write(Visit visit) { return new Letter(visit.owner()); }
  * }
  *
- * <p>The method may take the payload, a {@link io.grapevine.work.JobContext}, both or neither.
- * Payload and result are JSON, and the schema of the payload follows from its type. The method is
- * called through the bean's proxy, so {@code @Transactional} applies. It must not be private,
- * static or final, and the job ends when it returns, so it must not return a future.
+ * <p>The method may take the payload, a {@link JobContext}, both or neither. Payload and result are
+ * JSON, by the application's mapper. If this instance cannot read a payload, the attempt fails and
+ * is repeated, since another version may read it. The method is called through the bean's proxy, so
+ * {@code @Transactional} applies. It must not be private, static or final, and the job ends when it
+ * returns, so it must not return a future.
  *
- * <p>If it throws, the job is tried again while it has attempts left. A {@link
- * io.grapevine.work.WorkException} can say otherwise. A job may run more than once, and several
- * jobs run at the same time.
+ * <p>If it throws, the job is tried again while it has attempts left. A {@link WorkException} can
+ * say otherwise. A job may run more than once, and several jobs run at the same time.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -33,7 +33,8 @@ public @interface JobHandler {
   /**
    * A cron expression with five fields, or six with the seconds first. Each tick makes one job for
    * all instances that share a store, and is skipped while the previous job is unfinished. The
-   * method then takes no payload. Placeholders such as {@code ${report.cron}} are resolved.
+   * method then takes no payload. {@code "-"} switches the schedule off. Placeholders such as
+   * {@code ${report.cron}} are resolved, here and in the texts below.
    */
   String cron() default "";
 
@@ -42,4 +43,19 @@ public @interface JobHandler {
 
   /** The most jobs of this type that one instance runs at once; by default it finds the best. */
   int concurrency() default 0;
+
+  /**
+   * How often a job may be started; by default ten times. This and the following are defaults for
+   * the jobs and schedules of this application, which a {@link JobBuilder} can override.
+   */
+  int maxAttempts() default 0;
+
+  /**
+   * The pause after the first attempt, such as {@code 1m}. It doubles each time, up to six hours.
+   * The default of 20 seconds spreads ten attempts over three hours.
+   */
+  String backoff() default "";
+
+  /** The time for one attempt, such as {@code 2h}; by default ten minutes. */
+  String attemptTimeout() default "";
 }

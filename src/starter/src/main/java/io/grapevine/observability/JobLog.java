@@ -47,11 +47,19 @@ public final class JobLog implements CoordinationListener {
 
   private final Map<JobId, LoggedJob> jobs = new BoundedMap<>(JobMeters.JOBS_MAX);
   private final PeerNames names;
+  private final boolean isEmbedded;
+  private final Level routine;
 
   /** The jobs that have succeeded since the last summary, by their type. */
   private final Map<WorkType, Long> successes = new ConcurrentSkipListMap<>();
 
-  public JobLog(PeerNames names) {
+  /**
+   * @param isEmbedded whether this is an application's log, in which a dead job is an error and a
+   *     success is no news
+   */
+  public JobLog(PeerNames names, boolean isEmbedded) {
+    this.isEmbedded = isEmbedded;
+    this.routine = isEmbedded ? Level.DEBUG : Level.INFO;
     this.names = names;
   }
 
@@ -105,7 +113,7 @@ public final class JobLog implements CoordinationListener {
 
   private void logSubmission(JobEvent.Submitted event) {
     JobKind kind = JobKind.of(event);
-    LOG.atLevel(kind == JobKind.BATCH ? Level.INFO : Level.DEBUG)
+    LOG.atLevel(kind == JobKind.BATCH ? routine : Level.DEBUG)
         .addKeyValue("job", event.job())
         .addKeyValue("type", event.spec().type())
         .log("{} {} of type {} was submitted", kind.word(), event.job(), event.spec().type());
@@ -119,10 +127,7 @@ public final class JobLog implements CoordinationListener {
     if (isSuccess && kind != JobKind.SHARE) {
       successes.merge(outcome.type(), 1L, Long::sum);
     }
-    Level level =
-        isLoss(job, outcome)
-            ? Level.WARN
-            : isSuccess || kind == JobKind.SHARE ? Level.DEBUG : Level.INFO;
+    Level level = level(job, outcome, kind);
     if (!LOG.isEnabledForLevel(level)) {
       return;
     }
@@ -144,7 +149,7 @@ public final class JobLog implements CoordinationListener {
               .addKeyValue("workerName", names.find(worker).orElse(""));
     }
     line.log(
-        "{} {} of type {} {}{} in {}{}{}",
+        "{} {} of type {} {}{} in {}{}{}{}",
         kind.word(),
         event.job(),
         outcome.type(),
@@ -152,7 +157,21 @@ public final class JobLog implements CoordinationListener {
         worker == null ? "" : " on " + names.label(worker),
         time,
         attempts(kind, outcome.attempts()),
-        reason(outcome.failure(), job.filter(known -> known.isLive).isPresent()));
+        reason(outcome.failure(), job.filter(known -> known.isLive).isPresent()),
+        job.map(LoggedJob::stackTrace).orElse(""));
+  }
+
+  private Level level(Optional<LoggedJob> job, Outcome outcome, JobKind kind) {
+    if (outcome.status() == JobStatus.SUCCEEDED) {
+      return kind == JobKind.BATCH ? routine : Level.DEBUG;
+    }
+    if (isEmbedded && kind != JobKind.SHARE && outcome.status() != JobStatus.CANCELLED) {
+      return Level.ERROR;
+    }
+    if (isLoss(job, outcome)) {
+      return Level.WARN;
+    }
+    return kind == JobKind.SHARE ? Level.DEBUG : Level.INFO;
   }
 
   /** Describes the number of attempts, which for a batch is the number of its shares. */
@@ -175,7 +194,8 @@ public final class JobLog implements CoordinationListener {
       counts.add(successes.remove(type) + " of type " + type);
     }
     if (!counts.isEmpty()) {
-      LOG.info("Jobs that succeeded in the last minute: {}", String.join(", ", counts));
+      LOG.atLevel(routine)
+          .log("Jobs that succeeded in the last minute: {}", String.join(", ", counts));
     }
   }
 
@@ -237,6 +257,20 @@ public final class JobLog implements CoordinationListener {
       this.submittedAt = submittedAt;
       this.kind = kind;
       this.isLive = isLive;
+    }
+
+    /** Each line is indented, so that a worker cannot forge a line of the log. */
+    String stackTrace() {
+      String trace =
+          isLive || lastEnd == null || lastEnd.verdict() == null
+              ? null
+              : lastEnd.verdict().stackTrace();
+      return trace == null
+          ? ""
+          : trace
+              .lines()
+              .map(line -> "\n\t" + printable(line.strip()))
+              .collect(Collectors.joining());
     }
 
     void awarded(JobEvent.Awarded award) {

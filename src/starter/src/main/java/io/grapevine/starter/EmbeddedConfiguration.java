@@ -4,7 +4,7 @@ import io.grapevine.client.JobClient;
 import io.grapevine.client.TestJobs;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Client;
-import io.grapevine.job.WorkType;
+import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.NetworkProperties;
 import io.grapevine.starter.settings.OutboxProperties;
 import io.grapevine.starter.settings.PeerProperties;
@@ -15,10 +15,12 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
@@ -51,7 +53,12 @@ class EmbeddedConfiguration {
 
   @Bean
   EmbeddedDefaults grapevineDefaults(
-      Environment environment, ObjectProvider<DataSource> dataSource) {
+      Environment environment,
+      ObjectProvider<DataSource> dataSource,
+      ObjectProvider<JdbcOperations> templates) {
+    // Spring Boot runs the application's migrations before it makes a JdbcTemplate. They must come
+    // first, since they may create its schema, and Flyway refuses one that has a foreign table.
+    templates.forEach(_ -> {});
     try {
       return new EmbeddedDefaults(environment, dataSource.getIfUnique());
     } catch (IOException unwritable) {
@@ -69,15 +76,22 @@ class EmbeddedConfiguration {
   /** Submits jobs under the name of the application, which workers can allow or refuse. */
   @Bean
   @ConditionalOnMissingBean(JobClient.class)
-  PeerJobClient grapevineJobClient(
-      ObjectProvider<Peer> peer,
-      ObjectProvider<JobTransactions> transactions,
-      ObjectProvider<ApplicationLifecycle> lifecycle,
-      Environment environment) {
+  PeerJobClient grapevineJobClient(BeanFactory beans, Environment environment) {
+    return newClient(beans, environment);
+  }
+
+  private static PeerJobClient newClient(BeanFactory beans, Environment environment) {
+    Supplier<PeerJobClient.Parts> parts =
+        () ->
+            new PeerJobClient.Parts(
+                beans.getBean(Peer.class),
+                Optional.ofNullable(beans.getBeanProvider(JobTransactions.class).getIfAvailable()),
+                beans.getBean(Payloads.class),
+                beans.getBean(HandlerCatalog.class),
+                beans.getBean(JobProperties.class));
     return new PeerJobClient(
-        SingletonSupplier.of(() -> peer.getObject().coordination()),
-        SingletonSupplier.of(() -> Optional.ofNullable(transactions.getIfAvailable())),
-        () -> lifecycle.getObject().startWorking(),
+        SingletonSupplier.of(parts),
+        () -> beans.getBean(ApplicationLifecycle.class).startWorking(),
         clientName(environment));
   }
 
@@ -91,7 +105,6 @@ class EmbeddedConfiguration {
   @Lazy(false)
   @Nullable JobTransactions grapevineTransactions(
       ObjectProvider<DataSource> dataSources,
-      ObjectProvider<JdbcOperations> templates,
       EmbeddedDefaults defaults,
       OutboxProperties properties,
       Store store,
@@ -103,9 +116,7 @@ class EmbeddedConfiguration {
     if (defaults.isStoreInApplicationDatabase()) {
       return new DirectInsertion(dataSource, peer.coordination(), peer.journal());
     }
-    // Spring Boot runs the application's migrations before it makes a JdbcTemplate, even with lazy
-    // initialization. They must come first, since Flyway refuses a schema that has a foreign table.
-    templates.forEach(_ -> {});
+
     String storeId = store.network().storeId();
     var table = new OutboxTable(dataSource, storeId);
     return new TransactionalOutbox(
@@ -118,20 +129,21 @@ class EmbeddedConfiguration {
   }
 
   /**
-   * Stores the schedules of annotated methods. An instance that only works leaves that to others.
+   * An instance that only works leaves this to others. The watch has its own client, since the
+   * application may replace the bean.
    */
   @Bean
-  SmartInitializingSingleton grapevineCronSchedules(
-      Peer peer, PeerProperties own, HandlerCatalog catalog, Environment environment) {
-    String client = clientName(environment);
-    return () -> {
-      for (WorkType type : catalog.concurrency().keySet()) {
-        if (own.roles().contains(Role.REQUESTER)
-            && catalog.handler(type).orElseThrow() instanceof MethodHandler method) {
-          method.declareSchedule(peer.schedules(), client);
-        }
-      }
-    };
+  @Lazy(false)
+  @Nullable HandlerWatch grapevineHandlerWatch(
+      Peer peer,
+      PeerProperties own,
+      HandlerCatalog catalog,
+      Store store,
+      ApplicationContext context) {
+    return own.roles().contains(Role.REQUESTER)
+        ? new HandlerWatch(
+            peer, newClient(context, context.getEnvironment()), catalog, store.network())
+        : null;
   }
 
   @Bean

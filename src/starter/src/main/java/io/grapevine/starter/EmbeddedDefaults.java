@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.grapevine.coordination.machine.PrivateFiles;
+import io.grapevine.starter.settings.StartupException;
+import io.grapevine.storage.jobs.StoreNetwork;
 import io.grapevine.storage.sql.Database;
 import java.io.Closeable;
 import java.io.IOException;
@@ -14,16 +16,21 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
@@ -37,6 +44,17 @@ import org.springframework.util.FileSystemUtils;
  * application's database if that is PostgreSQL.
  */
 final class EmbeddedDefaults implements Closeable {
+  private static final Logger LOG = LoggerFactory.getLogger(EmbeddedDefaults.class);
+
+  /**
+   * The schema in which the application works. One that does not exist yet is taken from the search
+   * path, and so is the one behind the store's own, which comes first for a user of that name.
+   */
+  private static final String CURRENT_SCHEMA =
+      "SELECT coalesce(nullif(current_schema(), 'grapevine'),"
+          + " btrim(split_part(replace(current_setting('search_path'), '\"$user\",', ''), ',', 1),"
+          + " ' \"'))";
+
   private static final String STORE = "grapevine.storage.url";
   private static final String IDENTITY = "grapevine.identity.key-file";
   private static final Path DATA = Path.of("grapevine-data");
@@ -47,6 +65,7 @@ final class EmbeddedDefaults implements Closeable {
   private final Map<String, Object> values = new HashMap<>();
   private final boolean isTest;
   private final boolean isStoreInApplicationDatabase;
+  private @Nullable String applicationSchema;
 
   /** Gives up the data directory. */
   private Closeable directory = () -> {};
@@ -75,6 +94,13 @@ final class EmbeddedDefaults implements Closeable {
     }
     boolean isShared =
         isStoreInApplicationDatabase || (store != null && store.startsWith("jdbc:postgresql:"));
+    if (store == null && !isShared && dataSource != null && isDurable(dataSource)) {
+      LOG.warn(
+          "Jobs are kept in a local file in {}, and not in the application's database, so they are"
+              + " lost with this disk. Put that folder on a volume and name the file in"
+              + " grapevine.storage.url, or name a PostgreSQL database there.",
+          identity.toAbsolutePath().getParent());
+    }
     values.put(IDENTITY, identity.toString());
     values.putIfAbsent(STORE, "jdbc:sqlite:" + identity.resolveSibling("grapevine.db"));
     values.put(
@@ -96,6 +122,10 @@ final class EmbeddedDefaults implements Closeable {
       }
       url.append(database.getURL()).append(database.getURL().contains("?") ? '&' : '?');
       values.put("grapevine.storage.user", database.getUserName());
+      try (Statement query = connection.createStatement();
+          ResultSet row = query.executeQuery(CURRENT_SCHEMA)) {
+        applicationSchema = row.next() ? row.getString(1) : null;
+      }
     }
     String password = environment.getProperty("spring.datasource.password");
     if (dataSource.isWrapperFor(HikariDataSource.class)) {
@@ -139,6 +169,25 @@ final class EmbeddedDefaults implements Closeable {
         channel.close();
         CLAIMED.remove(lock);
       }
+    }
+  }
+
+  private static boolean isDurable(DataSource dataSource) throws SQLException {
+    try (Connection connection = dataSource.getConnection()) {
+      return !String.valueOf(connection.getMetaData().getURL()).matches(".*:mem(ory)?:.*");
+    }
+  }
+
+  /**
+   * Refuses the store of another application in the same database, such as staging beside
+   * production.
+   */
+  void requireOwn(StoreNetwork store) {
+    String first = applicationSchema == null ? null : store.applicationSchema(applicationSchema);
+    if (!Objects.equals(first, applicationSchema)) {
+      throw new StartupException(
+          "The jobs in the schema grapevine belong to the application with the schema %s, and this one has %s. Set grapevine.storage.schema to a new name for a store of its own, or to grapevine to share the jobs."
+              .formatted(first, applicationSchema));
     }
   }
 

@@ -20,11 +20,13 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The work types of this peer: the beans and their annotated methods, one for each configured HTTP
@@ -37,7 +39,17 @@ class HandlerConfiguration {
 
   /** As a property or as an environment variable. */
   private static final Pattern SECRET =
-      Pattern.compile("grapevine[._](http[._]endpoints.+headers|[a-z-]+[._]key$)");
+      Pattern.compile("grapevine[._](http[._]endpoints.+headers|[a-z-]+[._](key|invitation)$)");
+
+  @Bean
+  Payloads grapevinePayloads(BeanFactory beans, PeerProperties peer) {
+    return new Payloads(
+        peer.mapper() != null
+            ? beans.getBean(peer.mapper(), JsonMapper.class)
+            : beans
+                .getBeanProvider(JsonMapper.class)
+                .getIfUnique(() -> JsonMapper.builder().findAndAddModules().build()));
+  }
 
   @Bean
   EchoHandler grapevineEchoHandler() {

@@ -170,7 +170,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
    *
    * @throws IllegalStateException if that cannot be told
    */
-  private boolean isInTransaction() {
+  boolean isInTransaction() {
     // After the commit, Spring ends the synchronization before it gives the connection back.
     if (!TransactionSynchronizationManager.isActualTransactionActive()
         || !TransactionSynchronizationManager.isSynchronizationActive()) {

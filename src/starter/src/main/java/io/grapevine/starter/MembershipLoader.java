@@ -38,6 +38,9 @@ final class MembershipLoader {
    * @throws StartupException if the peer has peers to dial and no key, or a key cannot be read
    */
   static Membership of(NetworkProperties properties, KeyPair identity, Path keyFile) {
+    if (properties.invitation() != null) {
+      return Membership.unlisted(identity, List.of(properties.invited().key()));
+    }
     try {
       Path given = properties.keyFile();
       if (given != null) {
@@ -59,8 +62,7 @@ final class MembershipLoader {
   }
 
   /**
-   * The network of the peers on a shared store; empty if there is none, or if this peer has its
-   * own.
+   * The network of the peers on a store; empty if there is none, or if this peer has its own.
    *
    * @param mayCreate whether this peer gives the store a key if it has none
    */
@@ -70,7 +72,8 @@ final class MembershipLoader {
       Path keyFile,
       Store store,
       boolean mayCreate) {
-    if (!store.isShared()
+    if (!(store.isShared() || mayCreate)
+        || properties.invitation() != null
         || properties.open()
         || properties.keyFile() != null
         || Files.exists(MembershipFile.beside(keyFile).path())) {
@@ -93,11 +96,12 @@ final class MembershipLoader {
   static boolean isPrivate(NetworkProperties properties, Path keyFile) {
     return !properties.open()
         && (properties.keyFile() != null
+            || properties.invitation() != null
             || isReachable(properties.listen())
             || !Files.notExists(MembershipFile.beside(keyFile).path()));
   }
 
-  private static boolean isReachable(List<Multiaddr> listen) {
+  static boolean isReachable(List<Multiaddr> listen) {
     return listen.stream()
         .anyMatch(address -> address.ip().map(ip -> !ip.isLoopbackAddress()).orElse(true));
   }

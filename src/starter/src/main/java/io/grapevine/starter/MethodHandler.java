@@ -1,47 +1,56 @@
 package io.grapevine.starter;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
+import io.grapevine.client.JobContext;
 import io.grapevine.client.JobHandler;
+import io.grapevine.client.WorkException;
 import io.grapevine.coordination.Cron;
-import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Schedule;
-import io.grapevine.coordination.ScheduleService;
-import io.grapevine.coordination.Submission;
+import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
+import io.grapevine.limits.Comparables;
+import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.StartupException;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.MDC;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ReflectionUtils;
-import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JavaType;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The work type of a {@link JobHandler} method. The bean is looked up for each job, so it may
@@ -49,7 +58,14 @@ import tools.jackson.databind.json.JsonMapper;
  */
 final class MethodHandler implements WorkHandler {
 
+  private static final Logger LOG = LoggerFactory.getLogger(MethodHandler.class);
+
+  /** A stored stack trace has so many frames of each cause. */
+  private static final int FRAMES_MAX = 12;
+
   private final BeanFactory beans;
+  private final Payloads json;
+  private final JobOptions defaults;
   private final String beanName;
   private final Method method;
   private final WorkType type;
@@ -70,6 +86,24 @@ final class MethodHandler implements WorkHandler {
             .map(parameter -> GenericTypeResolver.resolveType(parameter, beanType))
             .toList();
     this.beans = beans;
+    this.json = beans.getBean(Payloads.class);
+    Duration pause = duration(resolve(beans, declared.backoff()));
+    this.defaults =
+        JobOptions.builder()
+            .maxAttempts(declared.maxAttempts() == 0 ? null : declared.maxAttempts())
+            .backoff(
+                pause == null
+                    ? null
+                    : new BackoffPolicy(pause, Comparables.max(pause, BackoffPolicy.DEFAULT_MAX)))
+            .attemptTimeout(duration(resolve(beans, declared.attemptTimeout())))
+            .build();
+    int attemptsMax = beans.getBean(JobProperties.class).maxAttempts();
+    require(
+        declared.maxAttempts() <= attemptsMax,
+        "its maxAttempts is above grapevine.jobs.max-attempts");
+    require(
+        !payloads.contains(io.grapevine.work.JobContext.class),
+        "its JobContext must be that of io.grapevine.client");
     this.beanName = beanName;
     this.method = method;
     this.type = new WorkType(declared.value());
@@ -85,9 +119,8 @@ final class MethodHandler implements WorkHandler {
         !Future.class.isAssignableFrom(method.getReturnType())
             && !CompletionStage.class.isAssignableFrom(method.getReturnType()),
         "it must return its result, and not a future");
-    this.payloadType =
-        payloads.isEmpty() ? null : JsonMapper.shared().constructType(payloads.getFirst());
-    this.payloadSchema = payloads.isEmpty() ? "{}" : PayloadSchemas.of(payloads.getFirst());
+    this.payloadType = payloads.isEmpty() ? null : json.json().constructType(payloads.getFirst());
+    this.payloadSchema = payloadType == null ? "{}" : json.schema(payloadType);
   }
 
   /**
@@ -127,7 +160,7 @@ final class MethodHandler implements WorkHandler {
 
   private static @Nullable Cron cron(String expression, String zone) {
     try {
-      return expression.isEmpty()
+      return expression.isEmpty() || expression.equals(Scheduled.CRON_DISABLED)
           ? null
           : new Cron(expression, zone.isEmpty() ? ZoneId.systemDefault() : ZoneId.of(zone));
     } catch (IllegalArgumentException wrong) {
@@ -142,24 +175,23 @@ final class MethodHandler implements WorkHandler {
     }
   }
 
-  /**
-   * Stores the schedule of this method under the name of its work type. If the method has lost its
-   * cron expression, this deletes the schedule.
-   */
-  void declareSchedule(ScheduleService schedules, String client) {
-    String name = type.name();
-    if (cron == null) {
-      schedules.find(new Schedule.Id(name, client)).ifPresent(old -> schedules.delete(old.id()));
-      return;
-    }
-    Content nothing = Content.of(Content.JSON, "null".getBytes(UTF_8));
-    JobRequest job = new JobRequest(type, nothing, JobOptions.DEFAULTS, client, null);
-    switch (schedules.put(name, cron, job, Schedule.Origin.CLIENT, null)) {
-      case ScheduleService.Stored _ -> {}
+  private static @Nullable Duration duration(String text) {
+    require(!text.matches("\\d+"), "the duration " + text + " needs a unit, as in 30s");
+    return text.isEmpty() ? null : DurationStyle.detectAndParse(text);
+  }
 
-      case ScheduleService.Refused(Submission reason) ->
-          throw new StartupException("The schedule of %s was refused: %s".formatted(this, reason));
-    }
+  Optional<Cron> schedule() {
+    return Optional.ofNullable(cron);
+  }
+
+  /** The options that the annotation sets. */
+  JobOptions defaults() {
+    return defaults;
+  }
+
+  @Override
+  public boolean enforcesSchema() {
+    return false;
   }
 
   @Override
@@ -178,39 +210,77 @@ final class MethodHandler implements WorkHandler {
   }
 
   @Override
-  public WorkResult run(JobContext job) throws InterruptedException {
+  public WorkResult run(io.grapevine.work.JobContext job) {
     // With a tool that reloads classes, this is not the loader of Grapevine's. The runner resets
     // it.
     Thread.currentThread().setContextClassLoader(method.getDeclaringClass().getClassLoader());
+    MDC.put("jobId", job.attempt().job().toString());
+    MDC.put("jobType", type.name());
+    try {
+      return resultOf(invoke(job));
+    } catch (InvocationTargetException thrown) {
+      throw failure(requireNonNullElse(thrown.getCause(), thrown), job);
+    } catch (IllegalAccessException | RuntimeException failed) {
+      throw failure(failed, job);
+    } finally {
+      MDC.clear();
+    }
+  }
+
+  private @Nullable Object invoke(io.grapevine.work.JobContext job)
+      throws InvocationTargetException, IllegalAccessException {
     Object bean = beans.getBean(beanName);
     Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
     ReflectionUtils.makeAccessible(invocable);
     Object[] arguments =
         Stream.of(method.getParameterTypes())
-            .map(parameter -> parameter == JobContext.class ? job : payload(job))
+            .map(
+                parameter ->
+                    parameter == JobContext.class
+                        ? new ClientViews.Context(job)
+                        : json.read(job.payload(), requireNonNull(payloadType)))
             .toArray();
+    return invocable.invoke(bean, arguments);
+  }
+
+  private WorkResult resultOf(@Nullable Object returned) {
     try {
-      Object result = invocable.invoke(bean, arguments);
-      return result instanceof WorkResult asItIs ? asItIs : WorkResult.json(result);
-    } catch (InvocationTargetException thrown) {
-      switch (requireNonNullElse(thrown.getCause(), thrown)) {
-        case RuntimeException unchecked -> throw unchecked;
-        case Error error -> throw error;
-        case InterruptedException stopped -> throw stopped;
-        case Throwable checked ->
-            throw WorkException.retryable(checked.toString()).causedBy(checked);
-      }
-    } catch (IllegalAccessException hidden) {
-      throw new IllegalStateException(this + " cannot be called", hidden);
+      return returned instanceof WorkResult asItIs
+          ? asItIs
+          : WorkResult.of(Content.JSON, json.write(returned));
+    } catch (IllegalArgumentException unwritable) {
+      // The work is done, so it must not be repeated.
+      throw WorkException.permanent("The handler's result cannot be written as JSON.")
+          .causedBy(unwritable);
     }
   }
 
-  private @Nullable Object payload(JobContext job) {
-    try {
-      return JsonMapper.shared().readValue(job.payload().bytes().stream(), payloadType);
-    } catch (JacksonException unfit) {
-      throw WorkException.badInput("the payload does not fit: " + unfit.getOriginalMessage());
+  private RuntimeException failure(Throwable thrown, io.grapevine.work.JobContext job) {
+    Failure failure =
+        switch (thrown) {
+          case WorkException it ->
+              new Failure(
+                  it.kind() == WorkException.Kind.THROTTLED
+                      ? FailureCode.THROTTLED
+                      : FailureCode.WORK_FAILED,
+                  String.valueOf(it.getMessage()),
+                  it.kind() != WorkException.Kind.PERMANENT,
+                  it.pause());
+          case io.grapevine.work.WorkException it -> it.failure();
+          default -> Failure.transientFailure(FailureCode.WORK_FAILED, thrown.toString());
+        };
+    if (failure.code().isLimit() || job.isCancelled()) {
+      return new io.grapevine.work.WorkException(failure);
     }
+    LOG.warn("Attempt {} of type {} has failed", job.attempt(), type, thrown);
+    return new io.grapevine.work.WorkException(failure.with(stackTrace(thrown)));
+  }
+
+  private static String stackTrace(Throwable thrown) {
+    StringWriter text = new StringWriter();
+    thrown.printStackTrace(new PrintWriter(text));
+    return text.toString()
+        .replaceAll("((?:\\R\\t+at .*){" + FRAMES_MAX + "})(?:\\R\\t+at .*)++", "$1\n\t...");
   }
 
   private static String nameOf(Method method) {

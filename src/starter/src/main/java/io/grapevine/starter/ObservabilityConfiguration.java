@@ -38,8 +38,8 @@ import org.springframework.context.annotation.Configuration;
 class ObservabilityConfiguration {
 
   @Bean
-  JobLog grapevineJobLog(PeerNames names) {
-    return new JobLog(names);
+  JobLog grapevineJobLog(PeerNames names, @Nullable EmbeddedDefaults embedded) {
+    return new JobLog(names, embedded != null);
   }
 
   @Bean(initMethod = "start")

@@ -90,20 +90,37 @@ public class PeerAutoConfiguration {
       KeyPair identity,
       IdentityProperties files,
       Store store,
+      JobProperties jobs,
       @Nullable EmbeddedDefaults embedded,
       Environment environment) {
     if (network.stack() == NetworkProperties.Stack.JVM_LIBP2P) {
       JvmLibp2pSupport.check(network, access, files.keyFile(), environment);
     }
     // The service begins a network with invitations instead, unless the store has a key already.
-    return MembershipLoader.ofStore(network, identity, files.keyFile(), store, embedded != null)
+    boolean expectsGuests =
+        !jobs.remoteTypes().isEmpty() || MembershipLoader.isReachable(network.listen());
+    boolean mayCreate =
+        embedded != null && (store.isShared() || (expectsGuests && network.bootstrap().isEmpty()));
+    return MembershipLoader.ofStore(network, identity, files.keyFile(), store, mayCreate)
         .orElseGet(() -> MembershipLoader.of(network, identity, files.keyFile()));
   }
 
   @Bean
   Store grapevineStore(
-      StorageProperties properties, JobProperties jobs, List<ModuleTables> modules) {
-    return Store.open(properties, jobs, modules);
+      StorageProperties properties,
+      JobProperties jobs,
+      List<ModuleTables> modules,
+      @Nullable EmbeddedDefaults embedded) {
+    Store store = Store.open(properties, jobs, modules);
+    try {
+      if (embedded != null && properties.schema() == null) {
+        embedded.requireOwn(store.network());
+      }
+      return store;
+    } catch (RuntimeException foreign) {
+      store.close();
+      throw foreign;
+    }
   }
 
   /** The store closes the database, so Spring must not. */

@@ -31,6 +31,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.resources.AccessList;
+import io.grapevine.network.Guests;
 import io.grapevine.network.Libp2pJobNetwork;
 import io.grapevine.network.NetworkConfig;
 import io.grapevine.network.PeerNetwork;
@@ -150,7 +151,7 @@ final class PeerFactory {
         new Location(
             network.listen(),
             network.announce(),
-            discovery(network.bootstrap(), network.mdns()),
+            discovery(network.peersToJoin(), network.mdns()),
             true);
     return start(identity, store, null, names, location, peer.roles(), observers);
   }
@@ -195,7 +196,8 @@ final class PeerFactory {
     Swarm host = peers.host();
     InstantSource clock = store.database().clock();
     JobFiles files = files(localWorker, host, store, observers);
-    var limits = new NetworkConfig(spool, files, catalog::hasSecrets, jobs.allowedWorkers());
+    var limits =
+        new NetworkConfig(spool, files, catalog::hasSecrets, jobs.allowedWorkers(), guests(store));
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
     HandlerRunner runner = runner(identity.peerId(), work, location, observers);
     runner.setStarting(isEmbedded && location.isFirst());
@@ -253,6 +255,14 @@ final class PeerFactory {
       peers.discovery().ifPresent(discovery -> others.forEach(discovery::introduce));
     }
     return started;
+  }
+
+  /** Only an application's network has guests, and that is the one whose key is in the store. */
+  private Guests guests(Store store) {
+    Optional<String> stored = store.network().networkKey();
+    return membership.keys().stream().anyMatch(key -> stored.equals(Optional.of(key.toFileText())))
+        ? new Guests(jobs.remoteTypes(), store.network()::livingPeers)
+        : Guests.NONE;
   }
 
   private JobFiles files(

@@ -1,27 +1,47 @@
 package io.grapevine.starter;
 
+import static io.grapevine.starter.ClientViews.internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.client.BatchItemResult;
 import io.grapevine.client.JobBuilder;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
+import io.grapevine.client.JobId;
+import io.grapevine.client.JobInfo;
 import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobRejectedException.Reason;
 import io.grapevine.client.JobResult;
+import io.grapevine.client.JobSelection;
+import io.grapevine.client.JobStoreException;
+import io.grapevine.client.ScheduleInfo;
 import io.grapevine.coordination.BatchResults;
+import io.grapevine.coordination.BulkSubmission;
+import io.grapevine.coordination.Cron;
+import io.grapevine.coordination.JobPage;
+import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.Retries;
+import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
-import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
-import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
+import io.grapevine.limits.Comparables;
+import io.grapevine.starter.settings.JobProperties;
+import io.grapevine.work.runner.HandlerCatalog;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,9 +60,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
-import tools.jackson.core.JacksonException;
+import org.springframework.util.Assert;
 import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The {@link JobClient} that calls the peer of this process directly. */
@@ -55,8 +74,10 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   private static final Executor AFTER_A_SECOND =
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, VIRTUAL);
 
-  private final Supplier<PeerCoordination> service;
-  private final Supplier<Optional<JobTransactions>> transactions;
+  private static final int ATTEMPTS = 10;
+  private static final Duration FIRST_PAUSE = Duration.ofSeconds(20);
+
+  private final Supplier<Parts> parts;
   private final Runnable beforeWaiting;
   private final String name;
 
@@ -66,61 +87,114 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   private volatile boolean stopped;
 
   /**
-   * @param service is resolved at the first call. The peer depends on its handlers, so a handler
-   *     that submits jobs would otherwise be part of a dependency cycle
    * @param transactions is empty if the application has no database
+   */
+  record Parts(
+      Peer peer,
+      Optional<JobTransactions> transactions,
+      Payloads payloads,
+      HandlerCatalog handlers,
+      JobProperties limits) {}
+
+  /**
+   * @param parts are resolved at the first call. The peer depends on its handlers, so a handler
+   *     that submits jobs would otherwise be part of a dependency cycle
    * @param beforeWaiting runs when the application asks for a result
    * @param name the submitter of the jobs
    */
-  PeerJobClient(
-      Supplier<PeerCoordination> service,
-      Supplier<Optional<JobTransactions>> transactions,
-      Runnable beforeWaiting,
-      String name) {
-    this.service = service;
-    this.transactions = transactions;
+  PeerJobClient(Supplier<Parts> parts, Runnable beforeWaiting, String name) {
+    this.parts = parts;
     this.beforeWaiting = beforeWaiting;
     this.name = name;
   }
 
   @Override
-  public JobBuilder job(String type, @Nullable Object payload) {
+  public PeerJobBuilder job(String type, @Nullable Object payload) {
     return builder(
         type,
-        payload instanceof Content content ? content : Content.of(Content.JSON, json(payload)));
+        payload instanceof Content content
+            ? content
+            : Content.of(Content.JSON, parts.get().payloads().write(payload)));
   }
 
   @Override
   public JobBuilder batch(String type, Iterable<?> payloads) {
     ByteArrayOutputStream lines = new ByteArrayOutputStream();
     for (Object payload : payloads) {
-      lines.writeBytes(json(payload));
+      lines.writeBytes(parts.get().payloads().write(payload));
       lines.write('\n');
     }
     return builder(type, Content.of(ShareFormat.ITEMS_MEDIA_TYPE, lines.toByteArray()));
   }
 
-  private JobBuilder builder(String type, Content payload) {
+  private PeerJobBuilder builder(String type, Content payload) {
     WorkType workType = new WorkType(type);
-    return new JobBuilder(
-        (options, key) -> submit(new JobRequest(workType, payload, options, name, key)));
+    return new PeerJobBuilder(
+        this, new JobRequest(workType, payload, defaults(workType), name, null));
   }
 
-  private JobId submit(JobRequest request) {
-    return accepted(
-        transactions
-            .get()
-            .map(it -> it.submit(request))
-            .orElseGet(() -> service.get().submit(request)));
+  private JobOptions defaults(WorkType type) {
+    JobProperties limits = parts.get().limits();
+    JobOptions declared =
+        parts.get().handlers().handler(type).orElse(null) instanceof MethodHandler method
+            ? method.defaults()
+            : JobOptions.DEFAULTS;
+    Duration longest = Comparables.min(BackoffPolicy.DEFAULT_MAX, limits.maxTimeout());
+    BackoffPolicy usual = new BackoffPolicy(Comparables.min(FIRST_PAUSE, longest), longest);
+    return declared.toBuilder()
+        .maxAttempts(
+            requireNonNullElse(declared.maxAttempts(), Math.min(ATTEMPTS, limits.maxAttempts())))
+        .backoff(requireNonNullElse(declared.backoff(), usual))
+        .build();
   }
 
-  private static byte[] json(@Nullable Object payload) {
+  private PeerCoordination service() {
+    return parts.get().peer().coordination();
+  }
+
+  /** Hides the store's own exception from the application. */
+  private static <T> T ask(Supplier<T> store) {
     try {
-      return JsonMapper.shared().writeValueAsBytes(payload);
-    } catch (JacksonException unwritable) {
-      throw new IllegalArgumentException(
-          "The payload cannot be written as JSON: " + unwritable.getOriginalMessage(), unwritable);
+      return store.get();
+    } catch (JournalException failed) {
+      throw new JobStoreException(failed);
     }
+  }
+
+  private static void change(Runnable store) {
+    try {
+      store.run();
+    } catch (JournalException failed) {
+      throw new JobStoreException(failed);
+    }
+  }
+
+  JobId submit(JobRequest request) {
+    Optional<JobTransactions> transactions = parts.get().transactions();
+    return accepted(
+        ask(
+            () ->
+                transactions.isEmpty()
+                    ? service().submit(request)
+                    : transactions.get().submit(request)));
+  }
+
+  @Override
+  public List<JobId> submitAll(List<JobBuilder> jobs) {
+    List<JobRequest> requests = jobs.stream().map(job -> ((PeerJobBuilder) job).request()).toList();
+    Assert.isTrue(
+        requests.size() <= BulkSubmission.JOBS_MAX
+            && requests.stream().allMatch(it -> it.idempotencyKey() == null && !it.isBatch()),
+        "One call takes up to 1000 jobs, without batches and idempotency keys.");
+    if (requests.isEmpty()
+        || parts.get().transactions().filter(JobTransactions::isInTransaction).isPresent()) {
+      return requests.stream().map(this::submit).toList();
+    }
+    return switch (ask(() -> service().submitAll(requests))) {
+      case BulkSubmission.Accepted(List<Job> all) ->
+          all.stream().map(job -> ClientViews.id(job.id())).toList();
+      case BulkSubmission.Refused refused -> List.of(accepted(refused.reason()));
+    };
   }
 
   /**
@@ -130,9 +204,9 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
    */
   static JobId accepted(Submission answer) {
     return switch (answer) {
-      case Submission.Accepted(Job job) -> job.id();
-      case Submission.Repeated(Job job) -> job.id();
-      case Submission.KeyConflict(JobId job) ->
+      case Submission.Accepted(Job job) -> ClientViews.id(job.id());
+      case Submission.Repeated(Job job) -> ClientViews.id(job.id());
+      case Submission.KeyConflict(var job) ->
           throw new JobRejectedException(
               Reason.KEY_CONFLICT,
               "Job %s used this idempotency key for another request. Use a new key.".formatted(job),
@@ -168,37 +242,44 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   @Override
-  public Optional<Job> find(JobId id) {
+  public Optional<JobInfo> find(JobId id) {
+    return stored(id).map(this::view);
+  }
+
+  JobInfo view(Job job) {
+    return ClientViews.job(job, service().names());
+  }
+
+  private Optional<Job> stored(JobId id) {
     awaitArrival(id);
-    return service.get().journal().find(id);
+    return ask(() -> service().journal().find(internal(id)));
   }
 
   private void awaitArrival(JobId id) {
-    transactions.get().ifPresent(it -> it.awaitArrival(id));
+    parts.get().transactions().ifPresent(it -> it.awaitArrival(internal(id)));
   }
 
   @Override
   public List<BatchItemResult> items(JobId batch) {
     awaitArrival(batch);
     BatchResults reader =
-        service.get().batches().results(batch, 0).orElseThrow(() -> unknown(batch));
+        ask(() -> service().batches().results(internal(batch), 0))
+            .orElseThrow(() -> unknown(batch));
     List<BatchItemResult> items = new ArrayList<>();
     do {
-      String lines = new String(reader.next().orElse(new byte[0]), UTF_8);
-      lines.lines().map(PeerJobClient::item).forEach(items::add);
+      String lines = new String(ask(reader::next).orElse(new byte[0]), UTF_8);
+      lines.lines().map(this::item).forEach(items::add);
     } while (!reader.isCaughtUp());
     items.sort(Comparator.comparingInt(BatchItemResult::index));
     return items;
   }
 
-  /** Reads a line of a batch's results, in which the items are numbered from 1. */
-  private static BatchItemResult item(String line) {
-    JsonMapper json = JsonMapper.shared();
-    JsonNode item = json.reader(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS).readTree(line);
-    return new BatchItemResult(
-        item.get("item").asInt() - 1,
-        item.has("result") ? item.get("result").toString() : null,
-        item.has("failure") ? json.treeToValue(item.get("failure"), Failure.class) : null);
+  private BatchItemResult item(String line) {
+    return new ClientViews.Item(
+        JsonMapper.shared()
+            .reader(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+            .readTree(line),
+        parts.get().payloads().json());
   }
 
   @Override
@@ -208,10 +289,9 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     Runnable check = () -> completeIfOver(id, future);
     // The watch begins before the first check, so that no outcome falls between the two.
     var watch =
-        service
-            .get()
+        service()
             .watch(
-                id,
+                internal(id),
                 event -> {
                   if (event instanceof JobEvent.Concluded) {
                     VIRTUAL.execute(check);
@@ -231,13 +311,13 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   private void completeIfOver(JobId id, CompletableFuture<JobResult> future) {
     try {
       // A job enters the store before it leaves the outbox, so the second look cannot miss it.
-      Optional<Job> job = find(id);
+      Optional<Job> job = stored(id);
       if (job.isEmpty() && !isOnItsWay(id)) {
-        job = Optional.of(find(id).orElseThrow(() -> unknown(id)));
+        job = Optional.of(stored(id).orElseThrow(() -> unknown(id)));
       }
       Outcome outcome = job.map(Job::outcome).orElse(null);
       if (outcome != null) {
-        future.complete(resultOf(outcome));
+        future.complete(resultOf(job.orElseThrow(), outcome));
       } else if (stopped) {
         throw new IllegalStateException(
             "The application stops before job %s has ended.".formatted(id));
@@ -251,18 +331,19 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   private boolean isOnItsWay(JobId id) {
-    return transactions.get().filter(it -> it.isOnItsWay(id)).isPresent();
+    return parts.get().transactions().filter(it -> it.isOnItsWay(internal(id))).isPresent();
   }
 
-  private JobResult resultOf(Outcome outcome) {
+  private JobResult resultOf(Job job, Outcome outcome) {
     if (!outcome.hasResult()) {
-      throw new JobFailedException(outcome, null);
+      throw new JobFailedException(view(job), null);
     }
-    JobId id = outcome.job();
-    JobResult result =
-        new JobResult(id, service.get().journal().result(id).orElseThrow(() -> unknown(id)));
+    JobId id = ClientViews.id(job.id());
+    Content content =
+        ask(() -> service().journal().result(job.id())).orElseThrow(() -> unknown(id));
+    JobResult result = new ClientViews.Result(id, content, parts.get().payloads().json());
     if (outcome.failure() != null) {
-      throw new JobFailedException(outcome, result);
+      throw new JobFailedException(view(job), result);
     }
     return result;
   }
@@ -275,7 +356,11 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public JobResult await(JobId id, Duration limit) throws InterruptedException, TimeoutException {
-    if (transactions.get().filter(it -> it.awaitsCommitOfCaller(id)).isPresent()) {
+    if (parts
+        .get()
+        .transactions()
+        .filter(it -> it.awaitsCommitOfCaller(internal(id)))
+        .isPresent()) {
       throw new IllegalStateException(
           "Job %s starts when this transaction has committed. Wait for it afterwards."
               .formatted(id));
@@ -300,11 +385,11 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   /** The usual cause of a long wait is a misspelt type. */
   private String hint(JobId id) {
-    return find(id)
+    return stored(id)
         .map(job -> job.spec().type())
         .filter(
             type ->
-                service.get().workers().stream()
+                service().workers().stream()
                     .noneMatch(one -> one.announcement().workTypes().contains(type)))
         .map(type -> " No worker offers the type " + type + ".")
         .orElse("");
@@ -321,12 +406,106 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   @Override
   public boolean cancel(JobId id) {
     awaitArrival(id);
-    return service
-        .get()
-        .cancel(id, "cancelled by the client")
+    return ask(() -> service().cancel(internal(id), "cancelled by the client"))
         .filter(answer -> !answer.tooLate())
         .isPresent();
   }
+
+  int cancelAll(List<JobSpec> jobs) {
+    change(() -> service().cancelAll(jobs, "cancelled by the client"));
+    return jobs.size();
+  }
+
+  @Override
+  public JobSelection select() {
+    return new PeerJobSelection(this, name);
+  }
+
+  JobPage list(JobQuery query) {
+    return ask(() -> service().journal().list(query));
+  }
+
+  @Override
+  public JobId retry(JobId id) {
+    Job dead = stored(id).orElseThrow(() -> unknown(id));
+    try {
+      return accepted(
+          service().submit(new Retries(service(), service().journal()).requestFor(dead)));
+    } catch (Retries.NotRetriedException refused) {
+      throw new JobRejectedException(Reason.INVALID, String.valueOf(refused.getMessage()), null);
+    } catch (JournalException failed) {
+      throw new JobStoreException(failed);
+    }
+  }
+
+  // Queues and schedules
+
+  private Queues queues() {
+    return parts.get().peer().journal().queues();
+  }
+
+  @Override
+  public void pause(String type) {
+    change(() -> queues().setPaused(new WorkType(type), true));
+  }
+
+  @Override
+  public void resume(String type) {
+    change(() -> queues().setPaused(new WorkType(type), false));
+  }
+
+  @Override
+  public void limitRate(String type, int attempts, Duration period) {
+    change(() -> queues().setRateLimit(new WorkType(type), new Queues.Rate(attempts, period)));
+  }
+
+  @Override
+  public void removeRateLimit(String type) {
+    change(() -> queues().setRateLimit(new WorkType(type), null));
+  }
+
+  private ScheduleService scheduling() {
+    return parts.get().peer().schedules();
+  }
+
+  void schedule(String schedule, Cron cron, JobRequest job, Schedule.Origin origin) {
+    if (ask(() -> scheduling().put(schedule, cron, job, origin, null))
+        instanceof ScheduleService.Refused(Submission reason)) {
+      accepted(reason);
+    }
+  }
+
+  List<Schedule> ownSchedules() {
+    return scheduling().list(name, new Schedule.Id("", ""), Integer.MAX_VALUE);
+  }
+
+  private Schedule own(String schedule) {
+    return scheduling()
+        .find(new Schedule.Id(schedule, name))
+        .orElseThrow(() -> new NoSuchElementException("There is no schedule " + schedule + "."));
+  }
+
+  @Override
+  public List<ScheduleInfo> schedules() {
+    return ask(this::ownSchedules).stream().map(ClientViews::schedule).toList();
+  }
+
+  @Override
+  public void setSchedulePaused(String schedule, boolean paused) {
+    change(() -> scheduling().setPaused(own(schedule), paused));
+  }
+
+  @Override
+  public Optional<JobId> runSchedule(String schedule) {
+    return ask(() -> scheduling().run(own(schedule))).map(job -> ClientViews.id(job.id()));
+  }
+
+  @Override
+  public void deleteSchedule(String schedule) {
+    change(() -> scheduling().delete(new Schedule.Id(schedule, name)));
+  }
+
+  // Lifecycle
 
   @Override
   public void start() {}

@@ -87,6 +87,7 @@ final class GracefulShutdown {
   }
 
   private void stopWork() throws InterruptedException {
+    boolean hasRuns = worker.load().running() > 0;
     LOG.warn(
         "peer {} stops with {} unfinished jobs and {} runs",
         components.network().self(),
@@ -102,8 +103,11 @@ final class GracefulShutdown {
                     "The peer that had this job was stopped, and keeps jobs in memory only."));
           }
         });
-    CountDownLatch sent = new CountDownLatch(1);
-    loop.post(EventPriority.COMMANDS, sent::countDown);
+    // The own scheduler must store that its jobs were handed back, or they would count as lost.
+    CountDownLatch sent = hasRuns ? idle : new CountDownLatch(1);
+    if (!hasRuns) {
+      loop.post(EventPriority.COMMANDS, sent::countDown);
+    }
     sent.await(SENDING_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
   }
 

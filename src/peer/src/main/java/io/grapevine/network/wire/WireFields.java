@@ -1,5 +1,7 @@
 package io.grapevine.network.wire;
 
+import static java.util.Objects.requireNonNullElse;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
@@ -239,6 +241,7 @@ public final class WireFields {
         .setCode(wireConstant(FailureCode.class, failure.code()))
         .setDetail(failure.detail())
         .setRetryable(failure.retryable())
+        .setStackTrace(requireNonNullElse(failure.stackTrace(), ""))
         .setRetryAfterMs(retryAfter == null ? 0 : millis(retryAfter))
         .build();
   }
@@ -248,7 +251,8 @@ public final class WireFields {
         reason(failure.getCode(), io.grapevine.job.FailureCode.WORK_FAILED),
         text(failure.getDetail(), Failure.DETAIL_LENGTH_MAX, "detail"),
         failure.getRetryable(),
-        failure.getRetryAfterMs() == 0 ? null : duration(failure.getRetryAfterMs()));
+        failure.getRetryAfterMs() == 0 ? null : duration(failure.getRetryAfterMs()),
+        failure.getStackTrace());
   }
 
   static List<io.grapevine.network.wire.Requirement> requirements(List<Requirement> requirements) {

@@ -11,8 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Stores a network key and the peers' addresses, so that peers on one store find each other without
@@ -68,6 +70,44 @@ public final class StoreNetwork {
                 .list()
                 .stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
+  }
+
+  /** The peers that use this store now. */
+  public List<PeerId> livingPeers() {
+    return ofLiving("peer").flatMap(id -> PeerId.ofText(id).stream()).toList();
+  }
+
+  /** Notes the schedules that the code of a peer declares, for as long as that peer lives. */
+  public void declare(PeerId self, Set<String> schedules) {
+    write(
+        "UPDATE owners SET schedules = ? WHERE peer = ?",
+        String.join(" ", schedules),
+        self.toString());
+  }
+
+  /** Whether a living peer declares a schedule with this name. */
+  public boolean isDeclared(String schedule) {
+    return ofLiving("schedules").anyMatch(schedule::equals);
+  }
+
+  private Stream<String> ofLiving(String column) {
+    String sql =
+        "SELECT %s FROM owners WHERE %<s <> '' AND lease_until > %s"
+            .formatted(column, database.dialect().nowMillis());
+    return JournalFailures.read(
+            () ->
+                database
+                    .reads()
+                    .sql(sql)
+                    .query((row, _) -> List.of(row.getString(1).split(" ", -1)))
+                    .list())
+        .stream()
+        .flatMap(List::stream);
+  }
+
+  /** Returns the schema of the first application that used this store, which may be this one. */
+  public String applicationSchema(String own) {
+    return putIfAbsent("application schema", own);
   }
 
   private static List<Multiaddr> parse(String addresses) throws SQLException {

@@ -96,7 +96,7 @@ public final class HandlerCatalog implements WorkCatalog {
   @Override
   public List<PayloadError> check(WorkType type, Content payload) {
     Entry entry = entries.get(type);
-    if (entry == null) {
+    if (entry == null || !entry.handler.enforcesSchema()) {
       return List.of();
     }
     // A payload that is off the heap needs no pool, because its check reserves from the heap

@@ -173,6 +173,7 @@ public record JobView(
       @Nullable Instant endedAt,
       @Nullable AttemptEnd end,
       String detail,
+      @Nullable String stackTrace,
       @Nullable ProgressView progress) {
     static AttemptView of(Job.Attempt attempt, PeerNames names) {
       return new AttemptView(
@@ -184,6 +185,7 @@ public record JobView(
           attempt.endedAt(),
           attempt.end(),
           attempt.detail(),
+          attempt.stackTrace(),
           ProgressView.of(attempt));
     }
   }

@@ -3,6 +3,7 @@ package io.grapevine.starter.settings;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.StoreLimits;
 import io.grapevine.coordination.StoredQueue.Size;
+import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.queue.JobQueueLimits;
@@ -39,6 +40,8 @@ import org.springframework.util.unit.DataSize;
  * @param keepAllOutcomes whether a peer that is only a worker stores the outcomes of other workers,
  *     too, as a requester does
  * @param drainLimit longest wait for running work when the peer stops
+ * @param remoteTypes the only work types that an application gives to remote workers, which are the
+ *     peers that do not use its store
  */
 @ConfigurationProperties("grapevine.jobs")
 public record JobProperties(
@@ -56,7 +59,8 @@ public record JobProperties(
     @Min(1) @Max(1_000_000) @DefaultValue("10000") int clientRate,
     @Min(1) @DefaultValue("200000") int outcomesKept,
     @DefaultValue("false") boolean keepAllOutcomes,
-    @DurationMin @DefaultValue("20s") Duration drainLimit) {
+    @DurationMin @DefaultValue("20s") Duration drainLimit,
+    @DefaultValue Set<WorkType> remoteTypes) {
   /** Longest time to reach a worker and get its answer to an award. */
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(3);
 

@@ -1,7 +1,11 @@
 package io.grapevine.starter.settings;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.membership.Invitation;
 import jakarta.validation.constraints.AssertTrue;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +29,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param open whether peers may connect without the network's key
  * @param stack the libp2p implementation: grapevine, or jvm-libp2p in a jar that was built with
  *     that Maven profile
+ * @param invitation the secret line from an application's dashboard, which makes this peer its
+ *     remote worker; bootstrap replaces the addresses in it
  */
 @ConfigurationProperties("grapevine.network")
 public record NetworkProperties(
@@ -35,7 +41,8 @@ public record NetworkProperties(
     @DefaultValue("true") boolean portMapping,
     @Nullable Path keyFile,
     @DefaultValue("false") boolean open,
-    @DefaultValue("grapevine") Stack stack) {
+    @DefaultValue("grapevine") Stack stack,
+    @Nullable String invitation) {
 
   /** An implementation of libp2p. */
   public enum Stack {
@@ -48,5 +55,37 @@ public record NetworkProperties(
   @AssertTrue(message = "{open} makes the key in {key-file} useless; remove one of the two")
   boolean isOpenOrPrivate() {
     return !open || keyFile == null;
+  }
+
+  /**
+   * Reads the invitation, which must be set. This is no converter, since Spring would log a value
+   * that it cannot convert.
+   *
+   * @throws StartupException if it is malformed, or needs {@code grapevine join}
+   */
+  public Invitation invited() {
+    try {
+      Invitation parsed = Invitation.parse(requireNonNull(invitation).strip());
+      if (parsed.ticket() != null || open || keyFile != null) {
+        throw new StartupException(
+            "grapevine.network.invitation takes the invitation of an application, without open and"
+                + " key-file. For any other, use grapevine join.");
+      }
+      return parsed;
+    } catch (IOException malformed) {
+      throw new StartupException(
+          "grapevine.network.invitation is damaged. Copy the whole line again.", malformed);
+    }
+  }
+
+  /** The peers to join. An inviter's id is left out, since it may change with each deployment. */
+  public List<Multiaddr> peersToJoin() {
+    return invitation != null && bootstrap.isEmpty() ? invited().addresses() : bootstrap;
+  }
+
+  /** Without the invitation. */
+  @Override
+  public String toString() {
+    return "grapevine.network at " + listen;
   }
 }

@@ -18,6 +18,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param workTypeJars jar files, or folders of jar files, with work types in Java
  * @param test whether an application that embeds the peer gets a private one in memory, whatever
  *     its settings for storage, identity and network say
+ * @param mapper name of the JsonMapper bean for the payloads of an application that embeds the
+ *     peer; by default its primary one
  */
 @ConfigurationProperties("grapevine")
 public record PeerProperties(
@@ -30,4 +32,5 @@ public record PeerProperties(
     @NotEmpty(message = "must be requester, worker, or both") @DefaultValue({"requester", "worker"})
         Set<Role> roles,
     @DefaultValue List<Path> workTypeJars,
-    @DefaultValue("false") boolean test) {}
+    @DefaultValue("false") boolean test,
+    @Nullable String mapper) {}

@@ -1,0 +1,30 @@
+package io.grapevine.client;
+
+import java.time.Duration;
+
+/** The job that a {@link JobHandler} method runs. It is thread-safe. */
+public interface JobContext {
+  /**
+   * The id stays the same in all attempts, so it makes a good idempotency key for other services.
+   */
+  JobId id();
+
+  /** The number of this attempt, from 1. Workers that declined the job have used numbers too. */
+  int attempt();
+
+  /** The time until the handler is interrupted, never negative. */
+  Duration timeLeft();
+
+  /**
+   * Whether the run has been stopped. Only a handler that computes without blocking needs to ask.
+   */
+  boolean isCancelled();
+
+  /**
+   * Reports progress. Only the latest report is sent, a few times a second.
+   *
+   * @param percent from 0 to 100
+   * @param message for people; shortened to 200 characters
+   */
+  void progress(int percent, String message);
+}

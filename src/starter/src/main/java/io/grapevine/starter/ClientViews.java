@@ -1,0 +1,179 @@
+package io.grapevine.starter;
+
+import io.grapevine.client.BatchItemResult;
+import io.grapevine.client.JobContext;
+import io.grapevine.client.JobId;
+import io.grapevine.client.JobInfo;
+import io.grapevine.client.JobResult;
+import io.grapevine.client.JobStatus;
+import io.grapevine.client.ScheduleInfo;
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.Schedule;
+import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.Job;
+import io.grapevine.job.Outcome;
+import java.io.InputStream;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.springframework.util.Assert;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Translates between the peer's types, which may change, and those of the stable API. */
+final class ClientViews {
+  private ClientViews() {}
+
+  static io.grapevine.job.JobId internal(JobId id) {
+    return new io.grapevine.job.JobId(id.value());
+  }
+
+  static JobId id(io.grapevine.job.JobId id) {
+    return new JobId(id.value());
+  }
+
+  static JobStatus status(io.grapevine.job.JobStatus status) {
+    return switch (status) {
+      case SOLICITING -> JobStatus.QUEUED;
+      case DIALING -> JobStatus.RUNNING;
+      default -> JobStatus.valueOf(status.name());
+    };
+  }
+
+  static JobInfo job(Job job, PeerNames names) {
+    List<JobInfo.Attempt> attempts = new ArrayList<>();
+    for (Job.Attempt it : job.attempts()) {
+      if (it.startedAt() != null && it.end() != AttemptEnd.NOT_BEGUN) {
+        attempts.add(
+            new AttemptState(
+                names.label(it.worker()),
+                it.startedAt(),
+                Optional.ofNullable(it.endedAt()),
+                it.detail(),
+                Optional.ofNullable(it.stackTrace())));
+      }
+    }
+    return new JobState(
+        id(job.id()),
+        job.spec().type().name(),
+        status(job.status()),
+        job.spec().options().labels(),
+        job.submittedAt(),
+        Optional.ofNullable(job.finishedAt()),
+        attempts,
+        Optional.ofNullable(job.outcome()).map(Outcome::failure).map(Failure::detail));
+  }
+
+  static ScheduleInfo schedule(Schedule it) {
+    return new ScheduleState(
+        it.id().name(),
+        Optional.ofNullable(it.definition()).map(sound -> sound.cron().expression()),
+        Optional.of(it.nextRunAt()).filter(_ -> !it.isPaused()),
+        Optional.ofNullable(it.lastJob()).map(ClientViews::id),
+        it.skips() == null ? 0 : it.skips().count());
+  }
+
+  private record JobState(
+      JobId id,
+      String type,
+      JobStatus status,
+      Map<String, String> labels,
+      Instant submittedAt,
+      Optional<Instant> finishedAt,
+      List<JobInfo.Attempt> attempts,
+      Optional<String> failure)
+      implements JobInfo {}
+
+  private record AttemptState(
+      String worker,
+      Instant startedAt,
+      Optional<Instant> endedAt,
+      String detail,
+      Optional<String> stackTrace)
+      implements JobInfo.Attempt {}
+
+  private record ScheduleState(
+      String name,
+      Optional<String> cron,
+      Optional<Instant> nextRunAt,
+      Optional<JobId> lastJob,
+      long skippedTurns)
+      implements ScheduleInfo {}
+
+  record Result(JobId job, Content content, JsonMapper json) implements JobResult {
+    @Override
+    public String mediaType() {
+      return content.mediaType();
+    }
+
+    @Override
+    public <T> T as(Class<T> type) {
+      return json.readValue(stream(), type);
+    }
+
+    @Override
+    public byte[] bytes() {
+      return content.bytes().array().clone();
+    }
+
+    @Override
+    public InputStream stream() {
+      return content.bytes().stream();
+    }
+  }
+
+  /**
+   * @param line of a batch's results, in which the items are numbered from 1
+   */
+  record Item(JsonNode line, JsonMapper json) implements BatchItemResult {
+    @Override
+    public int index() {
+      return line.get("item").asInt() - 1;
+    }
+
+    @Override
+    public Optional<String> failure() {
+      return line.optional("failure").map(it -> it.path("detail").asString());
+    }
+
+    @Override
+    public <T> T as(Class<T> type) {
+      Assert.state(
+          line.has("result"),
+          () -> "Item %s has no JSON result. %s".formatted(index(), failure().orElse("")));
+      return json.readValue(line.get("result").toString(), type);
+    }
+  }
+
+  record Context(io.grapevine.work.JobContext job) implements JobContext {
+    @Override
+    public JobId id() {
+      return ClientViews.id(job.attempt().job());
+    }
+
+    @Override
+    public int attempt() {
+      return job.attempt().number();
+    }
+
+    @Override
+    public Duration timeLeft() {
+      return job.timeLeft();
+    }
+
+    @Override
+    public boolean isCancelled() {
+      return job.isCancelled();
+    }
+
+    @Override
+    public void progress(int percent, String message) {
+      job.progress(percent, message);
+    }
+  }
+}

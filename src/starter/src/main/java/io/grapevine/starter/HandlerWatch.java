@@ -1,0 +1,111 @@
+package io.grapevine.starter;
+
+import io.grapevine.coordination.Cron;
+import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.StoredQueue;
+import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.job.WorkType;
+import io.grapevine.storage.jobs.StoreNetwork;
+import io.grapevine.work.runner.HandlerCatalog;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+
+/**
+ * Keeps the store in step with the handlers of an application, which change from one deployment to
+ * the next.
+ *
+ * <p>For example, a release removes a scheduled method. While an old instance still runs, the
+ * schedule stays. A few seconds after the last one has stopped, a new instance deletes it. If jobs
+ * of that type are left, the log says once that no handler takes them.
+ */
+final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(HandlerWatch.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+  /**
+   * A worker has this long to announce itself, after this instance has started and after a job
+   * became due.
+   */
+  private static final Duration GRACE = Duration.ofSeconds(10);
+
+  private final Peer peer;
+  private final PeerJobClient jobs;
+  private final HandlerCatalog handlers;
+  private final StoreNetwork store;
+  private final Instant startedAt;
+  private final Map<String, Cron> declared = new TreeMap<>();
+  private final Set<WorkType> reported = new HashSet<>();
+  private final PeriodicTask task = PeriodicTask.every(INTERVAL, "grapevine-handlers", this::check);
+
+  HandlerWatch(Peer peer, PeerJobClient jobs, HandlerCatalog handlers, StoreNetwork store) {
+    this.peer = peer;
+    this.jobs = jobs;
+    this.handlers = handlers;
+    this.store = store;
+    this.startedAt = peer.coordination().now();
+  }
+
+  @Override
+  public void afterSingletonsInstantiated() {
+    for (WorkType type : handlers.concurrency().keySet()) {
+      if (handlers.handler(type).orElseThrow() instanceof MethodHandler method) {
+        method.schedule().ifPresent(cron -> declared.put(type.name(), cron));
+      }
+    }
+    store.declare(peer.peerId(), declared.keySet());
+    declared.forEach(this::put);
+    check();
+    task.start();
+  }
+
+  private void put(String type, Cron cron) {
+    jobs.schedule(type, cron, jobs.job(type, null).request(), Schedule.Origin.ANNOTATION);
+  }
+
+  private void check() {
+    Map<String, Cron> missing = new TreeMap<>(declared);
+    for (Schedule schedule : jobs.ownSchedules()) {
+      String name = schedule.id().name();
+      if (missing.remove(name) == null
+          && schedule.origin() == Schedule.Origin.ANNOTATION
+          && !store.isDeclared(name)) {
+        peer.schedules().delete(schedule.id());
+        LOG.info("The schedule {} is deleted, because no instance declares it any more", name);
+      }
+    }
+    missing.forEach(this::put);
+    reportUnhandled();
+  }
+
+  private void reportUnhandled() {
+    Instant before = peer.coordination().now().minus(GRACE);
+    Map<WorkType, StoredQueue.Due> waiting = new TreeMap<>(peer.journal().queue().due());
+    waiting.keySet().removeAll(handlers.concurrency().keySet());
+    peer.coordination()
+        .workers()
+        .forEach(it -> waiting.keySet().removeAll(it.announcement().workTypes()));
+    reported.retainAll(waiting.keySet());
+    waiting.forEach(
+        (type, due) -> {
+          if (startedAt.isBefore(before) && due.since().isBefore(before) && reported.add(type)) {
+            LOG.warn(
+                "{} jobs of the type {} wait, and no instance or worker has a handler for it. Check"
+                    + " its name, or start its worker.",
+                due.jobs(),
+                type);
+          }
+        });
+  }
+
+  @Override
+  public void close() {
+    task.close();
+  }
+}

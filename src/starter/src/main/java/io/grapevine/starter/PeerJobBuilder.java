@@ -1,0 +1,214 @@
+package io.grapevine.starter;
+
+import io.grapevine.client.JobBuilder;
+import io.grapevine.client.JobBuilder.Comparison;
+import io.grapevine.client.JobBuilder.Policy;
+import io.grapevine.client.JobBuilder.Priority;
+import io.grapevine.client.JobId;
+import io.grapevine.coordination.Cron;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Schedule;
+import io.grapevine.job.BackoffPolicy;
+import io.grapevine.job.Client;
+import io.grapevine.job.Concurrency;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.Labels;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
+import io.grapevine.job.selection.SelectionPolicy;
+import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.Assert;
+
+/** Collects the options of a job for the {@link PeerJobClient}. */
+final class PeerJobBuilder implements JobBuilder {
+  private final PeerJobClient client;
+  private final JobRequest defaults;
+  private final JobOptions.Builder options;
+  private final Map<String, String> labels = new HashMap<>();
+  private final List<Requirement> hard = new ArrayList<>();
+  private final List<Requirement> soft = new ArrayList<>();
+  private @Nullable String idempotencyKey;
+
+  PeerJobBuilder(PeerJobClient client, JobRequest defaults) {
+    this.client = client;
+    this.defaults = defaults;
+    this.options = defaults.options().toBuilder();
+  }
+
+  JobRequest request() {
+    options.labels(labels).requirements(new Requirements(hard, soft));
+    return new JobRequest(
+        defaults.type(), defaults.payload(), options.build(), defaults.client(), idempotencyKey);
+  }
+
+  @Override
+  public JobBuilder runAt(Instant time) {
+    options.runAt(time).delay(null);
+    return this;
+  }
+
+  @Override
+  public JobBuilder delay(Duration delay) {
+    options.delay(delay).runAt(null);
+    return this;
+  }
+
+  @Override
+  public JobBuilder after(JobId... predecessors) {
+    options.after(ids(predecessors));
+    return this;
+  }
+
+  @Override
+  public JobBuilder afterAny(JobId... predecessors) {
+    options.afterAny(ids(predecessors));
+    return this;
+  }
+
+  @Override
+  public JobBuilder uniqueKey(String key) {
+    options.uniqueKey(key);
+    return this;
+  }
+
+  @Override
+  public JobBuilder concurrencyKey(String key) {
+    return concurrencyKey(key, 1);
+  }
+
+  @Override
+  public JobBuilder concurrencyKey(String key, int limit) {
+    options.concurrency(new Concurrency(key, limit));
+    return this;
+  }
+
+  @Override
+  public JobBuilder maxAttempts(int attempts) {
+    options.maxAttempts(attempts);
+    return this;
+  }
+
+  @Override
+  public JobBuilder backoff(Duration initial, Duration max) {
+    options.backoff(new BackoffPolicy(initial, max));
+    return this;
+  }
+
+  @Override
+  public JobBuilder atMostOnce() {
+    options.delivery(Delivery.AT_MOST_ONCE);
+    return this;
+  }
+
+  @Override
+  public JobBuilder timeout(Duration timeout) {
+    options.timeout(timeout);
+    return this;
+  }
+
+  @Override
+  public JobBuilder attemptTimeout(Duration timeout) {
+    options.attemptTimeout(timeout);
+    return this;
+  }
+
+  @Override
+  public JobBuilder priority(Priority priority) {
+    options.priority(io.grapevine.job.Priority.valueOf(priority.name()));
+    return this;
+  }
+
+  @Override
+  public JobBuilder require(String attribute, Comparison is, String value) {
+    hard.add(requirement(attribute, is, value));
+    return this;
+  }
+
+  @Override
+  public JobBuilder prefer(String attribute, Comparison is, String value) {
+    soft.add(requirement(attribute, is, value));
+    return this;
+  }
+
+  @Override
+  public JobBuilder workers(String... peerIds) {
+    options.workers(Set.copyOf(Arrays.stream(peerIds).map(PeerJobBuilder::peer).toList()));
+    return this;
+  }
+
+  @Override
+  public JobBuilder preferredWorker(String peerId) {
+    options.preferredWorker(peer(peerId));
+    return this;
+  }
+
+  @Override
+  public JobBuilder readers(String... clients) {
+    Assert.isTrue(
+        Arrays.stream(clients).allMatch(Client::isName), "A reader needs the name of a client.");
+    options.readers(Arrays.stream(clients).map(Client::local).toList());
+    return this;
+  }
+
+  @Override
+  public JobBuilder policy(Policy policy) {
+    options.policy(SelectionPolicy.valueOf(policy.name()));
+    return this;
+  }
+
+  @Override
+  public JobBuilder label(String name, String value) {
+    Assert.isTrue(Labels.isValid(name, value), "A label " + Labels.RULE + ".");
+    labels.put(name, value);
+    Assert.isTrue(
+        labels.size() <= Labels.COUNT_MAX, "A job has at most " + Labels.COUNT_MAX + " labels.");
+    return this;
+  }
+
+  @Override
+  public JobBuilder idempotencyKey(String key) {
+    Assert.isTrue(Concurrency.isKey(key), "An idempotency key has 1 to 255 characters.");
+    idempotencyKey = key;
+    return this;
+  }
+
+  @Override
+  public JobId submit() {
+    return client.submit(request());
+  }
+
+  @Override
+  public void schedule(String name, String cron, ZoneId zone) {
+    Assert.isTrue(
+        Schedule.isName(name), "The name of a schedule has 1 to 63 letters, digits and ._-");
+    Assert.isTrue(
+        !request().isBatch() && idempotencyKey == null,
+        "A schedule cannot have a batch or an idempotency key.");
+    client.schedule(name, new Cron(cron, zone), request(), Schedule.Origin.CLIENT);
+  }
+
+  private static List<io.grapevine.job.JobId> ids(JobId... jobs) {
+    return Arrays.stream(jobs).map(ClientViews::internal).toList();
+  }
+
+  private static Requirement requirement(String attribute, Comparison is, String value) {
+    return new Requirement(
+        attribute, io.grapevine.job.selection.Comparison.valueOf(is.name()), value);
+  }
+
+  private static PeerId peer(String id) {
+    return PeerId.ofText(id)
+        .orElseThrow(() -> new IllegalArgumentException(id + " is not a peer id."));
+  }
+}

@@ -1,0 +1,132 @@
+package io.grapevine.starter;
+
+import io.grapevine.client.JobId;
+import io.grapevine.client.JobInfo;
+import io.grapevine.client.JobRejectedException;
+import io.grapevine.client.JobSelection;
+import io.grapevine.client.JobStatus;
+import io.grapevine.coordination.Caller;
+import io.grapevine.coordination.JobPage;
+import io.grapevine.coordination.JobQuery;
+import io.grapevine.job.Job;
+import io.grapevine.job.WorkType;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.Assert;
+
+/** Collects conditions on jobs for the {@link PeerJobClient}. */
+final class PeerJobSelection implements JobSelection {
+  private static final int PAGE = 200;
+
+  private final PeerJobClient client;
+  private final String submitter;
+  private final Set<JobStatus> statuses = EnumSet.noneOf(JobStatus.class);
+  private final Map<String, String> labels = new HashMap<>();
+  private @Nullable WorkType type;
+  private @Nullable String key;
+
+  PeerJobSelection(PeerJobClient client, String submitter) {
+    this.client = client;
+    this.submitter = submitter;
+  }
+
+  @Override
+  public JobSelection type(String type) {
+    this.type = new WorkType(type);
+    return this;
+  }
+
+  @Override
+  public JobSelection status(JobStatus... statuses) {
+    Collections.addAll(this.statuses, statuses);
+    return this;
+  }
+
+  @Override
+  public JobSelection label(String name, String value) {
+    labels.put(name, value);
+    return this;
+  }
+
+  @Override
+  public JobSelection concurrencyKey(String key) {
+    this.key = key;
+    return this;
+  }
+
+  @Override
+  public Stream<JobInfo> stream() {
+    return jobs(_ -> true, null).map(client::view);
+  }
+
+  @Override
+  public List<JobId> retry() {
+    Predicate<JobStatus> isDead =
+        it ->
+            it.isFinal()
+                && it != JobStatus.SUCCEEDED
+                && (it != JobStatus.CANCELLED || !statuses.isEmpty());
+    List<JobId> retries = new ArrayList<>();
+    for (JobId id : jobs(isDead, false).map(job -> ClientViews.id(job.id())).toList().reversed()) {
+      try {
+        retries.add(client.retry(id));
+      } catch (JobRejectedException rejected) {
+        if (rejected.retryAfter().isPresent()) {
+          throw rejected;
+        }
+      }
+    }
+    return retries;
+  }
+
+  @Override
+  public long cancel() {
+    Assert.state(
+        type != null || key != null || !labels.isEmpty() || !statuses.isEmpty(),
+        "This would cancel all jobs. Give the selection a condition.");
+    return jobs(it -> !it.isFinal(), null)
+        .map(Job::spec)
+        .gather(Gatherers.windowFixed(PAGE))
+        .mapToLong(client::cancelAll)
+        .sum();
+  }
+
+  private Stream<Job> jobs(Predicate<JobStatus> fits, @Nullable Boolean isRetried) {
+    var wanted = EnumSet.allOf(io.grapevine.job.JobStatus.class);
+    Predicate<JobStatus> isWanted = fits.and(it -> statuses.isEmpty() || statuses.contains(it));
+    wanted.removeIf(it -> !isWanted.test(ClientViews.status(it)));
+    UnaryOperator<JobPage> next =
+        last ->
+            client.list(
+                new JobQuery(
+                    wanted,
+                    isRetried,
+                    type,
+                    labels,
+                    null,
+                    null,
+                    null,
+                    last.next(),
+                    PAGE,
+                    new JobQuery.Scope.Jobs(),
+                    Caller.ADMINISTRATOR,
+                    submitter,
+                    key));
+    Optional<JobPage> first =
+        Optional.of(new JobPage(List.of(), null)).filter(_ -> !wanted.isEmpty()).map(next);
+    return Stream.iterate(
+            first, Optional::isPresent, page -> page.filter(it -> it.next() != null).map(next))
+        .flatMap(page -> page.orElseThrow().jobs().stream());
+  }
+}
