@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * @param client name of the client; quotas and idempotency keys are per client
  * @param idempotencyKey chosen by the client: the same key with the same request gives the same
  *     job; 1 to 255 characters
- * @param defaultWorkers the workers to use if the options name none. They are not part of the
- *     idempotency fingerprint
+ * @param defaults the workers, attempts, backoff and attempt timeout to use where the options have
+ *     none. They are not part of the idempotency fingerprint
  */
 public record JobRequest(
     WorkType type,
@@ -36,21 +36,39 @@ public record JobRequest(
     JobOptions options,
     String client,
     @Nullable String idempotencyKey,
-    Set<PeerId> defaultWorkers) {
-  /** A request without default workers. */
+    JobOptions defaults) {
+  /** A request without defaults of its own. */
   public JobRequest(
       WorkType type, Content payload, JobOptions options, String client, @Nullable String key) {
-    this(type, payload, options, client, key, Set.of());
+    this(type, payload, options, client, key, JobOptions.DEFAULTS);
   }
 
   /** The same request with other options. */
   public JobRequest withOptions(JobOptions other) {
-    return new JobRequest(type, payload, other, client, idempotencyKey, defaultWorkers);
+    return new JobRequest(type, payload, other, client, idempotencyKey, defaults);
   }
 
   /** Returns a copy with these default workers, which apply if the options name no workers. */
   public JobRequest withDefault(Set<PeerId> workers) {
-    return new JobRequest(type, payload, options, client, idempotencyKey, workers);
+    return new JobRequest(
+        type,
+        payload,
+        options,
+        client,
+        idempotencyKey,
+        defaults.toBuilder().workers(workers).build());
+  }
+
+  /** The same request with its defaults among its options. */
+  public JobRequest completed() {
+    return withOptions(
+        options.toBuilder()
+            .workers((options.workers().isEmpty() ? defaults : options).workers())
+            .maxAttempts((options.maxAttempts() == null ? defaults : options).maxAttempts())
+            .backoff((options.backoff() == null ? defaults : options).backoff())
+            .attemptTimeout(
+                (options.attemptTimeout() == null ? defaults : options).attemptTimeout())
+            .build());
   }
 
   /** Whether the request is for a batch: its payload has one item per line. */

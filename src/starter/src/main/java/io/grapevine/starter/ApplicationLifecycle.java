@@ -48,6 +48,10 @@ final class ApplicationLifecycle implements SmartLifecycle, ApplicationListener<
     }
   }
 
+  boolean isWorking() {
+    return isWorking.get();
+  }
+
   @Override
   public void start() {
     isRunning = true;

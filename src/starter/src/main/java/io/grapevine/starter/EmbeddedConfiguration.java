@@ -142,7 +142,11 @@ class EmbeddedConfiguration {
       ApplicationContext context) {
     return own.roles().contains(Role.REQUESTER)
         ? new HandlerWatch(
-            peer, newClient(context, context.getEnvironment()), catalog, store.network())
+            peer,
+            newClient(context, context.getEnvironment()),
+            catalog,
+            store.network(),
+            context.getBean(ApplicationLifecycle.class)::isWorking)
         : null;
   }
 

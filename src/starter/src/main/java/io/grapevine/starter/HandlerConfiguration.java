@@ -21,6 +21,8 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -43,12 +45,16 @@ class HandlerConfiguration {
 
   @Bean
   Payloads grapevinePayloads(BeanFactory beans, PeerProperties peer) {
-    return new Payloads(
-        peer.mapper() != null
-            ? beans.getBean(peer.mapper(), JsonMapper.class)
-            : beans
-                .getBeanProvider(JsonMapper.class)
-                .getIfUnique(() -> JsonMapper.builder().findAndAddModules().build()));
+    ObjectProvider<JsonMapper> mappers = beans.getBeanProvider(JsonMapper.class);
+    try {
+      return new Payloads(
+          peer.mapper() != null
+              ? beans.getBean(peer.mapper(), JsonMapper.class)
+              : mappers.getIfAvailable(() -> JsonMapper.builder().findAndAddModules().build()));
+    } catch (NoSuchBeanDefinitionException unclear) {
+      throw new StartupException(
+          "Set grapevine.mapper to the name of the JsonMapper bean for payloads.", unclear);
+    }
   }
 
   @Bean

@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -39,12 +40,19 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
   private final PeerJobClient jobs;
   private final HandlerCatalog handlers;
   private final StoreNetwork store;
+  private final BooleanSupplier isReady;
   private final Instant startedAt;
   private final Map<String, Cron> declared = new TreeMap<>();
   private final Set<WorkType> reported = new HashSet<>();
   private final PeriodicTask task = PeriodicTask.every(INTERVAL, "grapevine-handlers", this::check);
 
-  HandlerWatch(Peer peer, PeerJobClient jobs, HandlerCatalog handlers, StoreNetwork store) {
+  HandlerWatch(
+      Peer peer,
+      PeerJobClient jobs,
+      HandlerCatalog handlers,
+      StoreNetwork store,
+      BooleanSupplier isReady) {
+    this.isReady = isReady;
     this.peer = peer;
     this.jobs = jobs;
     this.handlers = handlers;
@@ -61,7 +69,6 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
     }
     store.declare(peer.peerId(), declared.keySet());
     declared.forEach(this::put);
-    check();
     task.start();
   }
 
@@ -70,6 +77,10 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
   }
 
   private void check() {
+    // A release that fails to start must delete nothing.
+    if (!isReady.getAsBoolean()) {
+      return;
+    }
     Map<String, Cron> missing = new TreeMap<>(declared);
     for (Schedule schedule : jobs.ownSchedules()) {
       String name = schedule.id().name();

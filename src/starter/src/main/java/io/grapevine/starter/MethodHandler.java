@@ -50,6 +50,7 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ReflectionUtils;
+import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JavaType;
 
 /**
@@ -247,8 +248,8 @@ final class MethodHandler implements WorkHandler {
     try {
       return returned instanceof WorkResult asItIs
           ? asItIs
-          : WorkResult.of(Content.JSON, json.write(returned));
-    } catch (IllegalArgumentException unwritable) {
+          : WorkResult.of(Content.JSON, json.json().writeValueAsBytes(returned));
+    } catch (JacksonException unwritable) {
       // The work is done, so it must not be repeated.
       throw WorkException.permanent("The handler's result cannot be written as JSON.")
           .causedBy(unwritable);

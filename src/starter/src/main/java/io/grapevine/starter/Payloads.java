@@ -1,15 +1,14 @@
 package io.grapevine.starter;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.grapevine.job.Content;
 import java.math.BigDecimal;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.BeanUtils;
 import org.springframework.util.Assert;
 import org.springframework.util.ClassUtils;
 import tools.jackson.core.JacksonException;
@@ -20,6 +19,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsonFormatVisitors.JsonFormatVisitorWrapper;
 import tools.jackson.databind.jsonFormatVisitors.JsonObjectFormatVisitor;
@@ -49,6 +49,8 @@ final class Payloads {
           BigDecimal.class,
           "number");
 
+  private static final Set<String> BLANK = Set.of("", "0", "0.0", "false");
+
   private final JsonMapper json;
 
   Payloads(JsonMapper application) {
@@ -64,7 +66,8 @@ final class Payloads {
                 DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS)
             .enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
             .enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS)
-            .enable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
+            .disable(EnumFeature.READ_UNKNOWN_ENUM_VALUES_AS_NULL)
+            .changeDefaultPropertyInclusion(_ -> JsonInclude.Value.empty())
             // The items of a batch have one line each.
             .disable(SerializationFeature.INDENT_OUTPUT)
             .build();
@@ -79,7 +82,7 @@ final class Payloads {
    */
   byte[] write(@Nullable Object value) {
     try {
-      return json.writeValueAsBytes(value);
+      return json.writer(SerializationFeature.FAIL_ON_EMPTY_BEANS).writeValueAsBytes(value);
     } catch (JacksonException unwritable) {
       throw new IllegalArgumentException(
           "The value cannot be written as JSON: " + unwritable.getOriginalMessage(), unwritable);
@@ -93,9 +96,9 @@ final class Payloads {
     try {
       Object value = json.readValue(payload.bytes().stream(), type);
       Assert.isTrue(
-          !isEmptied(payload, value, type),
+          !isEmptied(payload, value),
           () ->
-              "No member of the payload fits %s. Check its constructor, and that both sides use the same mapper."
+              "The payload would arrive empty, wholly or in part, as %s. Check its constructor, and that both sides use the same mapper."
                   .formatted(type.toCanonical()));
       return value;
     } catch (JacksonException unfit) {
@@ -104,29 +107,38 @@ final class Payloads {
     }
   }
 
-  /**
-   * Whether the payload has said something, and yet its value looks as if it had been <code>{}
-   * </code>.
-   */
-  private boolean isEmptied(Content payload, @Nullable Object value, JavaType type) {
-    if (type.isContainerType()
-        || BeanUtils.isSimpleValueType(type.getRawClass())
-        || type.getRawClass().getDeclaredFields().length == 0) {
-      return false;
-    }
+  private boolean isEmptied(Content payload, @Nullable Object value) {
     try {
-      byte[] blank = json.writeValueAsBytes(json.readValue("{}", type));
-      if (!Arrays.equals(blank, json.writeValueAsBytes(value))) {
-        return false;
-      }
-      JsonNode defaults = json.readTree(blank);
-      return json.readTree(payload.bytes().stream())
-          .propertyStream()
-          .anyMatch(
-              it -> !it.getValue().isNull() && !it.getValue().equals(defaults.get(it.getKey())));
+      return isEmptied(json.readTree(payload.bytes().stream()), json.valueToTree(value));
     } catch (JacksonException _) {
-      return false; // The type has no empty value, or cannot be written.
+      return false; // A type that cannot be written cannot be compared.
     }
+  }
+
+  /**
+   * Whether a value has become null, or an object is blank because none of its members was known.
+   * Single unknown members are fine, since a release may have removed them.
+   */
+  private static boolean isEmptied(JsonNode sent, JsonNode arrived) {
+    if (isBlank(sent) || arrived.isNull()) {
+      return !isBlank(sent);
+    }
+    if (sent.isObject()
+        && arrived.isObject()
+        && !arrived.isEmpty()
+        && sent.propertyNames().stream().noneMatch(arrived::has)) {
+      return isBlank(arrived);
+    }
+    // A set may change its order, so only lists that have become blank as a whole are compared.
+    return sent.isArray()
+        ? isBlank(arrived) && isEmptied(sent.path(0), arrived.path(0))
+        : sent.propertyStream().anyMatch(it -> isEmptied(it.getValue(), arrived.path(it.getKey())));
+  }
+
+  private static boolean isBlank(JsonNode value) {
+    return value.isContainer()
+        ? value.valueStream().allMatch(Payloads::isBlank)
+        : value.isNull() || BLANK.contains(value.asString("").strip());
   }
 
   /**
@@ -181,7 +193,7 @@ final class Payloads {
           new JsonFormatVisitorWrapper.Base() {
             @Override
             public JsonObjectFormatVisitor expectObjectFormat(JavaType visited) {
-              collector.setContext(getContext());
+
               return collector;
             }
           });

@@ -257,12 +257,17 @@ final class PeerFactory {
     return started;
   }
 
-  /** Only an application's network has guests, and that is the one whose key is in the store. */
+  /**
+   * A network has guests if its key is in the store, as an application's is, or if the settings
+   * expect some.
+   */
   private Guests guests(Store store) {
     Optional<String> stored = store.network().networkKey();
-    return membership.keys().stream().anyMatch(key -> stored.equals(Optional.of(key.toFileText())))
-        ? new Guests(jobs.remoteTypes(), store.network()::livingPeers)
-        : Guests.NONE;
+    boolean hasGuests =
+        !jobs.remoteTypes().isEmpty()
+            || membership.keys().stream()
+                .anyMatch(key -> stored.equals(Optional.of(key.toFileText())));
+    return hasGuests ? new Guests(jobs.remoteTypes(), store.network()::livingPeers) : Guests.NONE;
   }
 
   private JobFiles files(

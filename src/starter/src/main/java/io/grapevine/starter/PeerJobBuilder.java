@@ -43,13 +43,18 @@ final class PeerJobBuilder implements JobBuilder {
   PeerJobBuilder(PeerJobClient client, JobRequest defaults) {
     this.client = client;
     this.defaults = defaults;
-    this.options = defaults.options().toBuilder();
+    this.options = JobOptions.builder();
   }
 
   JobRequest request() {
     options.labels(labels).requirements(new Requirements(hard, soft));
     return new JobRequest(
-        defaults.type(), defaults.payload(), options.build(), defaults.client(), idempotencyKey);
+        defaults.type(),
+        defaults.payload(),
+        options.build(),
+        defaults.client(),
+        idempotencyKey,
+        defaults.options());
   }
 
   @Override

@@ -208,7 +208,8 @@ final class RequestAdmission {
   }
 
   /** The job for a valid request, with the defaults and with what its payload requires. */
-  JobSpec spec(JobRequest request, JobId id) {
+  JobSpec spec(JobRequest given, JobId id) {
+    JobRequest request = given.completed();
     JobOptions asked = request.options();
     Content payload = request.payload();
     boolean isBatch = request.isBatch();
@@ -237,7 +238,6 @@ final class RequestAdmission {
                     : asked.attemptTimeout())
             .runAt(runAt(asked))
             .delay(asked.delay() != null && asked.delay().isPositive() ? asked.delay() : null)
-            .workers(asked.workers().isEmpty() ? request.defaultWorkers() : asked.workers())
             .requirements(new Requirements(hard, asked.requirements().soft()))
             .build();
     return new JobSpec(id, request.type(), payload, options, isBatch ? id : null, request.client());

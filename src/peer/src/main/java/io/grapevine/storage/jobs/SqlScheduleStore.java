@@ -67,7 +67,9 @@ final class SqlScheduleStore implements ScheduleStore {
               Columns.nanos(next),
               Columns.nanos(now),
               keepsTick);
-          if (old.filter(it -> it.job().withId(job.id()).equals(job)).isEmpty()) {
+          // A deployment that only changes the options of a method must not cost it a run.
+          if (origin != Schedule.Origin.ANNOTATION
+              && old.filter(it -> it.job().withId(job.id()).equals(job)).isEmpty()) {
             batch.execute(sql.get("cancel_waiting_job"), id.name(), id.client());
           }
           if (isPaused != null) {
