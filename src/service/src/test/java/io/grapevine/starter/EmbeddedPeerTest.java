@@ -8,11 +8,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
+import io.grapevine.client.JobId;
 import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobRejectedException.Reason;
 import io.grapevine.client.JobResult;
-import io.grapevine.job.JobId;
-import io.grapevine.job.JobStatus;
+import io.grapevine.client.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.settings.StartupException;
@@ -102,7 +102,7 @@ class EmbeddedPeerTest {
         return WorkResult.json(new Greeting("Who?")).asFailure("the name is unknown");
       }
       JobId echo = jobs.submit("echo", new Greeting("Hello, " + name));
-      return new WorkResult(jobs.result(echo).join().content());
+      return WorkResult.json(jobs.result(echo).join().as(Greeting.class));
     }
   }
 
@@ -139,7 +139,9 @@ class EmbeddedPeerTest {
     assertThat(result.as(Greeting.class)).isEqualTo(new Greeting("Hello, Ada"));
     assertThat(new String(result.bytes(), UTF_8)).isEqualTo("{\"text\":\"Hello, Ada\"}");
     assertThat(jobs.await(id, Duration.ZERO).job()).isEqualTo(id);
-    assertThat(jobs.find(id).orElseThrow().spec().client()).isEqualTo("shop");
+    var journal = contexts.getLast().getBean(Peer.class).journal();
+    assertThat(journal.find(ClientViews.internal(id)).orElseThrow().spec().client())
+        .isEqualTo("shop");
     assertThat(jobs.cancel(id)).isFalse();
   }
 
@@ -158,7 +160,7 @@ class EmbeddedPeerTest {
     assertThat(jobs.cancel(waiting)).isTrue();
     assertThatExceptionOfType(JobFailedException.class)
         .isThrownBy(() -> jobs.await(waiting, PATIENCE))
-        .matches(failed -> failed.status() == JobStatus.CANCELLED);
+        .matches(failed -> failed.job().status() == JobStatus.CANCELLED);
     assertThatExceptionOfType(NoSuchElementException.class)
         .isThrownBy(() -> jobs.await(new JobId(UUID.randomUUID()), PATIENCE));
   }

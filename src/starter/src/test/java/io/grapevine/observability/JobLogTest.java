@@ -42,7 +42,7 @@ class JobLogTest {
   private final Logger logger = (Logger) LoggerFactory.getLogger(JobLog.class);
   private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
   private final FakeCoordinationService service = new FakeCoordinationService();
-  private final JobLog log = new JobLog(service.names());
+  private final JobLog log = new JobLog(service.names(), false);
 
   @BeforeEach
   void listen() {

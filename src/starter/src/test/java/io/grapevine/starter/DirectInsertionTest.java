@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobClient;
+import io.grapevine.client.JobContext;
 import io.grapevine.client.JobFailedException;
 import io.grapevine.client.JobHandler;
-import io.grapevine.job.JobId;
-import io.grapevine.job.JobStatus;
+import io.grapevine.client.JobId;
+import io.grapevine.client.JobStatus;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import io.grapevine.storage.sql.TestPostgres;
-import io.grapevine.work.JobContext;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -216,7 +216,7 @@ class DirectInsertionTest extends TransactionsContract {
 
     @JobHandler(value = "tick", cron = "* * * * * *")
     void tick(JobContext job) {
-      ticks.add(job.attempt().job());
+      ticks.add(job.id());
     }
   }
 
@@ -236,7 +236,9 @@ class DirectInsertionTest extends TransactionsContract {
 
       await().atMost(PATIENCE).until(() -> ticks.get().size() >= before + 3);
 
-      assertThat(ticks.get()).map(job -> job.epochMillis() / 1000).doesNotHaveDuplicates();
+      assertThat(ticks.get())
+          .map(job -> ClientViews.internal(job).epochMillis() / 1000)
+          .doesNotHaveDuplicates();
     }
   }
 }

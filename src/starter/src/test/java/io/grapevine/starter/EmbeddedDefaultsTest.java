@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.client.JobClient;
-import io.grapevine.job.JobId;
+import io.grapevine.client.JobId;
 import io.grapevine.starter.settings.NetworkProperties;
 import java.io.IOException;
 import java.nio.file.Files;

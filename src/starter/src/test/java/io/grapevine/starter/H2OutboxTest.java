@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobClient;
+import io.grapevine.client.JobId;
 import io.grapevine.client.JobRejectedException;
-import io.grapevine.job.JobId;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,19 +10,19 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.grapevine.client.BatchItemResult;
 import io.grapevine.client.JobClient;
+import io.grapevine.client.JobContext;
 import io.grapevine.client.JobFailedException;
 import io.grapevine.client.JobHandler;
+import io.grapevine.client.JobId;
 import io.grapevine.client.JobResult;
+import io.grapevine.client.JobStatus;
 import io.grapevine.client.TestJobs;
+import io.grapevine.client.WorkException;
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.peer.Schedules;
-import io.grapevine.job.JobId;
-import io.grapevine.job.JobStatus;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import io.grapevine.testing.DocumentedCode;
-import io.grapevine.work.JobContext;
-import io.grapevine.work.WorkException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -73,19 +73,19 @@ class JobHandlerTest {
     @JobHandler("payload")
     Pet birthday(Pet pet) {
       if (pet.age() < 0) {
-        throw WorkException.badInput("the age is negative");
+        throw WorkException.permanent("the age is negative");
       }
       return new Pet(pet.name(), pet.age() + 1);
     }
 
     @JobHandler("both")
     String both(JobContext job, Pet pet) {
-      return pet.name() + job.attempt().job();
+      return pet.name() + job.id();
     }
 
     @JobHandler("context")
-    String context(JobContext job) {
-      return job.payloadAs(Pet.class).name();
+    int context(JobContext job) {
+      return job.attempt();
     }
 
     @JobHandler(value = "none", cron = "${none.cron}", zone = "Europe/Berlin")
@@ -137,7 +137,7 @@ class JobHandlerTest {
 
     assertThat(run("payload", leo).as(Pet.class)).isEqualTo(new Pet("Leo", 4));
     assertThat(jobs.await(both, PATIENCE).as(String.class)).isEqualTo("Leo" + both);
-    assertThat(run("context", leo).as(String.class)).isEqualTo("Leo");
+    assertThat(run("context", leo).as(Integer.class)).isOne();
     assertThat(run("none", null).bytes()).asString().isEqualTo("null");
   }
 

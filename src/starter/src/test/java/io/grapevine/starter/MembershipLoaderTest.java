@@ -42,7 +42,8 @@ class MembershipLoaderTest {
             false,
             null,
             false,
-            NetworkProperties.Stack.GRAPEVINE);
+            NetworkProperties.Stack.GRAPEVINE,
+            null);
     return MembershipLoader.of(properties, identity, data.resolve("peer.key"));
   }
 }

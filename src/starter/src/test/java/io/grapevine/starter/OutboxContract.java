@@ -1,14 +1,15 @@
 package io.grapevine.starter;
 
+import static io.grapevine.starter.ClientViews.internal;
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.client.JobId;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
-import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
@@ -59,7 +60,7 @@ abstract class OutboxContract extends TransactionsContract {
                   ReflectionTestUtils.getField(
                       context.getBean(TransactionalOutbox.class), "relaying"))
           .hasSize(1);
-      assertThat(ownTable().idsAfter(null)).contains(id);
+      assertThat(ownTable().idsAfter(null)).contains(internal(id));
     } finally {
       release.complete(null);
     }
@@ -76,7 +77,7 @@ abstract class OutboxContract extends TransactionsContract {
         .limit(2)
         .toList()
         .forEach(CompletableFuture::join);
-    assertThat(letter(job.id())).isEqualTo("Dear twice");
+    assertThat(letter(ClientViews.id(job.id()))).isEqualTo("Dear twice");
     journal.relay(peer.entry(job), null).exceptionally(_ -> null).join();
     leaveRow(ownTable(), job);
     awaitArrivals();
@@ -101,7 +102,7 @@ abstract class OutboxContract extends TransactionsContract {
 
   /** Leaves more than a page of successors and one other job. Returns the last successor. */
   private JobId leaveRowsAndAwaitTheLast(JobId predecessor) {
-    JobOptions after = JobOptions.builder().after(List.of(predecessor)).build();
+    JobOptions after = JobOptions.builder().after(List.of(internal(predecessor))).build();
     List<JobId> refused =
         IntStream.rangeClosed(0, OutboxTable.PAGE)
             .mapToObj(_ -> leaveRow(ownTable(), jobForLetter("refused", after)))
@@ -110,7 +111,8 @@ abstract class OutboxContract extends TransactionsContract {
 
     await().atMost(PATIENCE).until(() -> jobs.find(behind).isPresent());
 
-    assertThat(ownTable().find(List.of(refused.getFirst(), refused.getLast()))).hasSize(2);
+    assertThat(ownTable().find(List.of(internal(refused.getFirst()), internal(refused.getLast()))))
+        .hasSize(2);
     return refused.getLast();
   }
 
@@ -123,7 +125,7 @@ abstract class OutboxContract extends TransactionsContract {
     assertThat(letter(left)).isEqualTo("Dear left");
     awaitArrivals();
     assertThat(context.getBean(Letters.class).written).containsOnlyOnce("left");
-    assertThat(foreign.idsAfter(null)).containsExactly(ofOtherStore);
+    assertThat(foreign.idsAfter(null)).containsExactly(internal(ofOtherStore));
     assertThat(jobs.find(ofOtherStore)).isEmpty();
   }
 
@@ -135,7 +137,7 @@ abstract class OutboxContract extends TransactionsContract {
   JobId leaveRow(OutboxTable table, JobSpec job) {
     Peer peer = context.getBean(Peer.class);
     table.insert(new JobEvent.Submitted(job.id(), Instant.now(), job, peer.peerId()), null);
-    return job.id();
+    return ClientViews.id(job.id());
   }
 
   JobSpec jobForLetter(String name) {

@@ -8,11 +8,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobHandler;
+import io.grapevine.client.JobId;
 import io.grapevine.client.JobRejectedException;
+import io.grapevine.client.JobStatus;
 import io.grapevine.coordination.Queues;
-import io.grapevine.job.Job;
-import io.grapevine.job.JobId;
-import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import java.nio.file.Path;
@@ -252,12 +251,15 @@ abstract class TransactionsContract {
   }
 
   @Test
-  void wrongPayloadAndReadOnlyTransactionAreRefusedAtOnce() {
+  void wrongOptionAndReadOnlyTransactionAreRefusedAtOnce() {
     TransactionTemplate readOnly = with(TransactionDefinition.PROPAGATION_REQUIRED);
     readOnly.setReadOnly(true);
 
     assertThatExceptionOfType(JobRejectedException.class)
-        .isThrownBy(() -> transaction.execute(_ -> jobs.submit("letter", List.of())));
+        .isThrownBy(
+            () ->
+                transaction.execute(
+                    _ -> jobs.job("letter", "Ada").timeout(Duration.ofDays(9_999)).submit()));
     assertThatIllegalStateException()
         .isThrownBy(() -> readOnly.execute(_ -> jobs.submit("letter", "Ada")))
         .withMessageContaining("read-only");
@@ -274,8 +276,12 @@ abstract class TransactionsContract {
 
     assertThat(duplicate).isNotEqualTo(first);
     awaitArrivals();
-    assertThat(context.getBean(Peer.class).coordination().await(duplicate, PATIENCE))
-        .map(Job::status)
+    assertThat(
+            context
+                .getBean(Peer.class)
+                .coordination()
+                .await(ClientViews.internal(duplicate), PATIENCE))
+        .map(job -> ClientViews.status(job.status()))
         .contains(JobStatus.CANCELLED);
     assertThat(submit.get()).isEqualTo(first);
     JobId next =

@@ -2,8 +2,9 @@ package com.example.shop;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
+import io.grapevine.client.JobId;
 import io.grapevine.client.JobRejectedException;
-import io.grapevine.job.JobId;
+import io.grapevine.client.JobStatus;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.springframework.http.HttpStatus;
@@ -34,7 +35,7 @@ class OrderController {
 
   @ExceptionHandler
   ProblemDetail failed(JobFailedException failed) {
-    return problem(failed.failure().retryable(), failed.failure().detail());
+    return problem(failed.job().status() != JobStatus.FAILED, failed.job().failure().orElse(""));
   }
 
   private static ProblemDetail problem(boolean isTemporary, String detail) {

@@ -1,7 +1,7 @@
 package com.example.shop;
 
 import io.grapevine.client.JobHandler;
-import io.grapevine.work.WorkException;
+import io.grapevine.client.WorkException;
 import org.springframework.stereotype.Component;
 
 @Component
@@ -15,12 +15,12 @@ class QuoteHandler {
   @JobHandler("quote")
   Quote quote(Order order) {
     if (order.quantity() < 1) {
-      throw WorkException.badInput("The quantity must be at least 1");
+      throw WorkException.permanent("The quantity must be at least 1");
     }
     long cents =
         prices
             .centsFor(order.article())
-            .orElseThrow(() -> WorkException.badInput("We sell no " + order.article()));
+            .orElseThrow(() -> WorkException.permanent("We sell no " + order.article()));
     return new Quote(cents * order.quantity());
   }
 }
