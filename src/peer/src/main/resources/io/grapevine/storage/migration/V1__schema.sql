@@ -19,7 +19,7 @@ CREATE TABLE owners (
   fenced      INTEGER NOT NULL, -- 1 after it has stopped, or another requester found the lease expired
   network     TEXT,             -- the fingerprints of its network keys, separated by spaces
   schedules   TEXT,             -- the names that the methods of its application declare, separated by spaces
-    addresses   TEXT              -- at which it listens, separated by spaces
+  addresses   TEXT              -- at which it listens, separated by spaces
 );
 
 -- The id of this store, and the network key of peers that have no other.
