@@ -343,7 +343,7 @@ final class Safety {
                 .filter(one -> !isHeldAndLost(one))
                 .count();
         require(
-            starts <= watched.job.spec().maxAttempts(),
+            starts <= watched.job.spec().maxAttempts() + handedBack(watched.job),
             "attempts are within their budget",
             attempt);
       }
@@ -357,6 +357,13 @@ final class Safety {
       }
       default -> {}
     }
+  }
+
+  /** The attempts that are not charged, because their worker has stopped. */
+  private static long handedBack(Job job) {
+    return job.spec().batch() == null && job.spec().options().delivery() == Delivery.AT_LEAST_ONCE
+        ? job.attempts().stream().filter(one -> one.end() == AttemptEnd.HANDED_BACK).count()
+        : 0;
   }
 
   private static boolean mayBeHeld(JobSpec spec, AttemptId attempt) {
@@ -463,7 +470,7 @@ final class Safety {
             && (unanswered(watched.job) > 0
                 || watched.job.attempts().stream().anyMatch(this::isHeldAndLost));
     require(
-        watched.runs <= spec.maxAttempts() + (mayHaveRunUnheard ? 1 : 0),
+        watched.runs <= spec.maxAttempts() + handedBack(watched.job) + (mayHaveRunUnheard ? 1 : 0),
         "a job runs no more often than it has attempts, and once unheard or held",
         spec.id());
   }

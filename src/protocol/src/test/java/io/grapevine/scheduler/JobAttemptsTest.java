@@ -342,6 +342,28 @@ class JobAttemptsTest {
   }
 
   @Test
+  void handedBackAttemptIsNotCountedEvenAfterARestart() {
+    JobFixture fixture = JobFixture.of(1, Delivery.AT_LEAST_ONCE).award(1).confirmed(1);
+    assertThat(fixture.workFailed(1, stopping(), true).isWaiting()).isTrue();
+
+    fixture = fixture.restarted(Duration.ofSeconds(1)).award(2).confirmed(2).workFailed(2, true);
+    assertThat(fixture.failure().code()).isEqualTo(FailureCode.ATTEMPTS_EXHAUSTED);
+  }
+
+  @Test
+  void handedBackAttemptEndsAJobThatRunsAtMostOnce() {
+    JobFixture fixture = JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1).confirmed(1);
+    assertThat(fixture.workFailed(1, stopping(), true).outcome().status())
+        .isEqualTo(JobStatus.FAILED);
+  }
+
+  @Test
+  void stackTraceStaysOutOfThePublishedOutcome() {
+    Failure failure = new Failure(FailureCode.WORK_FAILED, "broken", false).with("at Shop.java");
+    assertThat(JobFixture.running().workFailed(1, failure, true).failure().stackTrace()).isNull();
+  }
+
+  @Test
   void attemptThatNeverBeganIsNoStart() {
     JobFixture fixture = JobFixture.of(1, Delivery.AT_LEAST_ONCE).award(1).confirmed(1);
     fixture.workFailed(1, stopping(), false).award(2).confirmed(2).workFailed(2, true);

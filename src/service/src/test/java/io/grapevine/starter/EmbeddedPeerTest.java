@@ -346,6 +346,8 @@ class EmbeddedPeerTest {
       String answer = post(api + "/" + id + "/retry");
       JobId retry =
           new JobId(UUID.fromString(JsonMapper.shared().readTree(answer).get("id").asString()));
+      // A retry keeps the time of its job.
+      service.getBean(Peer.class).journal().makeScheduledJobsDue();
       assertThat(jobs.await(retry, PATIENCE).as(Greeting.class).text()).isEqualTo("Hello, Ada");
     }
   }

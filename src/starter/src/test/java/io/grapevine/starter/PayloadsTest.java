@@ -2,6 +2,7 @@ package io.grapevine.starter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
@@ -10,6 +11,7 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
+import io.grapevine.client.JobId;
 import io.grapevine.job.Content;
 import io.grapevine.work.runner.JsonSchema;
 import java.math.BigDecimal;
@@ -19,6 +21,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.Month;
+import java.time.OffsetDateTime;
 import java.time.Year;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
@@ -29,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -83,11 +87,18 @@ class PayloadsTest {
 
   record Grid(List<List<Integer>> rows, List<Plain> kinds) {}
 
+  record Nothing() {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+  static class Cat {
+    public int lives = 9;
+  }
+
   record Box<T>(T content) {}
 
   record Annotated(
       @JsonProperty("pet_name") String name,
-      @JsonFormat(shape = JsonFormat.Shape.STRING) int age,
+      @JsonFormat(shape = JsonFormat.Shape.STRING) int weight,
       @JsonSerialize(using = ToStringSerializer.class) long id,
       @JsonUnwrapped Pet pet) {}
 
@@ -169,6 +180,9 @@ class PayloadsTest {
         new Owner(null, Arrays.asList(rex, null), new Car(), null, null),
         new Grid(List.of(Arrays.asList(1, null)), Arrays.asList(Plain.CAT, null)),
         new Visit(),
+        new Nothing(),
+        new Cat(),
+        new JobId(new UUID(1, 2)),
         arguments((Object) new Pet[] {leo, null}));
   }
 
@@ -185,6 +199,39 @@ class PayloadsTest {
   @ValueSource(strings = {"7", "[]", "{\"age\":\"old\"}", "{\"kind\":\"DOG\"}", "{\"tags\":[{}]}"})
   void schemaDescribesTheTypesOfMembers(String wrong) {
     assertThat(schema(Pet.class).check(JsonMapper.shared().readTree(wrong))).isNotEmpty();
+  }
+
+  @Test
+  void payloadMayLackAPrimitiveAndHaveAnUnknownMember() {
+    assertThat(read("{\"name\":\"Leo\",\"color\":\"red\"}", Pet.class))
+        .isEqualTo(new Pet("Leo", 0, null, null));
+  }
+
+  record Meeting(OffsetDateTime offset, ZonedDateTime zoned) {}
+
+  @Test
+  void timesKeepTheirOffsetAndZone() {
+    ZonedDateTime time = Instant.EPOCH.atZone(ZoneId.of("Asia/Kolkata"));
+    Meeting meeting = new Meeting(time.toOffsetDateTime(), time);
+
+    assertThat(read(write(meeting), Meeting.class)).isEqualTo(meeting);
+  }
+
+  static class Hidden {
+    String name = "Leo";
+  }
+
+  @Test
+  void payloadIsNeverEmptiedWithoutAnError() {
+    assertThatIllegalArgumentException().isThrownBy(() -> write(new Hidden()));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> read("{\"pet_name\":\"Leo\"}", Pet.class))
+        .withMessageContaining("No member of the payload fits");
+  }
+
+  @Test
+  void payloadOfDefaultValuesIsNotTakenForEmptied() {
+    assertThat(read("{\"ratio\":0,\"count\":0}", Numbers.class)).isEqualTo(new Numbers(0, null, 0));
   }
 
   private static JsonSchema schema(Class<?> type) {

@@ -7,7 +7,14 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.jobs.SqlPeerNames;
 import io.grapevine.storage.sql.UnreliableConnections.Fault;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -18,6 +25,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What every database promises to those who write. */
 abstract class DatabaseContract {
@@ -40,13 +48,16 @@ abstract class DatabaseContract {
   void storeOfADevelopmentBuildIsRefusedWithAdvice() {
     DatabaseConfig config = DatabaseConfig.of(url());
     try (Database database = Database.open(config)) {
-      database.writer().submit(rows -> rows.add("UPDATE grapevine_schema SET checksum = 1")).join();
+      database
+          .writer()
+          .submit(rows -> rows.add("UPDATE grapevine_migrations SET checksum = '1'"))
+          .join();
     }
 
     assertThatThrownBy(() -> Database.open(config))
         .isInstanceOf(StoreException.class)
         .hasMessageContaining("development build")
-        .hasMessageMatching(".*(delete the file|an empty database).*");
+        .hasMessageMatching(".*(Move the file away|a new or empty schema).*");
   }
 
   @Test
@@ -61,6 +72,67 @@ abstract class DatabaseContract {
       second.migrate("sample");
       assertThat(second.reads().sql("SELECT text FROM notes").query().listOfRows()).hasSize(1);
     }
+  }
+
+  @Test
+  void laterMigrationDoesNotKeepAnOlderVersionOut(@TempDir Path release) throws IOException {
+    migrateSample(release, "ALTER TABLE notes ADD COLUMN author TEXT;");
+
+    database.migrate("sample");
+
+    assertThat(database.reads().sql("SELECT author FROM notes").query().listOfRows()).isEmpty();
+  }
+
+  @Test
+  void laterMigrationMayRefuseAnOlderVersion(@TempDir Path release) throws IOException {
+    migrateSample(release, "-- oldest: 10\nDROP TABLE notes;");
+
+    assertThatThrownBy(() -> database.migrate("sample"))
+        .isInstanceOf(StoreException.class)
+        .hasMessageContainingAll("newer version", "too old");
+  }
+
+  @Test
+  void failedMigrationLeavesNothingBehind(@TempDir Path release) throws IOException {
+    String sound = "CREATE TABLE authors (name TEXT);";
+    assertThatThrownBy(() -> migrateSample(release, sound + "DROP TABLE missing;"))
+        .isInstanceOf(StoreException.class)
+        .hasMessageContaining("missing");
+
+    migrateSample(release, sound);
+    migrateSample(release, "-- A comment may change.\r\n" + sound);
+
+    assertThat(database.reads().sql("SELECT name FROM authors").query().listOfRows()).isEmpty();
+  }
+
+  /** Migrates as a later release would, which has one more script. */
+  private void migrateSample(Path release, String script) throws IOException {
+    Path folder = Files.createDirectories(release.resolve("io/grapevine/sample/migration"));
+    Files.writeString(folder.resolve("V10__later.sql"), script);
+    ClassLoader own = Thread.currentThread().getContextClassLoader();
+    try (var later = new URLClassLoader(new URL[] {release.toUri().toURL()}, own)) {
+      Thread.currentThread().setContextClassLoader(later);
+      database.migrate("sample");
+    } finally {
+      Thread.currentThread().setContextClassLoader(own);
+    }
+  }
+
+  @Test
+  void storeWithForeignTablesIsRefused(@TempDir Path data) throws SQLException {
+    boolean isPostgres = database.dialect() == Dialect.POSTGRESQL;
+    String url = isPostgres ? url() : "jdbc:sqlite:" + data.resolve("shop.db");
+    try (var connection = DriverManager.getConnection(url);
+        var sql = connection.createStatement()) {
+      if (isPostgres) {
+        sql.execute("CREATE SCHEMA grapevine; SET search_path = grapevine");
+      }
+      sql.execute("CREATE TABLE invoices (id INTEGER)");
+    }
+
+    assertThatThrownBy(() -> Database.open(DatabaseConfig.of(url)))
+        .isInstanceOf(StoreException.class)
+        .hasMessageContainingAll("another program", "invoices");
   }
 
   @Test

@@ -12,8 +12,12 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.Executors;
 import org.assertj.core.util.Throwables;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -121,5 +125,25 @@ class PostgresDatabaseTest extends DatabaseContract {
     }
 
     Database.open(DatabaseConfig.of(url)).close();
+  }
+
+  @Test
+  void migrationsOfConcurrentStartsAllSucceed() throws Exception {
+    DatabaseConfig config = DatabaseConfig.of(url());
+    CyclicBarrier together = new CyclicBarrier(4);
+    Callable<Integer> start =
+        () -> {
+          together.await();
+          try (Database opened = Database.open(config)) {
+            opened.migrate("sample");
+            return opened.reads().sql("SELECT text FROM notes").query().listOfRows().size();
+          }
+        };
+
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (var started : threads.invokeAll(Collections.nCopies(4, start))) {
+        assertThat(started.get()).isZero();
+      }
+    }
   }
 }

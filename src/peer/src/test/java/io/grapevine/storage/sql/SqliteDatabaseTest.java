@@ -74,9 +74,7 @@ class SqliteDatabaseTest extends DatabaseContract {
           .submit(
               rows ->
                   rows.add(
-                      "INSERT INTO grapevine_schema (installed_rank, version, description, type,"
-                          + " script, installed_by, execution_time, success) VALUES (999, '999',"
-                          + " 'later', 'SQL', 'V999__later.sql', 'x', 1, 1)"))
+                      "INSERT INTO grapevine_migrations VALUES ('storage', 999, 999, '', '9.0')"))
           .join();
     }
     assertThatThrownBy(() -> Database.open(DatabaseConfig.of(url)))

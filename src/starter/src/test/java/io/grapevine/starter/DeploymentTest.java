@@ -1,0 +1,195 @@
+package io.grapevine.starter;
+
+import static io.grapevine.starter.TestApplications.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.client.JobClient;
+import io.grapevine.client.JobContext;
+import io.grapevine.client.JobFailedException;
+import io.grapevine.client.JobHandler;
+import io.grapevine.client.JobId;
+import io.grapevine.client.JobInfo;
+import io.grapevine.client.JobStatus;
+import io.grapevine.client.ScheduleInfo;
+import io.grapevine.client.WorkException;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.pnet.PreSharedKey;
+import io.grapevine.membership.Invitation;
+import io.grapevine.starter.TestApplications.WithDatabase;
+import io.grapevine.storage.sql.TestPostgres;
+import java.nio.file.Path;
+import java.time.DayOfWeek;
+import java.time.Duration;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/** Applications that replace each other, share a database, or have a remote worker. */
+@Tag("slow")
+class DeploymentTest {
+  private final TestApplications applications = new TestApplications();
+  @TempDir private Path data;
+
+  static class OldVersion {
+    final CountDownLatch hasStarted = new CountDownLatch(1);
+
+    @JobHandler("day")
+    void day(DayOfWeek day) {}
+
+    @JobHandler(value = "leap", cron = "0 3 29 2 *")
+    void leap() {}
+
+    @JobHandler("long")
+    void runUntilInterrupted() throws InterruptedException {
+      hasStarted.countDown();
+      new CountDownLatch(1).await();
+    }
+  }
+
+  static class NewVersion {
+    @JobHandler("day")
+    String day(String day) {
+      return day;
+    }
+
+    @JobHandler("long")
+    int finish(JobContext job) {
+      return job.attempt();
+    }
+
+    @JobHandler("broken")
+    void broken() {
+      throw WorkException.permanent("no paper");
+    }
+  }
+
+  @AfterEach
+  void stop() {
+    applications.close();
+  }
+
+  @Test
+  void unreadablePayloadWaitsForTheNextVersion() throws Exception {
+    var old = start("a", OldVersion.class);
+    Duration hour = Duration.ofHours(1);
+    JobId id = jobs(old).job("day", "HOLIDAY").backoff(hour, hour).submit();
+    JobInfo waiting =
+        await()
+            .atMost(PATIENCE)
+            .until(
+                () -> jobs(old).find(id).orElseThrow(), job -> job.status() == JobStatus.SCHEDULED);
+    assertThat(waiting.attempts().getFirst().detail()).contains("cannot read the payload");
+    old.close();
+
+    var next = start("a", NewVersion.class);
+    next.getBean(Peer.class).journal().makeScheduledJobsDue();
+
+    assertThat(jobs(next).await(id, PATIENCE).as(String.class)).isEqualTo("HOLIDAY");
+  }
+
+  @Test
+  void attemptThatAShutdownInterruptsIsNotCounted() throws Exception {
+    var old = start("a", OldVersion.class);
+    JobId id = jobs(old).job("long", null).maxAttempts(1).submit();
+    await().atMost(PATIENCE).until(() -> old.getBean(OldVersion.class).hasStarted.getCount() == 0);
+    old.close();
+
+    assertThat(jobs(start("a", NewVersion.class)).await(id, PATIENCE).as(Integer.class))
+        .isEqualTo(2);
+  }
+
+  @Test
+  void scheduleIsDeletedOnceNoInstanceDeclaresIt() {
+    String store = "grapevine.storage.url=" + TestPostgres.freshUrl();
+    var old = start("a", OldVersion.class, store);
+    jobs(old).job("echo", 1).schedule("manual", "0 3 29 2 *", ZoneOffset.UTC);
+    JobClient next = jobs(start("b", NewVersion.class, store));
+    assertThat(next.schedules()).map(ScheduleInfo::name).containsExactly("leap", "manual");
+
+    old.close();
+
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () -> assertThat(next.schedules()).map(ScheduleInfo::name).containsExactly("manual"));
+  }
+
+  @Test
+  void storeRefusesAnApplicationWithAnotherSchemaUnlessItIsNamed() {
+    String production = "database.url=" + TestPostgres.freshUrl();
+    String staging = production + "&currentSchema=staging";
+    JobId id = jobs(start("a", WithDatabase.class, production)).submit("unserved", 1);
+
+    assertThatThrownBy(() -> start("b", WithDatabase.class, staging))
+        .hasMessageContainingAll("public", "staging", "grapevine.storage.schema");
+    assertThat(
+            jobs(start("b", WithDatabase.class, staging, "grapevine.storage.schema=grapevine"))
+                .find(id))
+        .isPresent();
+  }
+
+  @Test
+  void remoteWorkerGetsOnlyTheListedTypesAndGivesNoJobs() throws Exception {
+    var application = start("a", OnlyHere.class, "grapevine.jobs.remote-types=day,broken");
+    JobClient jobs = jobs(application);
+    JobClient remote =
+        jobs(
+            start(
+                "b", NewVersion.class, "grapevine.network.invitation=" + invitation(application)));
+    assertThat(jobs.await(jobs.submit("day", "remote"), PATIENCE).as(String.class))
+        .isEqualTo("remote");
+
+    JobId broken = jobs.submit("broken", null);
+    JobId unlisted = jobs.job("long", null).timeout(Duration.ofSeconds(3)).submit();
+    JobId ofGuest = remote.job("private", null).timeout(Duration.ofSeconds(3)).submit();
+
+    assertThat(attemptsOfDead(jobs, broken).getFirst().stackTrace().orElseThrow())
+        .contains("NewVersion.broken");
+    assertThat(attemptsOfDead(jobs, unlisted)).isEmpty();
+    assertThat(attemptsOfDead(remote, ofGuest)).isEmpty();
+  }
+
+  static class OnlyHere {
+    @JobHandler("private")
+    void run() {}
+  }
+
+  @Test
+  void damagedInvitationStopsTheStartAndIsNotShown() {
+    assertThatThrownBy(
+            () -> start("a", NewVersion.class, "grapevine.network.invitation=grapevine-hush"))
+        .hasMessageContaining("invitation is damaged")
+        .hasMessageNotContaining("hush");
+  }
+
+  private static List<JobInfo.Attempt> attemptsOfDead(JobClient jobs, JobId id) {
+    assertThatThrownBy(() -> jobs.await(id, PATIENCE)).isInstanceOf(JobFailedException.class);
+    return jobs.find(id).orElseThrow().attempts();
+  }
+
+  private static String invitation(ConfigurableApplicationContext application) throws Exception {
+    Peer peer = application.getBean(Peer.class);
+    String key = application.getBean(Store.class).network().networkKey().orElseThrow();
+    Multiaddr address =
+        Multiaddr.parse(peer.addresses().getFirst().toString().replaceFirst("/p2p/.*", ""));
+    return new Invitation(PreSharedKey.parse(key), peer.peerId(), List.of(address), null).toLine();
+  }
+
+  private ConfigurableApplicationContext start(String folder, Class<?> bean, String... further) {
+    List<String> settings = new ArrayList<>(TestApplications.instance(data.resolve(folder), ""));
+    settings.addAll(List.of(further));
+    return applications.start(settings, bean);
+  }
+
+  private static JobClient jobs(ConfigurableApplicationContext context) {
+    return context.getBean(JobClient.class);
+  }
+}

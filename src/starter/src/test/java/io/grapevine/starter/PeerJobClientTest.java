@@ -1,0 +1,262 @@
+package io.grapevine.starter;
+
+import static io.grapevine.starter.TestApplications.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.client.JobBuilder;
+import io.grapevine.client.JobClient;
+import io.grapevine.client.JobFailedException;
+import io.grapevine.client.JobHandler;
+import io.grapevine.client.JobId;
+import io.grapevine.client.JobInfo;
+import io.grapevine.client.JobRejectedException;
+import io.grapevine.client.JobStatus;
+import io.grapevine.client.ScheduleInfo;
+import io.grapevine.client.WorkException;
+import io.grapevine.job.BackoffPolicy;
+import io.grapevine.job.JobOptions;
+import java.time.Duration;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.slf4j.MDC;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Primary;
+import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.json.JsonMapper;
+
+/** What an application does with its jobs and schedules. The tests share one application. */
+@Tag("slow")
+class PeerJobClientTest {
+  private static final TestApplications APPLICATIONS = new TestApplications();
+  private static final String RARELY = "0 3 29 2 *";
+  private static ConfigurableApplicationContext context;
+  private static JobClient jobs;
+
+  record Guest(String firstName) {}
+
+  static class Application {
+    @Bean
+    @Primary
+    JsonMapper snake() {
+      return JsonMapper.builder()
+          .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+          .build();
+    }
+
+    @Bean
+    JsonMapper plain() {
+      return new JsonMapper();
+    }
+
+    @JobHandler("guest")
+    Guest guest(Guest guest) {
+      return guest;
+    }
+
+    @JobHandler(
+        value = "tuned",
+        cron = RARELY,
+        maxAttempts = 2,
+        backoff = "7s",
+        attemptTimeout = "9s")
+    void tuned() {}
+
+    @JobHandler(value = "mdc", cron = "-")
+    String mdc() {
+      return MDC.get("jobType") + " " + MDC.get("jobId");
+    }
+
+    @JobHandler("broken")
+    void broken() {
+      throw WorkException.permanent("no paper").causedBy(new IllegalStateException("tray 2"));
+    }
+  }
+
+  @BeforeAll
+  static void start() {
+    context = APPLICATIONS.start(List.of("grapevine.test=true"), Application.class);
+    jobs = context.getBean(JobClient.class);
+  }
+
+  @AfterAll
+  static void stop() {
+    APPLICATIONS.close();
+  }
+
+  @Test
+  void payloadsUseThePrimaryMapperUnlessAnotherIsNamed() throws Exception {
+    Guest ada = new Guest("Ada");
+    JobClient other =
+        APPLICATIONS
+            .start(List.of("grapevine.test=true", "grapevine.mapper=plain"), Application.class)
+            .getBean(JobClient.class);
+
+    var result = jobs.await(jobs.submit("guest", ada), PATIENCE);
+    assertThat(result.bytes()).asString().contains("first_name");
+    assertThat(result.as(Guest.class)).isEqualTo(ada);
+    assertThat(other.await(other.submit("guest", ada), PATIENCE).bytes())
+        .asString()
+        .contains("firstName");
+  }
+
+  @Test
+  void jobHasTenAttemptsWithLongPausesByDefault() {
+    JobOptions options = options(jobs.submit("echo", 1));
+
+    assertThat(options.maxAttempts()).isEqualTo(10);
+    assertThat(options.backoff())
+        .isEqualTo(new BackoffPolicy(Duration.ofSeconds(20), Duration.ofHours(6)));
+  }
+
+  @Test
+  void annotationGivesTheDefaultsOfSubmissionsAndSchedules() {
+    for (JobId id : List.of(jobs.submit("tuned", null), jobs.runSchedule("tuned").orElseThrow())) {
+      assertThat(options(id).maxAttempts()).isEqualTo(2);
+      assertThat(options(id).attemptTimeout()).hasSeconds(9);
+      assertThat(options(id).backoff())
+          .isEqualTo(new BackoffPolicy(Duration.ofSeconds(7), BackoffPolicy.DEFAULT_MAX));
+    }
+    assertThat(options(jobs.job("tuned", null).maxAttempts(5).submit()).maxAttempts()).isEqualTo(5);
+  }
+
+  @Test
+  void builderAcceptsEachOfItsConstants() {
+    JobBuilder job = jobs.job("echo", 1).atMostOnce();
+    for (var priority : JobBuilder.Priority.values()) {
+      assertThat(options(job.priority(priority).submit()).priority()).hasToString(priority.name());
+    }
+    for (var policy : JobBuilder.Policy.values()) {
+      assertThat(options(job.policy(policy).submit()).policy()).hasToString(policy.name());
+    }
+    for (var is : JobBuilder.Comparison.values()) {
+      assertThat(jobs.find(jobs.job("echo", 1).require("gpus", is, "1").submit())).isPresent();
+    }
+  }
+
+  @Test
+  void statusOfThePeerHasACounterpart() {
+    for (var status : io.grapevine.job.JobStatus.values()) {
+      assertThat(ClientViews.status(status).isFinal()).isEqualTo(status.isFinal());
+    }
+  }
+
+  @Test
+  void handlerHasItsJobInTheMdc() throws Exception {
+    JobId id = jobs.submit("mdc", null);
+
+    assertThat(jobs.await(id, PATIENCE).as(String.class)).isEqualTo("mdc " + id);
+  }
+
+  @Test
+  void deadJobKeepsItsStackTraceAndIsRetriedOnce() {
+    JobId id = jobs.submit("broken", null);
+    assertThatThrownBy(() -> jobs.await(id, PATIENCE)).isInstanceOf(JobFailedException.class);
+
+    List<JobInfo.Attempt> attempts = jobs.find(id).orElseThrow().attempts();
+    assertThat(attempts).hasSize(1);
+    assertThat(attempts.getFirst().stackTrace().orElseThrow())
+        .contains("Application.broken", "tray 2");
+    assertThat(jobs.select().type("broken").retry())
+        .containsExactly(jobs.retry(id))
+        .doesNotContain(id);
+  }
+
+  @Test
+  void selectionListsAndCancelsMoreThanAPage() {
+    JobId other = jobs.submit("unserved", 0);
+    List<JobId> ids =
+        jobs.submitAll(
+            IntStream.range(0, 201)
+                .mapToObj(n -> jobs.job("unserved", n).label("import", "7"))
+                .toList());
+
+    assertThat(jobs.select().label("import", "7").stream().map(JobInfo::id))
+        .containsExactlyInAnyOrderElementsOf(ids);
+    assertThat(jobs.select().label("import", "7").cancel()).isEqualTo(201);
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                jobs.select().label("import", "7").status(JobStatus.CANCELLED).stream().count()
+                    == 201);
+    assertThat(jobs.select().type("unserved").status(JobStatus.QUEUED).stream().map(JobInfo::id))
+        .containsExactly(other);
+    assertThat(jobs.select().type("unserved").retry()).isEmpty();
+    assertThatThrownBy(() -> jobs.select().cancel()).hasMessageContaining("all jobs");
+  }
+
+  @Test
+  void submitAllStoresNoJobIfOneIsRejected() {
+    List<JobBuilder> both =
+        List.of(jobs.job("pair", 1), jobs.job("pair", 2).timeout(Duration.ofDays(9_999)));
+
+    assertThatThrownBy(() -> jobs.submitAll(both)).isInstanceOf(JobRejectedException.class);
+    assertThat(jobs.select().type("pair").stream()).isEmpty();
+  }
+
+  @Test
+  void pausedTypeWaitsUntilItIsResumed() throws Exception {
+    jobs.pause("guest");
+    JobId id = jobs.submit("guest", new Guest("Ada"));
+    assertIsOvertaken(id);
+
+    jobs.resume("guest");
+    assertThat(jobs.await(id, PATIENCE).job()).isEqualTo(id);
+  }
+
+  @Test
+  void rateLimitHoldsJobsBackUntilItIsRemoved() throws Exception {
+    jobs.limitRate("mdc", 1, Duration.ofDays(1));
+    jobs.await(jobs.submit("mdc", null), PATIENCE);
+    JobId id = jobs.submit("mdc", null);
+    assertIsOvertaken(id);
+
+    jobs.removeRateLimit("mdc");
+    assertThat(jobs.await(id, PATIENCE).job()).isEqualTo(id);
+  }
+
+  @Test
+  void scheduleIsManagedAtRunTime() throws Exception {
+    jobs.job("echo", 7).schedule("leap", RARELY, ZoneOffset.UTC);
+    JobId id = jobs.runSchedule("leap").orElseThrow();
+    assertThat(jobs.await(id, PATIENCE).as(Integer.class)).isEqualTo(7);
+
+    jobs.setSchedulePaused("leap", true);
+    ScheduleInfo leap = jobs.schedules().getFirst();
+    assertThat(leap.cron()).contains(RARELY);
+    assertThat(leap.lastJob()).contains(id);
+    assertThat(leap.nextRunAt()).isEmpty();
+
+    jobs.deleteSchedule("leap");
+    assertThatThrownBy(() -> jobs.runSchedule("leap")).isInstanceOf(NoSuchElementException.class);
+  }
+
+  @Test
+  void cronOfADashMakesNoSchedule() {
+    assertThat(jobs.schedules()).map(ScheduleInfo::name).contains("tuned").doesNotContain("mdc");
+  }
+
+  private static void assertIsOvertaken(JobId id) throws Exception {
+    jobs.await(jobs.submit("echo", 1), PATIENCE);
+    assertThat(jobs.find(id).orElseThrow().attempts()).isEmpty();
+  }
+
+  private static JobOptions options(JobId id) {
+    return context
+        .getBean(Peer.class)
+        .journal()
+        .find(ClientViews.internal(id))
+        .orElseThrow()
+        .spec()
+        .options();
+  }
+}
