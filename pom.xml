@@ -36,6 +36,7 @@
 
   <properties>
     <java.version>25</java.version>
+    <jmdns.version>3.6.5</jmdns.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <project.build.outputTimestamp>2026-11-23T00:00:00Z</project.build.outputTimestamp>
     <!-- Spring Boot manages 11.0.27, which has known vulnerabilities such as CVE-2026-117517. -->

@@ -20,7 +20,7 @@
 
   <dependencies>
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcprov-jdk18on</artifactId><version>1.87</version></dependency>
-    <dependency><groupId>org.jmdns</groupId><artifactId>jmdns</artifactId><version>3.6.5</version></dependency>
+    <dependency><groupId>org.jmdns</groupId><artifactId>jmdns</artifactId><version>${jmdns.version}</version><optional>true</optional></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
 
     <!-- The tests compare our reader and writer of Protocol Buffers with the reference. -->

@@ -18,4 +18,7 @@ public interface CallbackAdmission {
    * for a few seconds on a DNS lookup.
    */
   Optional<Submission> refusal(String url, String client);
+
+  /** Stops sending the callbacks that were accepted. */
+  default void close() {}
 }

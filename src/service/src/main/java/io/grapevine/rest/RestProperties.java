@@ -1,10 +1,9 @@
 package io.grapevine.rest;
 
-import jakarta.validation.constraints.Min;
+import io.grapevine.starter.settings.Bounds;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
-import org.hibernate.validator.constraints.time.DurationMin;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
@@ -28,11 +27,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 @ConfigurationProperties("grapevine.rest")
 public record RestProperties(
     @DefaultValue List<String> allowedHosts,
-    @DurationMin(millis = 1) @DefaultValue("25s") Duration waitMax,
+    @Bounds(min = 1) @DefaultValue("25s") Duration waitMax,
     @DefaultValue("X-Client-Id") String clientHeader,
-    @Min(1) @DefaultValue("256") int eventStreamsMax,
-    @DurationMin(millis = 1) @DefaultValue("15s") Duration eventStreamHeartbeat,
-    @DurationMin @DefaultValue("0s") Duration stopDelay) {
+    @Bounds(min = 1) @DefaultValue("256") int eventStreamsMax,
+    @Bounds(min = 1) @DefaultValue("15s") Duration eventStreamHeartbeat,
+    @Bounds(min = 0) @DefaultValue("0s") Duration stopDelay) {
 
   private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._-]+");
 

@@ -1,9 +1,7 @@
 package io.grapevine.service;
 
-import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.LoginStore;
 import io.grapevine.service.doctor.DoctorConfiguration;
-import io.grapevine.starter.CallbackSecrets;
 import io.grapevine.starter.DuplicatePeerShutdown;
 import io.grapevine.starter.ModuleTables;
 import io.grapevine.starter.Peer;
@@ -25,7 +23,9 @@ import org.springframework.context.annotation.Import;
 @Configuration(proxyBeanMethods = false)
 @Import({
   AddressPublisher.class,
+  CallbackConfiguration.class,
   DoctorConfiguration.class,
+  EndpointConfiguration.class,
   FilesConfiguration.class,
   ReadyMessage.class
 })
@@ -38,11 +38,6 @@ public class ServiceConfiguration {
   @Bean
   LoginStore loginStore(Database database) {
     return LoginStore.open(database);
-  }
-
-  @Bean
-  CallbackSecrets callbackSecrets(Access access) {
-    return access::callbackSecret;
   }
 
   @Bean

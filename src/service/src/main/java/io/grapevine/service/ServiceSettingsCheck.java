@@ -2,9 +2,17 @@ package io.grapevine.service;
 
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.AccessProperties;
+import io.grapevine.service.settings.CallbackProperties;
+import io.grapevine.service.settings.HttpProperties;
 import io.grapevine.starter.settings.SettingsCheck;
+import io.grapevine.work.http.AllowedTarget;
+import jakarta.validation.Validation;
+import jakarta.validation.Validator;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import org.hibernate.validator.messageinterpolation.ParameterMessageInterpolator;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -21,11 +29,31 @@ final class ServiceSettingsCheck
 
   @Override
   public void initialize(ConfigurableApplicationContext context) {
+    context.getBeanFactory().registerSingleton("requestValidator", validator());
+    context
+        .getEnvironment()
+        .getConversionService()
+        .addConverter(String.class, AllowedTarget.class, AllowedTarget::parse);
     new SettingsCheck()
         .checkProcess(
             context,
-            List.of(AccessProperties.class, RestProperties.class),
+            List.of(
+                AccessProperties.class,
+                CallbackProperties.class,
+                HttpProperties.class,
+                RestProperties.class),
             serverMistakes(context.getEnvironment()));
+  }
+
+  /** Checks the parameters of requests for Spring MVC. */
+  static Validator validator() {
+    return Validation.byDefaultProvider()
+        .configure()
+        .ignoreXmlConfiguration()
+        // The default one would load the Expression Language.
+        .messageInterpolator(new ParameterMessageInterpolator(Set.of(), Locale.ENGLISH, false))
+        .buildValidatorFactory()
+        .getValidator();
   }
 
   private static List<String> serverMistakes(Environment environment) {

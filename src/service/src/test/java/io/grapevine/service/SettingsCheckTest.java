@@ -143,7 +143,7 @@ public class SettingsCheckTest {
         "name | ${MACHINE} | refers to a variable that is not set",
         "worker.attributes | region=eu | grapevine.worker.attributes.NAME=VALUE",
         "worker.processors | many | not a whole number",
-        "worker.processors | -1 | must be greater than or equal to 0",
+        "worker.processors | -1 | must be at least 0",
         "worker.work-types | echo,Re_Size | Re_Size",
         "roles | boss | REQUESTER",
         "roles | '' | must be requester, worker, or both",

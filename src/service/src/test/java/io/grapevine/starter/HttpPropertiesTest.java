@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.service.SettingsCheckTest;
-import io.grapevine.starter.settings.HttpProperties;
-import io.grapevine.starter.settings.HttpProperties.Endpoint;
+import io.grapevine.service.settings.HttpProperties;
+import io.grapevine.service.settings.HttpProperties.Endpoint;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

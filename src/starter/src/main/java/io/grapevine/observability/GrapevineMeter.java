@@ -180,7 +180,7 @@ public enum GrapevineMeter {
   }
 
   /** The value of a tag for a constant. */
-  static String tag(Enum<?> value) {
+  public static String tag(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT);
   }
 

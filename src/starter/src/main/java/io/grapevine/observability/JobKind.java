@@ -1,6 +1,7 @@
 package io.grapevine.observability;
 
 import io.grapevine.job.JobEvent;
+import java.util.Locale;
 
 /** The kind of a job in meters and logs. A batch is split into shares, and both are jobs too. */
 enum JobKind {
@@ -24,6 +25,6 @@ enum JobKind {
 
   /** The word for this kind in log lines. */
   String word() {
-    return this == BATCH || this == SHARE ? GrapevineMeter.tag(this) : "job";
+    return this == BATCH || this == SHARE ? name().toLowerCase(Locale.ROOT) : "job";
   }
 }

@@ -10,7 +10,7 @@ import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.libp2p.identity.KeyPair;
-import io.grapevine.observability.CallbackMeters;
+import io.grapevine.network.NetworkObserver;
 import io.grapevine.observability.HostGauges;
 import io.grapevine.observability.JobLog;
 import io.grapevine.observability.JobMeters;
@@ -49,14 +49,7 @@ class ObservabilityConfiguration {
 
   @Bean
   PeerObservers grapevinePeerObservers(
-      ObjectProvider<MeterRegistry> registries,
-      HandlerCatalog catalog,
-      KeyPair identity,
-      JobLog log,
-      Store store,
-      ObjectProvider<Spans> tracer) {
-    // An empty composite registry discards all measurements.
-    MeterRegistry registry = registries.getIfUnique(CompositeMeterRegistry::new);
+      JobLog log, @Nullable Meters meters, ObjectProvider<Spans> tracer) {
     CoordinationListener jobs = log;
     JobTracing tracing = JobTracing.NONE;
     Spans spans = tracer.getIfAvailable();
@@ -65,43 +58,55 @@ class ObservabilityConfiguration {
       tracing = traces;
       jobs = traces;
     }
-    return new PeerObservers(
-        new NetworkMeters(registry),
-        List.of(
-            new JobMeters(
-                registry,
-                identity.peerId(),
-                store.network().storeId(),
-                catalog.concurrency().keySet()),
-            jobs),
-        tracing);
+    return meters == null
+        ? new PeerObservers(NetworkObserver.NONE, List.of(jobs), tracing)
+        : new PeerObservers(meters.network(), List.of(meters.jobs(), jobs), tracing);
   }
 
-  @Bean
-  PeerGauges grapevinePeerGauges(Peer peer) {
-    return new PeerGauges(peer.coordination()::snapshot);
-  }
+  record Meters(NetworkObserver network, CoordinationListener jobs) {}
 
-  @Bean
-  MeterBinder grapevineHostGauges(Peer peer) {
-    return HostGauges.of(peer.host());
-  }
+  /** Meters need Micrometer, which an application may not have. */
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(MeterRegistry.class)
+  static class MeterConfiguration {
+    @Bean
+    Meters grapevineMeters(
+        ObjectProvider<MeterRegistry> registries,
+        HandlerCatalog catalog,
+        KeyPair identity,
+        Store store) {
+      // An empty composite registry discards all measurements.
+      MeterRegistry registry = registries.getIfUnique(CompositeMeterRegistry::new);
+      return new Meters(
+          new NetworkMeters(registry),
+          new JobMeters(
+              registry,
+              identity.peerId(),
+              store.network().storeId(),
+              catalog.concurrency().keySet()));
+    }
 
-  @Bean
-  MeterBinder grapevineCallbackMeters(Peer peer) {
-    return peer.callbacks() == null ? _ -> {} : new CallbackMeters(peer.callbacks());
-  }
+    @Bean
+    PeerGauges grapevinePeerGauges(Peer peer) {
+      return new PeerGauges(peer.coordination()::snapshot);
+    }
 
-  @Bean
-  MeterBinder grapevineStoreMeters(Store store) {
-    return registry -> {
-      GroupWriter writer = store.database().writer();
-      STORE_COMMITS.times(
-          registry, writer, it -> it.stats().groups(), it -> it.stats().commitNanos());
-      STORE_WRITES.counts(registry, writer, it -> it.stats().writes());
-      STORE_WRITES_FAILED.counts(registry, writer, it -> it.stats().failed());
-      STORE_WRITES_WAITING.gauge(registry, () -> writer.stats().queued());
-    };
+    @Bean
+    MeterBinder grapevineHostGauges(Peer peer) {
+      return HostGauges.of(peer.host());
+    }
+
+    @Bean
+    MeterBinder grapevineStoreMeters(Store store) {
+      return registry -> {
+        GroupWriter writer = store.database().writer();
+        STORE_COMMITS.times(
+            registry, writer, it -> it.stats().groups(), it -> it.stats().commitNanos());
+        STORE_WRITES.counts(registry, writer, it -> it.stats().writes());
+        STORE_WRITES_FAILED.counts(registry, writer, it -> it.stats().failed());
+        STORE_WRITES_WAITING.gauge(registry, () -> writer.stats().queued());
+      };
+    }
   }
 
   /** Traces need Micrometer Tracing, which an application may not have. */

@@ -1,6 +1,6 @@
 package io.grapevine.starter;
 
-import io.grapevine.callback.CallbackSender;
+import io.grapevine.coordination.CallbackAdmission;
 import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.peer.PeerCoordination;
@@ -17,7 +17,6 @@ import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.work.runner.HandlerRunner;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One running peer.
@@ -30,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param files moves files and large payloads between peers, if this one has a block store
  * @param runner runs the attempts that this peer has won
  * @param journal the peer's jobs
- * @param callbacks notifies clients that their jobs have ended; absent without the HTTP API
+ * @param callbacks notifies clients that their jobs have ended, if this peer is the service
  * @param ledger the outcomes of all peers
  * @param ledgerSync reads missed outcomes from other peers
  */
@@ -43,7 +42,7 @@ public record Peer(
     JobFiles files,
     HandlerRunner runner,
     SqlJobJournal journal,
-    @Nullable CallbackSender callbacks,
+    CallbackAdmission callbacks,
     OutcomeLedger ledger,
     LedgerSync ledgerSync)
     implements AutoCloseable {
@@ -70,9 +69,7 @@ public record Peer(
   public void close() {
     schedules.close();
     coordination.close();
-    if (callbacks != null) {
-      callbacks.close();
-    }
+    callbacks.close();
     ledgerSync.close();
     ledger.close();
     journal.close();

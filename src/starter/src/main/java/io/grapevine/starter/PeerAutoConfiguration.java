@@ -15,8 +15,6 @@ import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.network.membership.Membership;
-import io.grapevine.starter.settings.CallbackProperties;
-import io.grapevine.starter.settings.HttpProperties;
 import io.grapevine.starter.settings.IdentityProperties;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.LocalMachine;
@@ -57,8 +55,6 @@ import org.springframework.core.env.Environment;
  */
 @AutoConfiguration
 @EnableConfigurationProperties({
-  CallbackProperties.class,
-  HttpProperties.class,
   IdentityProperties.class,
   JobProperties.class,
   LocalNetworkProperties.class,

@@ -1,7 +1,5 @@
 package io.grapevine.starter;
 
-import io.grapevine.callback.CallbackSender;
-import io.grapevine.callback.WebhookClient;
 import io.grapevine.coordination.CallbackAdmission;
 import io.grapevine.coordination.JobFiles;
 import io.grapevine.coordination.Pause;
@@ -39,10 +37,8 @@ import io.grapevine.network.StackProvider;
 import io.grapevine.network.Topics;
 import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.network.membership.Membership;
-import io.grapevine.starter.settings.CallbackProperties;
 import io.grapevine.starter.settings.IdentityProperties;
 import io.grapevine.starter.settings.JobProperties;
-import io.grapevine.starter.settings.LocalMachine;
 import io.grapevine.starter.settings.NetworkAccessProperties;
 import io.grapevine.starter.settings.NetworkProperties;
 import io.grapevine.starter.settings.PeerProperties;
@@ -51,8 +47,6 @@ import io.grapevine.starter.settings.StartupException;
 import io.grapevine.starter.settings.WorkerProperties;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.sql.StoreException;
-import io.grapevine.work.http.NameResolver;
-import io.grapevine.work.http.TargetPolicy;
 import io.grapevine.work.runner.Availability;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
@@ -61,21 +55,19 @@ import io.grapevine.worker.WorkerConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.ClassUtils;
 
 /** Starts peers from the settings. */
 final class PeerFactory {
@@ -84,10 +76,9 @@ final class PeerFactory {
   private final PeerProperties peer;
   private final NetworkProperties network;
   private final AccessList access;
-  private final @Nullable CallbackSecrets callbackSecrets;
+  private final @Nullable CallbackFactory callbackFactory;
   private final Membership membership;
   private final JobProperties jobs;
-  private final CallbackProperties callbacks;
   private final WorkerProperties worker;
   private final HandlerCatalog catalog;
   private final Spool spool;
@@ -114,10 +105,9 @@ final class PeerFactory {
       PeerProperties peer,
       NetworkProperties network,
       NetworkAccessProperties access,
-      @Nullable CallbackSecrets callbackSecrets,
+      @Nullable CallbackFactory callbackFactory,
       Membership membership,
       JobProperties jobs,
-      CallbackProperties callbacks,
       WorkerProperties worker,
       HandlerCatalog catalog,
       Spool spool,
@@ -129,10 +119,9 @@ final class PeerFactory {
     this.peer = peer;
     this.network = network;
     this.access = access.toAccessList();
-    this.callbackSecrets = callbackSecrets;
+    this.callbackFactory = callbackFactory;
     this.membership = membership;
     this.jobs = jobs;
-    this.callbacks = callbacks;
     this.worker = worker;
     this.catalog = catalog;
     this.spool = spool;
@@ -201,7 +190,7 @@ final class PeerFactory {
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
     HandlerRunner runner = runner(identity.peerId(), work, location, observers);
     runner.setStarting(isEmbedded && location.isFirst());
-    CallbackSender sender = callbackSender(journal, host, roles);
+    CallbackAdmission callbacks = callbacks(journal, host, roles);
     PeerCoordination coordination =
         PeerCoordination.start(
             new PeerComponents(
@@ -220,7 +209,7 @@ final class PeerFactory {
                 names,
                 store.results(identity.peerId()),
                 files,
-                Objects.requireNonNullElse(sender, CallbackAdmission.NONE)));
+                callbacks));
     spool.addPeer(coordination::usesSpoolFor);
     Schedules schedules = new Schedules(journal.schedules(), coordination, clock);
 
@@ -244,7 +233,7 @@ final class PeerFactory {
             files,
             runner,
             journal,
-            sender,
+            callbacks,
             ledger,
             ledgerSync);
     extensions.forEach(extension -> extension.install(started));
@@ -290,30 +279,10 @@ final class PeerFactory {
     return journal;
   }
 
-  /** Only a requester with an HTTP API sends callbacks, since only that has the keys of clients. */
-  private @Nullable CallbackSender callbackSender(
-      SqlJobJournal journal, Swarm host, Set<Role> roles) {
-    if (callbackSecrets == null) {
-      return null;
-    }
-    SSLContext tls;
-    try {
-      tls = SSLContext.getDefault();
-    } catch (NoSuchAlgorithmException unusable) {
-      throw new StartupException(
-          "TLS is not available. Check the javax.net.ssl options of Java.", unusable);
-    }
-    TargetPolicy policy =
-        new TargetPolicy(
-            callbacks.allowedNetworks(), () -> LocalMachine.addresses(host.addresses()));
-    InstantSource clock = journal.database().clock();
-    WebhookClient client =
-        new WebhookClient(policy, NameResolver.system(), tls, callbackSecrets::of, clock);
-    CallbackSender sender = new CallbackSender(journal.callbacks(), client, clock);
-    if (roles.contains(Role.REQUESTER)) {
-      sender.start();
-    }
-    return sender;
+  private CallbackAdmission callbacks(SqlJobJournal journal, Swarm host, Set<Role> roles) {
+    return callbackFactory == null
+        ? CallbackAdmission.NONE
+        : callbackFactory.create(journal, host, roles.contains(Role.REQUESTER));
   }
 
   private void discover(
@@ -418,6 +387,11 @@ final class PeerFactory {
    * that would be trimmed again.
    */
   private DiscoveryConfig discovery(List<Multiaddr> bootstrap, boolean mdns) {
+    if (mdns && !ClassUtils.isPresent("javax.jmdns.JmDNS", Discovery.class.getClassLoader())) {
+      throw new StartupException(
+          "grapevine.network.mdns needs the library org.jmdns:jmdns. Add it to the dependencies, or"
+              + " remove the setting.");
+    }
     try {
       return new DiscoveryConfig(bootstrap, mdns, HostConfig.DEFAULT.trimming().downTo());
     } catch (IllegalArgumentException wrong) {

@@ -1,10 +1,10 @@
 package io.grapevine.llm.worker;
 
 import io.grapevine.job.message.Variant;
+import io.grapevine.starter.settings.Bounds;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.HttpUrl;
-import jakarta.validation.constraints.Min;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +32,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 public record InferenceProperties(
     @DefaultValue({OLLAMA, LLAMA_CPP, LM_STUDIO, VLLM}) List<String> servers,
     @Nullable String key,
-    @Min(1) @Nullable Integer slots,
+    @Bounds(min = 1) @Nullable Integer slots,
     @DefaultValue List<String> aliases,
     @DefaultValue("false") boolean allowPull,
     @DefaultValue("false") boolean metersByKey) {

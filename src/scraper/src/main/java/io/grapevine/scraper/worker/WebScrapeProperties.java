@@ -1,11 +1,10 @@
 package io.grapevine.scraper.worker;
 
+import io.grapevine.starter.settings.Bounds;
+import io.grapevine.starter.settings.Matches;
 import io.grapevine.work.http.AllowedTarget;
-import jakarta.validation.constraints.Pattern;
 import java.time.Duration;
 import java.util.List;
-import org.hibernate.validator.constraints.time.DurationMax;
-import org.hibernate.validator.constraints.time.DurationMin;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
@@ -26,12 +25,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 public record WebScrapeProperties(
     @DefaultValue List<AllowedTarget> allowedNetworks,
     @DefaultValue("")
-        @Pattern(regexp = "[!-'*-~]{0,200}", message = "must be a URL or an e-mail address")
+        @Matches(regexp = "[!-'*-~]{0,200}", message = "must be a URL or an e-mail address")
         String contact,
-    @DurationMin(millis = 0)
-        @DurationMax(minutes = 5, message = "must be at most 5m")
-        @DefaultValue("1s")
-        Duration interval,
+    @Bounds(min = 0, max = 300_000) @DefaultValue("1s") Duration interval,
     @DefaultValue("true") boolean robots,
     @DefaultValue("") String browser) {
   public ScrapeConfig toConfig() {

@@ -7,12 +7,8 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.queue.JobQueueLimits;
-import jakarta.validation.constraints.Max;
-import jakarta.validation.constraints.Min;
-import jakarta.validation.constraints.Positive;
 import java.time.Duration;
 import java.util.Set;
-import org.hibernate.validator.constraints.time.DurationMin;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
@@ -45,21 +41,21 @@ import org.springframework.util.unit.DataSize;
  */
 @ConfigurationProperties("grapevine.jobs")
 public record JobProperties(
-    @DurationMin(millis = 1) @DefaultValue("1d") Duration defaultTimeout,
+    @Bounds(min = 1) @DefaultValue("1d") Duration defaultTimeout,
     @DefaultValue("365d") Duration maxTimeout,
-    @Min(1) @DefaultValue("25") int maxAttempts,
+    @Bounds(min = 1) @DefaultValue("25") int maxAttempts,
     @DefaultValue Set<PeerId> allowedWorkers,
     @DefaultValue("soonest") SelectionPolicy policy,
-    @DurationMin(millis = 100) @DefaultValue("5s") Duration lease,
-    @Min(1) @DefaultValue("1000") int activeMax,
-    @Min(1) @DefaultValue("10000000") long waitingMax,
-    @Positive @DefaultValue("20GB") DataSize waitingSizeMax,
-    @Min(1) @DefaultValue("5000000") long clientWaitingMax,
-    @Positive @DefaultValue("10GB") DataSize clientWaitingSizeMax,
-    @Min(1) @Max(1_000_000) @DefaultValue("10000") int clientRate,
-    @Min(1) @DefaultValue("200000") int outcomesKept,
+    @Bounds(min = 100) @DefaultValue("5s") Duration lease,
+    @Bounds(min = 1) @DefaultValue("1000") int activeMax,
+    @Bounds(min = 1) @DefaultValue("10000000") long waitingMax,
+    @Bounds(min = 1) @DefaultValue("20GB") DataSize waitingSizeMax,
+    @Bounds(min = 1) @DefaultValue("5000000") long clientWaitingMax,
+    @Bounds(min = 1) @DefaultValue("10GB") DataSize clientWaitingSizeMax,
+    @Bounds(min = 1, max = 1_000_000) @DefaultValue("10000") int clientRate,
+    @Bounds(min = 1) @DefaultValue("200000") int outcomesKept,
     @DefaultValue("false") boolean keepAllOutcomes,
-    @DurationMin @DefaultValue("20s") Duration drainLimit,
+    @Bounds(min = 0) @DefaultValue("20s") Duration drainLimit,
     @DefaultValue Set<WorkType> remoteTypes) {
   /** Longest time to reach a worker and get its answer to an award. */
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(3);

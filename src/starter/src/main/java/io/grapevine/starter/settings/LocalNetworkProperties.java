@@ -1,7 +1,5 @@
 package io.grapevine.starter.settings;
 
-import jakarta.validation.constraints.Max;
-import jakarta.validation.constraints.Min;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
@@ -12,4 +10,4 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param workers number of worker peers to start in the same process, for trials
  */
 @ConfigurationProperties("grapevine.local")
-public record LocalNetworkProperties(@Min(0) @Max(64) @DefaultValue("0") int workers) {}
+public record LocalNetworkProperties(@Bounds(min = 0, max = 64) @DefaultValue("0") int workers) {}

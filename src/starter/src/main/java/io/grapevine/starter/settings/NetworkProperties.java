@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.membership.Invitation;
-import jakarta.validation.constraints.AssertTrue;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -52,9 +51,12 @@ public record NetworkProperties(
     JVM_LIBP2P
   }
 
-  @AssertTrue(message = "{open} makes the key in {key-file} useless; remove one of the two")
-  boolean isOpenOrPrivate() {
-    return !open || keyFile == null;
+  public NetworkProperties {
+    if (open && keyFile != null) {
+      throw new IllegalArgumentException(
+          "grapevine.network.open makes the key in grapevine.network.key-file useless; remove one"
+              + " of the two");
+    }
   }
 
   /**

@@ -1,7 +1,5 @@
 package io.grapevine.starter.settings;
 
-import jakarta.validation.constraints.NotEmpty;
-import jakarta.validation.constraints.Pattern;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -23,14 +21,20 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  */
 @ConfigurationProperties("grapevine")
 public record PeerProperties(
-    @Pattern(
+    @Matches(
             regexp = "[!-~]([ -~]{0,61}[!-~])?",
             message =
                 "must be 1 to 63 printable ASCII characters, the first and the last of them no"
                     + " space")
         @Nullable String name,
-    @NotEmpty(message = "must be requester, worker, or both") @DefaultValue({"requester", "worker"})
-        Set<Role> roles,
+    @DefaultValue({"requester", "worker"}) Set<Role> roles,
     @DefaultValue List<Path> workTypeJars,
     @DefaultValue("false") boolean test,
-    @Nullable String mapper) {}
+    @Nullable String mapper) {
+
+  public PeerProperties {
+    if (roles.isEmpty()) {
+      throw new IllegalArgumentException("grapevine.roles must be requester, worker, or both");
+    }
+  }
+}

@@ -1,16 +1,11 @@
 package io.grapevine.starter.settings;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.NetworkRange;
-import io.grapevine.work.http.AllowedTarget;
 import io.grapevine.worker.AllowedRequester;
-import jakarta.validation.Validation;
-import jakarta.validation.Validator;
-import jakarta.validation.constraints.AssertTrue;
-import jakarta.validation.valueextraction.ExtractedValue;
-import jakarta.validation.valueextraction.UnwrapByDefault;
-import jakarta.validation.valueextraction.ValueExtractor;
 import java.beans.PropertyEditorSupport;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,12 +13,9 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.hibernate.validator.constraints.time.DurationMin;
-import org.hibernate.validator.messageinterpolation.ParameterMessageInterpolator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,7 +24,6 @@ import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
@@ -69,8 +60,8 @@ public final class SettingsCheck implements BindHandler {
   private final Set<String> mistakes = new LinkedHashSet<>();
 
   /**
-   * Checks the settings of a process that Grapevine owns, and gives its context the converters and
-   * the validator for them.
+   * Checks the settings of a process that Grapevine owns, and gives its context the converters for
+   * them.
    *
    * @param furtherRecords the records of settings that no auto-configuration declares
    * @param otherMistakes what the caller has found, which is reported in the same message
@@ -82,9 +73,6 @@ public final class SettingsCheck implements BindHandler {
     ConfigurableEnvironment environment = context.getEnvironment();
     addConverters(environment.getConversionService());
     context.getBeanFactory().registerCustomEditor(Path.class, FilePathEditor.class);
-    Validator validator = validator();
-    // Spring MVC uses a bean of this type, and would make a second validator at each start.
-    context.getBeanFactory().registerSingleton("settingsValidator", validator);
 
     var sources = ConfigurationPropertySources.get(environment);
     Binder binder =
@@ -93,7 +81,7 @@ public final class SettingsCheck implements BindHandler {
             new PropertySourcesPlaceholdersResolver(environment),
             environment.getConversionService());
     Stream.concat(furtherRecords.stream(), AutoConfigurations.settings().stream())
-        .forEach(type -> checkValues(type, binder, validator));
+        .forEach(type -> checkValues(type, binder));
     sources.forEach(source -> checkNames(source, isOnlyForThisProcess(source)));
     mistakes.addAll(otherMistakes);
     reportMistakes();
@@ -115,10 +103,9 @@ public final class SettingsCheck implements BindHandler {
             new PropertySourcesPlaceholdersResolver(environment),
             converters,
             editors -> editors.registerCustomEditor(Path.class, new FilePathEditor()));
-    Validator validator = validator();
     Map<Class<?>, Object> records = new HashMap<>();
     for (Class<?> type : AutoConfigurations.settings()) {
-      records.put(type, checkValues(type, binder, validator));
+      records.put(type, checkValues(type, binder));
     }
     sources.forEach(source -> checkNames(source, false));
     reportMistakes();
@@ -131,40 +118,27 @@ public final class SettingsCheck implements BindHandler {
     }
   }
 
-  private static Validator validator() {
-    return Validation.byDefaultProvider()
-        .configure()
-        .ignoreXmlConfiguration()
-        // The default one would load the Expression Language.
-        .messageInterpolator(new ParameterMessageInterpolator(Set.of(), Locale.ENGLISH, false))
-        .addValueExtractor(new ByteCount())
-        .buildValidatorFactory()
-        .getValidator();
-  }
-
   /** Binds one record of settings, notes its mistakes, and returns it. */
-  private Object checkValues(Class<?> type, Binder binder, Validator validator) {
+  private Object checkValues(Class<?> type, Binder binder) {
     String prefix = type.getAnnotation(ConfigurationProperties.class).value();
     Bindable<?> group =
         Bindable.of(type).withBindRestrictions(Bindable.BindRestriction.NO_DIRECT_PROPERTY);
-    Object settings = binder.bindOrCreate(prefix, group, this);
-    for (var violation : validator.validate(settings)) {
-      String name =
-          prefix
-              + "."
-              + DataObjectPropertyName.toDashedForm(violation.getPropertyPath().toString());
-      mistakes.add(
-          switch (violation.getConstraintDescriptor().getAnnotation()) {
-            // The message of such a rule has the names of its settings in braces.
-            case AssertTrue rule ->
-                rule.message().replaceAll("\\{([a-z-]+)}", prefix + ".$1") + ".";
-            // The built-in message of this constraint needs the Expression Language.
-            case DurationMin min ->
-                "%s must be at least %sms.".formatted(name, min.seconds() * 1000 + min.millis());
-            default -> "%s %s.".formatted(name, violation.getMessage());
-          });
+    return binder.bindOrCreate(prefix, group, this);
+  }
+
+  private void checkBounds(ConfigurationPropertyName name, Bounds bounds, Object value) {
+    record Amount(long number, String unit) {}
+    Amount amount =
+        switch (value) {
+          case Duration time -> new Amount(MILLISECONDS.convert(time), "ms");
+          case DataSize size -> new Amount(size.toBytes(), "B");
+          default -> new Amount(((Number) value).longValue(), "");
+        };
+    if (amount.number() < bounds.min()) {
+      mistakes.add("%s must be at least %s%s.".formatted(name, bounds.min(), amount.unit()));
+    } else if (amount.number() > bounds.max()) {
+      mistakes.add("%s must be at most %s%s.".formatted(name, bounds.max(), amount.unit()));
     }
-    return settings;
   }
 
   @Override
@@ -187,6 +161,12 @@ public final class SettingsCheck implements BindHandler {
             .get()
             .matches(" *0*[1-9]\\d* *")) {
       mistakes.add(name + " needs a unit, as in 30s or 8MB.");
+    } else if (target.getAnnotation(Bounds.class) instanceof Bounds bounds) {
+      checkBounds(name, bounds, result);
+    }
+    if (target.getAnnotation(Matches.class) instanceof Matches form
+        && !result.toString().matches(form.regexp())) {
+      mistakes.add("%s %s.".formatted(name, form.message()));
     }
     // Spring leaves an unresolved ${VARIABLE} as it is, so that text could become an API key.
     ConfigurationProperty given = context.getConfigurationProperty();
@@ -196,7 +176,7 @@ public final class SettingsCheck implements BindHandler {
         && text.matches("(?s).*\\$\\{[\\w.-]+}.*")) {
       mistakes.add(name + " refers to a variable that is not set.");
     }
-    if (result instanceof HttpProperties.Endpoint
+    if (ConfigurationPropertyName.of("grapevine.http.endpoints").isParentOf(name)
         && given != null
         && given.getName().equals(name)) {
       for (ConfigurationPropertySource source : context.getSources()) {
@@ -276,7 +256,6 @@ public final class SettingsCheck implements BindHandler {
     addConverter(registry, PeerId.class, PeerId::parse);
     addConverter(registry, AllowedRequester.class, AllowedRequester::parse);
     addConverter(registry, NetworkRange.class, NetworkRange::parse);
-    addConverter(registry, AllowedTarget.class, AllowedTarget::parse);
   }
 
   private static <T> void addConverter(
@@ -304,16 +283,6 @@ public final class SettingsCheck implements BindHandler {
     @Override
     public void setAsText(String text) {
       setValue(text.isBlank() ? null : Path.of(text));
-    }
-  }
-
-  /** Lets constraints for numbers check a size in bytes. */
-  @UnwrapByDefault
-  private static final class ByteCount
-      implements ValueExtractor<@ExtractedValue(type = Long.class) DataSize> {
-    @Override
-    public void extractValues(DataSize size, ValueReceiver receiver) {
-      receiver.value(null, size.toBytes());
     }
   }
 }

@@ -2,10 +2,7 @@ package io.grapevine.starter.settings;
 
 import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.sql.DatabaseConfig;
-import jakarta.validation.constraints.Min;
-import jakarta.validation.constraints.Positive;
 import java.time.Duration;
-import org.hibernate.validator.constraints.time.DurationMin;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -33,11 +30,11 @@ public record StorageProperties(
     @Nullable String user,
     @Nullable String password,
     @Nullable String schema,
-    @DurationMin(seconds = 1) @DefaultValue("15s") Duration lease,
-    @DurationMin(millis = 1) @DefaultValue("30d") Duration keptFor,
-    @DurationMin(millis = 1) @DefaultValue("30d") Duration deadKeptFor,
-    @Min(1) @DefaultValue("100000") long keptMax,
-    @Positive @DefaultValue("2GB") DataSize keptSizeMax) {
+    @Bounds(min = 1000) @DefaultValue("15s") Duration lease,
+    @Bounds(min = 1) @DefaultValue("30d") Duration keptFor,
+    @Bounds(min = 1) @DefaultValue("30d") Duration deadKeptFor,
+    @Bounds(min = 1) @DefaultValue("100000") long keptMax,
+    @Bounds(min = 1) @DefaultValue("2GB") DataSize keptSizeMax) {
 
   public DatabaseConfig toDatabase() {
     return DatabaseConfig.of(url, user, password).inSchema(schema);

@@ -7,10 +7,6 @@ import io.grapevine.job.selection.Attributes;
 import io.grapevine.work.runner.Availability;
 import io.grapevine.worker.AllowedRequester;
 import io.grapevine.worker.WorkerConfig;
-import jakarta.validation.constraints.Min;
-import jakarta.validation.constraints.Pattern;
-import jakarta.validation.constraints.Positive;
-import jakarta.validation.constraints.PositiveOrZero;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.ZoneId;
@@ -19,7 +15,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.DoubleSupplier;
-import org.hibernate.validator.constraints.time.DurationMin;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -45,13 +40,13 @@ import org.springframework.util.unit.DataSize;
  */
 @ConfigurationProperties("grapevine.worker")
 public record WorkerProperties(
-    @Min(0) @DefaultValue("0") int processors,
+    @Bounds(min = 0) @DefaultValue("0") int processors,
     @DefaultValue Set<WorkType> workTypes,
-    @Positive @DefaultValue("1TB") DataSize payloadSizeMax,
-    @DurationMin(millis = 1) @DefaultValue("7d") Duration resultRetention,
-    @PositiveOrZero @DefaultValue("1GB") DataSize resultsDiskMax,
+    @Bounds(min = 1) @DefaultValue("1TB") DataSize payloadSizeMax,
+    @Bounds(min = 1) @DefaultValue("7d") Duration resultRetention,
+    @Bounds(min = 0) @DefaultValue("1GB") DataSize resultsDiskMax,
     @DefaultValue Set<AllowedRequester> allowedRequesters,
-    @Pattern(
+    @Matches(
             regexp = "|([01]\\d|2[0-3]):[0-5]\\d-(([01]\\d|2[0-3]):[0-5]\\d|24:00)",
             message = "must be a time of the day such as 22:00-07:00")
         @Nullable String hours,

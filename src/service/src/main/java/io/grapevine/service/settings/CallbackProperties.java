@@ -1,4 +1,4 @@
-package io.grapevine.starter.settings;
+package io.grapevine.service.settings;
 
 import io.grapevine.work.http.AllowedTarget;
 import java.util.List;

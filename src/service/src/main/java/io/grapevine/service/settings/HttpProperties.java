@@ -1,7 +1,7 @@
-package io.grapevine.starter.settings;
+package io.grapevine.service.settings;
 
 import io.grapevine.job.WorkType;
-import jakarta.validation.constraints.Min;
+import io.grapevine.starter.settings.Bounds;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +51,7 @@ public record HttpProperties(@DefaultValue Map<String, Endpoint> endpoints) {
       @Nullable String description,
       @Nullable String payloadSchema,
       @Nullable String example,
-      @Min(0) @DefaultValue("0") int concurrency) {
+      @Bounds(min = 0) @DefaultValue("0") int concurrency) {
 
     public Endpoint {
       Map<String, String> named = new HashMap<>();

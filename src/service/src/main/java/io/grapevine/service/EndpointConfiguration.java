@@ -1,0 +1,72 @@
+package io.grapevine.service;
+
+import io.grapevine.job.WorkType;
+import io.grapevine.service.settings.HttpProperties;
+import io.grapevine.starter.HandlerSource;
+import io.grapevine.starter.settings.StartupException;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.http.BoundedHttpClient;
+import io.grapevine.work.http.HttpEndpoint;
+import io.grapevine.work.http.HttpForwardHandler;
+import io.grapevine.work.http.HttpUrl;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.Objects;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/** Makes a work type of each configured HTTP endpoint. */
+@Configuration(proxyBeanMethods = false)
+@EnableConfigurationProperties(HttpProperties.class)
+class EndpointConfiguration {
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+
+  @Bean
+  BoundedHttpClient grapevineEndpointClient() throws NoSuchAlgorithmException {
+    // The worker's slots already limit the number of connections.
+    return new BoundedHttpClient(SSLContext.getDefault(), CONNECT_TIMEOUT, Integer.MAX_VALUE);
+  }
+
+  @Bean
+  HandlerSource grapevineEndpoints(HttpProperties http, BoundedHttpClient client) {
+    return () ->
+        http.endpoints().entrySet().stream()
+            .map(one -> new HttpForwardHandler(endpoint(one.getKey(), one.getValue()), client))
+            .toList();
+  }
+
+  private static HttpEndpoint endpoint(String name, HttpProperties.Endpoint configured) {
+    String setting = "grapevine.http.endpoints." + name;
+    String schema = configured.payloadSchema();
+    String example = configured.example();
+    if (schema != null && example == null) {
+      throw new StartupException(
+          "%s.payload-schema is set without %s.example; set a payload that fits the schema"
+              .formatted(setting, setting));
+    }
+    return new HttpEndpoint(
+        new WorkType(name),
+        url(setting, configured.url()),
+        configured.headers(),
+        Objects.requireNonNullElse(
+            configured.description(),
+            "Posts the payload to an HTTP endpoint and returns its answer."),
+        Objects.requireNonNullElse(schema, "true"),
+        Objects.requireNonNullElse(example, "{\"message\": \"hello\"}"),
+        configured.concurrency());
+  }
+
+  /** The URL may hold a key, so it is not repeated when it is wrong. */
+  private static HttpUrl url(String setting, @Nullable String text) {
+    try {
+      return HttpUrl.parse(text == null ? "" : text);
+    } catch (WorkException malformed) {
+      throw new StartupException(
+          "%s needs an http or https URL such as http://127.0.0.1:9000/work, without a user name; keys belong in %s.headers"
+              .formatted(setting, setting));
+    }
+  }
+}

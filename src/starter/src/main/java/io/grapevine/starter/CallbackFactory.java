@@ -1,0 +1,11 @@
+package io.grapevine.starter;
+
+import io.grapevine.coordination.CallbackAdmission;
+import io.grapevine.libp2p.host.Swarm;
+import io.grapevine.storage.jobs.SqlJobJournal;
+
+/** Gives a peer its callbacks. Only the service has this bean, since its API keys sign them. */
+@FunctionalInterface
+public interface CallbackFactory {
+  CallbackAdmission create(SqlJobJournal journal, Swarm host, boolean isRequester);
+}
