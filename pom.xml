@@ -26,6 +26,7 @@
     <module>src/files</module>
     <module>src/starter</module>
     <module>src/service</module>
+    <module>src/dashboard</module>
     <module>src/cli</module>
     <module>src/run</module>
     <module>src/llm</module>

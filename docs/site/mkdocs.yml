@@ -61,6 +61,7 @@ nav:
           - guides/language-models.md
       - Java and Spring Boot:
           - guides/spring-boot.md
+          - guides/spring-boot-dashboard.md
           - guides/spring-boot-testing.md
           - guides/java-work-types.md
       - Your own machines:

@@ -20,6 +20,7 @@
 
   <dependencies>
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-app</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-dashboard</artifactId><version>${project.version}</version></dependency>
 
     <!-- Test helpers -->
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-libp2p</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>

@@ -152,16 +152,10 @@ class PackageArrows {
           .dependOnClassesThat()
           .resideInAPackage(named("files"));
 
-  /** Applications compile against this package, so all that it mentions has to stay as it is. */
+  /** The service is on its class path only while it is compiled. */
   @ArchTest
-  static final ArchRule clientMentionsNoInternalType =
-      classes()
-          .that()
-          .resideInAPackage(named("client"))
-          .should()
-          .onlyDependOnClassesThat()
-          .resideInAnyPackage(
-              named("client"), "java..", "org.jspecify..", "com.fasterxml.jackson.annotation..");
+  static final ArchRule dashboardSeesOnlyTheSettings =
+      only("dashboard", "starter.settings", "org.springframework");
 
   @ArchTest static final ArchRule ledgerSeesJob = only("ledger", "job", "libp2p.peer");
 
@@ -304,6 +298,7 @@ class PackageArrows {
               named("observability"),
               named("storage"),
               named("starter"),
+              named("dashboard"),
               named("service"))
           .and()
           .resideOutsideOfPackages(FEATURES)

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.util.FileSystemUtils;
 
 /**
@@ -49,7 +52,9 @@ class ExampleApplicationIT {
           "grapevine-peer",
           "peer",
           "grapevine-spring-boot-starter",
-          "starter");
+          "starter",
+          "grapevine-dashboard",
+          "dashboard");
   private static final Path EXAMPLE = Path.of("docs/examples/spring-boot");
   private static final Path VARIANTS = Path.of("src/test/resources/applications");
 
@@ -156,21 +161,93 @@ class ExampleApplicationIT {
         .doesNotContain("Tomcat", "ERROR");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"starter", "starter-webmvc,starter-restclient,starter-actuator"})
+  void autoConfigurationIsTheSameWithAndWithoutStarterAndDashboard(String starters)
+      throws Exception {
+    FileSystemUtils.copyRecursively(VARIANTS.resolve("report"), project);
+    String pom = pom(starters.split(",", -1));
+
+    List<String> without =
+        report(pom.replaceAll("(?s)<dependency>\\s*<groupId>io.grapevine.*?</dependency>", ""));
+    List<String> with = report(withDashboard(pom));
+
+    assertThat(with).contains("io.grapevine.dashboard.DashboardAutoConfiguration true");
+    assertThat(with).filteredOn(line -> !line.startsWith("io.grapevine.")).isEqualTo(without);
+    // Spring picks these up without an entry in the report.
+    assertThat(String.join(" ", entries(project.resolve("target/shop.jar"))))
+        .doesNotContain("httpclient", "validat", "dataformat");
+  }
+
+  private List<String> report(String pom) throws IOException {
+    FileSystemUtils.deleteRecursively(project.resolve("target"));
+    runMaven(pom);
+    Programs.run(
+        project,
+        Programs.java(
+            "-jar", "target/shop.jar", "--server.port=0", "--grapevine.dashboard.port=0"));
+    return Files.readAllLines(project.resolve("report.txt"));
+  }
+
+  @Test
+  void dashboardShowsTheApplicationsJobsAndInvitesWithItsOwnKeyPageAndJson() throws Exception {
+    copySources("opinionated");
+    runMaven(withDashboard(pom("starter-webmvc", "starter-security", "starter-flyway")));
+    start("--grapevine.dashboard.port=0", "--grapevine.jobs.remote-types=echo");
+    assertThat(order("apples", 3).body()).isEqualTo("{\"total_cents\":120}");
+
+    Matcher line =
+        Pattern.compile("dashboard is at http://127.0.0.1:(\\d+)/.*cat '(.*)'")
+            .matcher(Files.readString(log()));
+    assertThat(line.find()).isTrue();
+    port = Integer.parseInt(line.group(1));
+    String key = Files.readString(Path.of(line.group(2))).strip();
+
+    assertThat(get("/").body()).contains("Grapevine").doesNotContain("The shop");
+    assertThat(get("/api/v1/jobs").statusCode()).isEqualTo(401);
+    assertThat(call("GET", "jobs", key)).contains("\"shop\"", "createdAt");
+    assertThat(call("POST", "session/links", key)).contains("#login=");
+    assertThat(call("POST", "network/invitations", key)).contains("\"line\"");
+  }
+
+  private String call(String method, String path, String key) throws Exception {
+    return HTTP.send(
+            request("/api/v1/" + path)
+                .header("Authorization", "Bearer " + key)
+                .method(method, BodyPublishers.noBody())
+                .build(),
+            BodyHandlers.ofString())
+        .body();
+  }
+
+  private static String withDashboard(String pom) {
+    return pom.replace("grapevine-spring-boot-starter", "grapevine-dashboard");
+  }
+
   /** Builds the example with these starters of Spring Boot in place of its own. */
   private void build(@Nullable String variant, String... starters) throws IOException {
+    copySources(variant);
+    runMaven(pom(starters));
+  }
+
+  private void copySources(@Nullable String variant) throws IOException {
     FileSystemUtils.copyRecursively(EXAMPLE.resolve("src"), project.resolve("src"));
     if (variant != null) {
       FileSystemUtils.copyRecursively(VARIANTS.resolve(variant), project);
     }
+  }
+
+  private static String pom(String... starters) throws IOException {
     String next =
         "</artifactId></dependency><dependency><groupId>org.springframework.boot</groupId><artifactId>";
     String artifacts =
         Arrays.stream(starters).map("spring-boot-"::concat).collect(Collectors.joining(next));
-    Path pom = project.resolve("pom.xml");
-    Files.writeString(
-        pom,
-        Files.readString(EXAMPLE.resolve("pom.xml"))
-            .replace("spring-boot-starter-webmvc", artifacts));
+    return Files.readString(EXAMPLE.resolve("pom.xml"))
+        .replace("spring-boot-starter-webmvc", artifacts);
+  }
+
+  private void runMaven(String pomText) throws IOException {
+    Path pom = Files.writeString(project.resolve("pom.xml"), pomText);
     String usersRepository =
         System.getProperty("localRepository", System.getProperty("user.home") + "/.m2/repository");
     Programs.run(
@@ -188,9 +265,12 @@ class ExampleApplicationIT {
             "package"));
   }
 
-  private void start() throws IOException {
+  private void start(String... settings) throws IOException {
+    List<String> command =
+        new ArrayList<>(Programs.java("-jar", "target/shop.jar", "--server.port=0"));
+    command.addAll(List.of(settings));
     Process started =
-        new ProcessBuilder(Programs.java("-jar", "target/shop.jar", "--server.port=0"))
+        new ProcessBuilder(command)
             .directory(project.toFile())
             .redirectErrorStream(true)
             .redirectOutput(log().toFile())

@@ -2,6 +2,7 @@
 
 import { call, get } from './api.js';
 import { h, render } from './dom.js';
+import { features } from './features.js';
 import { peerName } from './format.js';
 import { every } from './live.js';
 import { remove } from './machine.js';
@@ -35,7 +36,8 @@ export async function show({ element, signal, may }) {
       const administrators = items.filter(member => member.administrator);
       const isHere = !administrators.length || administrators.some(member => member.self);
       if (!invitation.hasChildNodes()) {
-        render(invitation, !privateNetwork ? firstSteps() : isHere ? offer() : elsewhere(administrators));
+        render(invitation, features.some(one => one.isDashboard) ? remoteWorker(invitation, privateNetwork)
+          : !privateNetwork ? firstSteps() : isHere ? offer() : elsewhere(administrators));
       }
       render(members, h('h2', null, 'Members'), table(items, privateNetwork && isHere && may('admin'), read));
     } catch (failure) {
@@ -56,6 +58,21 @@ export async function show({ element, signal, may }) {
     : h('p', { class: 'note warn' }, 'Your key does not let you invite machines. Ask for one with the right admin.'));
   every(5000, signal, read);
   await read();
+}
+
+/** A remote worker of an application joins by a setting. */
+function remoteWorker(element, privateNetwork) {
+  if (!privateNetwork) {
+    return h('p', null, 'To invite a remote worker, list its work types in grapevine.jobs.remote-types, and give grapevine.network.listen a fixed port.');
+  }
+  return h('p', { class: 'actions' }, action('Invite a remote worker', async () => {
+    const { line, warning } = await call('POST', 'network/invitations');
+    render(element,
+      warning && h('p', { class: 'note warn' }, warning),
+      h('p', null, 'Start the remote worker with this line as its setting ', h('code', null, 'grapevine.network.invitation'), ':'),
+      copyable(line),
+      h('p', { class: 'quiet' }, 'Keep it secret: each machine that has it can join, and gets jobs of the types in grapevine.jobs.remote-types.'));
+  }, { class: 'button' }));
 }
 
 function elsewhere(administrators) {

@@ -6,6 +6,7 @@
 //   viewsOfOne   the same for addresses that have an id as their second part
 //   pages     entries of the navigation, as [address, text] or [address, text, {right, types}]; the second kind is shown
 //             only if the client has the right, and a machine offers one of the work types
+//   isDashboard         whether the peer runs inside an application, whose remote workers join by a setting
 //   showLatest(view)    fills the element of the view with a short list for the first page
 //   machineNote(view)   resolves to a function that returns a line for the card of a machine
 //   types     by the name of a work type, an object that may have:

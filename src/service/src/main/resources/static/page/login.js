@@ -13,7 +13,7 @@ export function show(parent, failure, enter) {
     },
   },
   h('h1', null, 'Log in'),
-  h('p', null, 'If this peer is yours, run ', h('code', null, 'grapevine open'), ' on its machine, and follow the link.'),
+  h('p', null, 'If this peer is yours, run ', h('code', null, 'grapevine open'), ' on its machine, and follow the link. For the dashboard of an application, its log says how to get one.'),
   h('p', null, 'Otherwise enter the key that its owner gave you. Never enter the key of an administrator.'),
   failure && h('p', { class: 'note bad', role: 'alert' }, failure),
   h('label', { for: 'key' }, 'Key'),

@@ -1,0 +1,167 @@
+package io.grapevine.service;
+
+import io.grapevine.coordination.BatchService;
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JournalReader;
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.Queues;
+import io.grapevine.coordination.ScheduleService;
+import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.coordination.channel.PeerHttp;
+import io.grapevine.coordination.machine.Spool;
+import io.grapevine.ledger.OutcomeLedger;
+import io.grapevine.network.membership.Membership;
+import io.grapevine.rest.Feature;
+import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.LoginStore;
+import io.grapevine.service.doctor.DoctorConfiguration;
+import io.grapevine.service.settings.HttpProperties;
+import io.grapevine.starter.Peer;
+import io.grapevine.starter.settings.IdentityProperties;
+import io.grapevine.starter.settings.NetworkProperties;
+import io.grapevine.starter.settings.PeerProperties;
+import io.grapevine.storage.sql.Database;
+import jakarta.validation.Validator;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.function.Function;
+import org.apache.catalina.webresources.TomcatURLStreamHandlerFactory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.env.YamlPropertySourceLoader;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.ComponentScan;
+import org.springframework.context.annotation.FilterType;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.env.AbstractEnvironment;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.io.ClassPathResource;
+
+/**
+ * The page and the REST API for a peer that runs in another application. The module {@code
+ * dashboard} calls it in a class loader with a Spring of its own, so no type of Spring's container
+ * may pass between the two.
+ *
+ * <p>Trees of files are left out, since such a peer has no block store.
+ */
+@EnableAutoConfiguration
+@ComponentScan(
+    basePackages = "io.grapevine.rest",
+    excludeFilters =
+        @ComponentScan.Filter(type = FilterType.REGEX, pattern = ".*[.]rest[.]files[.].*"))
+@EnableConfigurationProperties(HttpProperties.class)
+@Import(DoctorConfiguration.class)
+public final class DashboardService {
+  private static final Logger LOG = LoggerFactory.getLogger(DashboardService.class);
+
+  private static final List<Class<?>> OF_PEER =
+      List.of(
+          BatchService.class,
+          CoordinationService.class,
+          Database.class,
+          IdentityProperties.class,
+          JournalReader.class,
+          Membership.class,
+          NetworkProperties.class,
+          OutcomeLedger.class,
+          Peer.class,
+          PeerHttp.class,
+          PeerNames.class,
+          PeerProperties.class,
+          Queues.class,
+          ScheduleService.class,
+          Spool.class,
+          WorkCatalog.class);
+
+  /** The system properties that Tomcat and Spring Boot set at their start. */
+  private static final List<String> RESTORED =
+      List.of("catalina.base", "catalina.home", "catalina.useNaming", "java.awt.headless");
+
+  /**
+   * Starts the web server. Closing the result leaves the peer running.
+   *
+   * @param beans finds the peer's objects by their types
+   */
+  public static Closeable start(Map<String, Object> settings, Function<Class<?>, Object> beans)
+      throws IOException {
+    var application = new SpringApplication(DashboardService.class);
+    application.setEnvironment(environment(settings));
+    // The listeners would set up logging again, and read the application's configuration files.
+    application.setListeners(List.of());
+    application.setInitializers(List.of());
+    application.addInitializers(
+        context ->
+            OF_PEER.forEach(
+                type ->
+                    context.getBeanFactory().registerSingleton(type.getName(), beans.apply(type))));
+    application.setRegisterShutdownHook(false);
+    application.setLogStartupInfo(false);
+    // A JVM has only one such factory, and the application's Tomcat needs it.
+    TomcatURLStreamHandlerFactory.disable();
+
+    var before = (Properties) System.getProperties().clone();
+    try {
+      ConfigurableApplicationContext context = application.run();
+      explainLogin(context);
+      return context;
+    } finally {
+      RESTORED.forEach(name -> System.getProperties().compute(name, (_, _) -> before.get(name)));
+    }
+  }
+
+  /** Has neither system properties nor variables, which are meant for the application. */
+  private static ConfigurableEnvironment environment(Map<String, Object> settings)
+      throws IOException {
+    Map<String, Object> all = new HashMap<>(settings);
+    // An open page must not delay the application's stop.
+    all.put("server.shutdown", "immediate");
+    // Health and meters belong to the application's own Actuator.
+    all.put("management.endpoints.access.max-permitted", "none");
+    var environment = new AbstractEnvironment() {};
+    environment.getPropertySources().addLast(new MapPropertySource("dashboard", all));
+    new YamlPropertySourceLoader()
+        .load("service", new ClassPathResource("application.yaml"))
+        .forEach(environment.getPropertySources()::addLast);
+    return environment;
+  }
+
+  /** Logs no link, because other users may be able to read the log. */
+  private static void explainLogin(ApplicationContext context) {
+    Environment environment = context.getEnvironment();
+    String address =
+        ReadyMessage.address(environment, environment.getRequiredProperty("local.server.port"));
+    LOG.info(
+        "The dashboard is at {}/. To log in, append the fragment that this prints: curl -X POST -H"
+            + " \"Authorization: Bearer $(cat '{}')\" {}/api/v1/session/links",
+        address,
+        context.getBean(Access.class).keyFile(),
+        address);
+  }
+
+  @Bean
+  LoginStore loginStore(Database database) {
+    database.migrate("service");
+    return LoginStore.open(database);
+  }
+
+  @Bean
+  static Validator requestValidator() {
+    return ServiceSettingsCheck.validator();
+  }
+
+  @Bean
+  Feature dashboardFeature() {
+    return new Feature("dashboard", DashboardService.class);
+  }
+}
