@@ -43,7 +43,7 @@
             <id>nested-jars</id><phase>prepare-package</phase><goals><goal>copy-dependencies</goal></goals>
             <configuration>
               <outputDirectory>${project.build.outputDirectory}/io/grapevine/dashboard/lib</outputDirectory>
-              <includeScope>compile</includeScope><silent>true</silent>
+              <includeScope>compile</includeScope>
               <!-- Without versions in the names, an upgrade leaves no old jar behind. -->
               <stripVersion>true</stripVersion><prependGroupId>true</prependGroupId>
               <overWriteReleases>true</overWriteReleases><overWriteSnapshots>true</overWriteSnapshots>

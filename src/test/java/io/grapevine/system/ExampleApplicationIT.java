@@ -158,7 +158,7 @@ class ExampleApplicationIT {
 
     assertThat(Programs.run(project, Programs.java("-jar", "target/shop.jar")))
         .contains("Quote[totalCents=110]")
-        .doesNotContain("Tomcat", "ERROR");
+        .doesNotContain("Tomcat", "ERROR", "NoClassDefFoundError");
   }
 
   @ParameterizedTest

@@ -1,5 +1,7 @@
 package io.grapevine.service;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
@@ -36,6 +38,8 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.env.YamlPropertySourceLoader;
+import org.springframework.boot.web.server.WebServer;
+import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -44,7 +48,6 @@ import org.springframework.context.annotation.FilterType;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.AbstractEnvironment;
 import org.springframework.core.env.ConfigurableEnvironment;
-import org.springframework.core.env.Environment;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.io.ClassPathResource;
 
@@ -138,9 +141,9 @@ public final class DashboardService {
 
   /** Logs no link, because other users may be able to read the log. */
   private static void explainLogin(ApplicationContext context) {
-    Environment environment = context.getEnvironment();
+    WebServer server = requireNonNull(((WebServerApplicationContext) context).getWebServer());
     String address =
-        ReadyMessage.address(environment, environment.getRequiredProperty("local.server.port"));
+        ReadyMessage.address(context.getEnvironment(), String.valueOf(server.getPort()));
     LOG.info(
         "The dashboard is at {}/. To log in, append the fragment that this prints: curl -X POST -H"
             + " \"Authorization: Bearer $(cat '{}')\" {}/api/v1/session/links",

@@ -78,7 +78,10 @@ public final class Discovery implements AutoCloseable {
   private final InstantSource clock = new UptimeClock();
   private final Set<String> topics = ConcurrentHashMap.newKeySet();
   private final Map<String, Instant> recentTopics = new ConcurrentHashMap<>();
+
+  /** JmDNS is optional, and a method reference would load it even if this is empty. */
   private final Optional<Mdns> mdns;
+
   private final PortMapping ports;
   private final CountDownLatch closed = new CountDownLatch(1);
   private final Set<Thread> dials = ConcurrentHashMap.newKeySet();
@@ -211,7 +214,14 @@ public final class Discovery implements AutoCloseable {
       dials.forEach(Thread::interrupt);
     }
     Thread goodbye =
-        Thread.ofVirtual().name("discovery-goodbye").start(() -> mdns.ifPresent(Mdns::close));
+        Thread.ofVirtual()
+            .name("discovery-goodbye")
+            .start(
+                () -> {
+                  if (mdns.isPresent()) {
+                    mdns.get().close();
+                  }
+                });
     Thread unmapping = Thread.ofVirtual().name("discovery-unmap").start(ports::close);
     try {
       goodbye.join(CLOSE_WAIT);
@@ -241,7 +251,9 @@ public final class Discovery implements AutoCloseable {
 
   private void linkLoop() {
     do {
-      mdns.ifPresent(Mdns::refresh);
+      if (mdns.isPresent()) {
+        mdns.get().refresh();
+      }
       try {
         boolean _ = linksChanged.tryAcquire(LINKS_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
       } catch (InterruptedException e) {
