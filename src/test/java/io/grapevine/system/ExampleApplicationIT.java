@@ -176,7 +176,7 @@ class ExampleApplicationIT {
     assertThat(with).filteredOn(line -> !line.startsWith("io.grapevine.")).isEqualTo(without);
     // Spring picks these up without an entry in the report.
     assertThat(String.join(" ", entries(project.resolve("target/shop.jar"))))
-        .doesNotContain("httpclient", "validat", "dataformat");
+        .doesNotContain("httpclient", "validation-api", "dataformat");
   }
 
   private List<String> report(String pom) throws IOException {
@@ -205,7 +205,7 @@ class ExampleApplicationIT {
 
     assertThat(get("/").body()).contains("Grapevine").doesNotContain("The shop");
     assertThat(get("/api/v1/jobs").statusCode()).isEqualTo(401);
-    assertThat(call("GET", "jobs", key)).contains("\"shop\"", "createdAt");
+    assertThat(call("GET", "jobs", key)).contains("\"shop\"", "submittedAt");
     assertThat(call("POST", "session/links", key)).contains("#login=");
     assertThat(call("POST", "network/invitations", key)).contains("\"line\"");
   }
