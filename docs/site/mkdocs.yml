@@ -44,6 +44,7 @@ nav:
   - Tutorials:
       - tutorials/service.md
       - tutorials/spring-boot.md
+      - tutorials/remote-worker.md
       - tutorials/machines.md
   - Guides:
       - Jobs:

@@ -1,0 +1,5 @@
+grapevine:
+  network:
+    listen: /ip4/0.0.0.0/tcp/4101
+  jobs:
+    remote-types: render

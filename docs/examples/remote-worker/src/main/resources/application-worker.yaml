@@ -1,0 +1,2 @@
+grapevine:
+  roles: worker

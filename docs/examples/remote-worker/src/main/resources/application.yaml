@@ -1,0 +1,7 @@
+spring:
+  application:
+    name: studio
+  main:
+    keep-alive: true
+grapevine:
+  mapper: jobMapper
