@@ -203,7 +203,10 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
 
   @Override
   public boolean hasTried(PeerId worker) {
-    return attempts.has(each -> each.worker.equals(worker));
+    // After a failure, a worker that has only declined is a better choice than the one that failed.
+    boolean hasFailed = attempts.last().filter(it -> it.end == AttemptEnd.WORK_FAILED).isPresent();
+    return attempts.has(
+        each -> each.worker.equals(worker) && !(hasFailed && each.end == AttemptEnd.DECLINED));
   }
 
   @Override

@@ -478,6 +478,16 @@ class JobAttemptsTest {
     assertThat(fixture.result()).isNull();
   }
 
+  @Test
+  void workerThatOnlyDeclinedComesBeforeTheOneThatFailed() {
+    JobFixture fixture = JobFixture.dialing().declined(1, DeclineReason.NO_CAPACITY);
+
+    fixture.award(2).confirmed(2).workFailed(2, true);
+
+    assertThat(fixture.attempts.hasTried(peer(1))).isFalse();
+    assertThat(fixture.attempts.hasTried(peer(2))).isTrue();
+  }
+
   static Failure stopping() {
     return Failure.transientFailure(FailureCode.WORKER_STOPPING, "it is about to stop");
   }
