@@ -152,6 +152,17 @@ class PackageArrows {
           .dependOnClassesThat()
           .resideInAPackage(named("files"));
 
+  /** Applications compile against this package, so all that it mentions has to stay as it is. */
+  @ArchTest
+  static final ArchRule clientMentionsNoInternalType =
+      classes()
+          .that()
+          .resideInAPackage(named("client"))
+          .should()
+          .onlyDependOnClassesThat()
+          .resideInAnyPackage(
+              named("client"), "java..", "org.jspecify..", "com.fasterxml.jackson.annotation..");
+
   /** The service is on its class path only while it is compiled. */
   @ArchTest
   static final ArchRule dashboardSeesOnlyTheSettings =
