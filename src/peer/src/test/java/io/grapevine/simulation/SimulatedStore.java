@@ -76,6 +76,11 @@ final class SimulatedStore {
       };
     }
 
+    boolean isAward() {
+      return effect instanceof SchedulerEffect.Write write
+          && write.event() instanceof JobEvent.Awarded;
+    }
+
     boolean isNew() {
       return effect instanceof SchedulerEffect.Enqueue
           || (effect instanceof SchedulerEffect.Write write
@@ -101,15 +106,18 @@ final class SimulatedStore {
     }
 
     private SchedulerEvent answer(Verdict verdict, long number) {
-      return verdict == Verdict.STORED
-          ? new SchedulerEvent.Stored(job(), number)
-          : new SchedulerEvent.StoreFailed(job(), number);
+      return switch (verdict) {
+        case STORED -> new SchedulerEvent.Stored(job(), number);
+        case REFUSED -> new SchedulerEvent.AwardRefused(job(), number);
+        case FAILED, DUPLICATE -> new SchedulerEvent.StoreFailed(job(), number);
+      };
     }
   }
 
   private enum Verdict {
     STORED,
     FAILED,
+    REFUSED,
     DUPLICATE
   }
 
@@ -312,6 +320,14 @@ final class SimulatedStore {
     // Another submission had the same idempotency key.
     if (write.isNew() && world.chance(world.faults().duplicate() / 10)) {
       return Verdict.DUPLICATE;
+    }
+    // The type was paused for a moment, and the requester had not heard of it.
+    if (write.isAward() && mayKeep(write) && world.chance(world.faults().storeFailure())) {
+      incomplete.add(write.job());
+      world.after(
+          world.between(1, 200),
+          () -> write.writer().requester().handle(new SchedulerEvent.QueuesSeen(Map.of())));
+      return Verdict.REFUSED;
     }
     if (mayKeep(write) && world.chance(world.faults().storeFailure() / 2)) {
       incomplete.add(write.job());
