@@ -226,7 +226,7 @@ class PayloadsTest {
     assertThatIllegalArgumentException().isThrownBy(() -> write(new Hidden()));
     assertThatIllegalArgumentException()
         .isThrownBy(() -> read("{\"pet_name\":\"Leo\"}", Pet.class))
-        .withMessageContaining("No member of the payload fits");
+        .withMessageContaining("The payload would arrive empty");
   }
 
   @Test
