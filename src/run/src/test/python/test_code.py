@@ -177,6 +177,37 @@ class CodeTest(unittest.TestCase):
             equal(worker.call(lambda: rate), 1)
         """)
 
+    def test_what_the_initializer_has_changed_in_place_stays(self) -> None:
+        self.check("""
+            import threading
+            class Box:
+                rate, names, other = 1, [], 1
+            table, items, box, guards, read = {"a": [1]}, [], Box(), [], [1]
+            def fill(): table["a"][0] = 2
+            def load():
+                fill()
+                items.extend(read)
+                guards.append(threading.Lock())
+                box.size, Box.rate = 3, 4
+                Box.names.append(5)
+            def look(): return table, items, len(guards), box.size, Box.rate, Box.names, Box.other, read
+            worker = Worker(load)
+            for n in (6, 7):
+                Box.other = read[0] = n
+                equal(worker.call(look), ({"a": [2]}, [1], 1, 3, 4, [5], n, [n]))
+        """)
+
+    @unittest.skipIf(sys.version_info < (3, 11), "needs exception groups")
+    def test_exception_group_keeps_its_type_although_a_member_cannot_be_pickled(self) -> None:
+        self.check("""
+            import threading
+            def fail(): raise ExceptionGroup("all", [KeyError(1), ExceptionGroup("in", [ValueError(threading.Lock())])])
+            there(fail)
+            equal(type(worker.error), ExceptionGroup)
+            first, inner = worker.error.exceptions
+            equal([type(first), type(inner.exceptions[0])], [KeyError, ValueError])
+        """)
+
     def test_cached_function_of_the_script_travels_with_an_empty_cache(self) -> None:
         self.check("""
             import functools

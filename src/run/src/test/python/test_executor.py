@@ -5,6 +5,7 @@ The machine `box` lends, perhaps only one slot.
 
 from __future__ import annotations
 
+import atexit
 import collections
 import concurrent.futures
 import contextlib
@@ -374,6 +375,51 @@ class ProjectTest(unittest.TestCase):
         expected = ["Changed since the pool took the project: rates.py", "Changed since you imported it: rates.py"]
         self.assertEqual(self.warnings(), expected)
         self.assertRaises(RuntimeError, pool.restart)
+
+    def test_warning_names_a_log_a_hidden_file_a_link_and_a_named_file(self) -> None:
+        for name in ("a.log", ".env"):
+            Path(name).touch()
+        os.symlink("rates.py", "link")
+        with executor(files=[".env"]) as pool:
+            for name in ("a.log", ".env", ".hidden", ".env.local"):
+                Path(name).write_text("new")
+            os.remove("link")
+            os.symlink("a.log", "link")
+            pool.map(abs, [])
+        self.assertEqual(self.warnings(), ["Changed since the pool took the project: .env, .hidden, a.log, link"])
+
+    def test_module_that_a_notebook_imports_later_replaces_no_worker(self) -> None:
+        del sys.modules["rates"]
+        with mock.patch.object(sys, "ps1", ">>> ", create=True), executor() as pool:
+            pool.map(importlib.import_module("rates").rate, [])
+        self.assertEqual((self.errors.getvalue(), self.warnings()), ("", []))
+
+    def test_worker_has_the_hash_seed_of_its_caller(self) -> None:
+        with mock.patch.dict(os.environ, PYTHONHASHSEED="0"), executor() as pool:
+            self.assertEqual(pool.submit(lambda: sys.flags.hash_randomization).result(PATIENCE), 0)
+
+    def test_worker_runs_its_exit_handlers_and_flushes_its_files(self) -> None:
+        def prepare() -> None:
+            globals().update(rows=Path("rows").open("w"), cycle=lambda: None)
+            atexit.register(logging.warning, "farewell")
+
+        with executor(initializer=prepare) as pool:
+            pool.submit(lambda: globals()["rows"].write("row")).result(PATIENCE)
+        self.assertEqual(Path("rows").read_text(), "row")
+        self.assertIn("farewell", self.errors.getvalue())
+
+    def test_lost_files_fail_the_shutdown_or_else_the_program(self) -> None:
+        script = f"""if True:
+            import grapevine
+            pool = grapevine.Executor(1, python=[{PYTHON!r}])
+            pool.submit(abs, 1).result()
+            label = pool._pool._launcher._labels["pool"]
+            pool._peer.command(["cancel", label], ".")
+        """
+        for end, text in (("pool.shutdown()", "GrapevineError: Files"), ("", "the exit code is 1")):
+            command = [sys.executable, "-B", "-c", f"{script}\n{end}"]
+            ended = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE)
+            self.assertEqual((ended.returncode, text in ended.stderr), (1, True), ended.stderr)
 
     def test_reload_in_a_script_replaces_the_workers_once(self) -> None:
         with executor() as pool:

@@ -166,6 +166,12 @@ class SupervisorTest(unittest.TestCase):
         self.send(Message(protocol.STOP))
         self.assertEqual(self.process.wait(PATIENCE), 0)
 
+    def test_worker_fails_if_its_exit_is_cut_short(self) -> None:
+        self.start("import atexit; atexit.register(time.sleep, 3600)", exit=0)
+        self.expect(protocol.READY)
+        self.send(Message(protocol.STOP))
+        self.assertEqual(self.process.wait(PATIENCE), 1)
+
     def test_wanted_worker_leaves_between_two_calls(self) -> None:
         self.start(turn=0)
         self.call("open(sys.argv[2], 'w').close(); time.sleep(0.01)", "time.sleep(3600)")

@@ -3,7 +3,7 @@
 1. Modules are files. A worker imports them from its copy of the project.
 2. The functions and globals of a script or a notebook travel with each call, by cloudpickle. A worker unpickles them
    anew for each call, so no call sees what another one has changed in them.
-3. Globals that the initializer has assigned override those that a call brings.
+3. Globals and class attributes that the initializer has assigned or changed in place override those that a call brings.
 
 A call is two pickles that share their memo: one of the function, and one of its arguments. So an object that is both a
 global and an argument stays one object, and yet `map` pickles and sends its function only once.
@@ -17,11 +17,11 @@ import os
 import pickle
 import sys
 import types
-from collections.abc import Callable
+from collections.abc import Callable, Collection, Mapping
 from typing import Any, NamedTuple
 
 from . import _buffers
-from ._pickling import MAIN, CallPickler
+from ._pickling import MAIN, CallPickler, class_keys, fingerprint
 
 
 class Layout(NamedTuple):
@@ -87,6 +87,19 @@ def _unpicklable_global(function: object) -> str | None:
     return None
 
 
+class _Snapshot:
+    """Tells which values of a namespace have been assigned or changed in place since now."""
+
+    def __init__(self, namespace: Mapping[str, object]) -> None:
+        self._namespace = namespace
+        self._old = {name: (it, fingerprint(it)) for name, it in dict(namespace).items()}
+
+    def changes(self, assigned: Collection[str] = ()) -> dict[str, object]:
+        new = dict(self._namespace)
+        same = {name for name, (it, old) in self._old.items() if new.get(name) is it and fingerprint(it) == old}
+        return {name: it for name, it in new.items() if name in assigned or name not in same}
+
+
 class Loader:
     """In a worker: unpickles calls, and puts the process where their caller stood. One for a process."""
 
@@ -97,8 +110,9 @@ class Loader:
         self._code = Code(b"", Layout())
         self._directory = self._start
         self._python_path = os.environ.get("PYTHONPATH")
-        #: What the initializer has assigned, by the name of the module.
+        #: What the initializer has changed, by the name of the module and by the class.
         self._assigned: dict[str, dict[str, object]] = {}
+        self._attributes: dict[type, dict[str, object]] = {}
         # Without a file, the processes that a call spawns do not run the worker's script again.
         self._script = sys.modules[MAIN]
         sys.modules[MAIN] = types.ModuleType(MAIN)
@@ -106,25 +120,28 @@ class Loader:
         vars(sys.modules[MAIN])["__builtins__"] = builtins
 
     def initialize(self, code: Code, arguments: bytes) -> None:
-        """Runs the initializer, which may be None, and keeps the globals that it assigns."""
+        """Runs the initializer, which may be None, and keeps what it changes."""
         initializer, _, _, namespaces = self._load(code, arguments)
-        before = [dict(it) for it in namespaces]
+        modules = {it.get("__name__", ""): _Snapshot(it) for it in namespaces}
+        classes = {it: _Snapshot(vars(it)) for it in class_keys}
         if initializer is not None:
             initializer()
         # A comparison alone would miss `rate = 1` where the script's own value is 1 too.
         function = getattr(initializer, "func", initializer)
         steps = dis.get_instructions(function) if isinstance(function, types.FunctionType) else ()
         stored = {it.argval for it in steps if it.opname == "STORE_GLOBAL"}
-        for old, new in zip(before, namespaces):
-            same = {name for name, it in old.items() if name not in stored and new.get(name) is it}
-            assigned = {name: it for name, it in new.items() if name not in same}
-            self._assigned[new.get("__name__", "")] = assigned
+        self._assigned = {name: it.changes(stored) for name, it in modules.items()}
+        self._attributes = {cls: it.changes() for cls, it in classes.items()}
 
     def load(self, code: Code | None, arguments: bytes) -> tuple[Callable[..., Any], tuple[Any, ...], dict[str, Any]]:
         """Returns a new copy of a call. Without code, it has that of the previous one."""
         function, args, kwargs, namespaces = self._load(code, arguments)
         for namespace in namespaces:
             namespace.update(self._assigned.get(namespace.get("__name__", ""), {}))
+        # cloudpickle reuses a class that it knows, and sets its attributes anew.
+        for cls, attributes in self._attributes.items():
+            for name, value in attributes.items():
+                setattr(cls, name, value)
         return function, args, kwargs
 
     def _load(self, code: Code | None, arguments: bytes) -> tuple[Any, Any, Any, list[dict[str, Any]]]:

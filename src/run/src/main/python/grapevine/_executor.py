@@ -24,7 +24,7 @@ from ._code import Function
 from ._environment import IN_CALL_VARIABLE, Environment
 from ._peer import GrapevineError, Peer
 from ._pickling import by_name
-from ._pool import Pool, open_pools
+from ._pool import Pool, lost_files, open_pools
 from ._progress import Progress
 from ._project import Project
 from ._protocol import Setup
@@ -119,7 +119,8 @@ class Executor(concurrent.futures.Executor):
                 " program, or use a ThreadPoolExecutor or a ProcessPoolExecutor in the call."
             )
         self._calls_max = max_tasks_per_child
-        self._payload = {name: it for name, it in {"env": dict(env or {}), **needs}.items() if it}
+        seed = {name: it for name, it in os.environ.items() if name == "PYTHONHASHSEED"}
+        self._payload = {name: it for name, it in {"env": {**seed, **(env or {})}, **needs}.items() if it}
         self._on = [on] if isinstance(on, str) else list(on)
         self._peer = Peer()
         if "run" not in self._peer.json("GET", "session", patience=0)["rights"]:
@@ -220,6 +221,9 @@ class Executor(concurrent.futures.Executor):
         Args:
             wait: Returns only then, except in a done-callback. Ctrl+C during the wait ends the calls.
             cancel_futures: Cancels the calls that have not started.
+
+        Raises:
+            GrapevineError: A worker has finished calls, and has ended without its files coming back.
         """
         self._is_shut_down = True
         if self._pool and self._pool.pid == os.getpid():
@@ -375,6 +379,9 @@ def _join(pool: Pool) -> None:
         pool.terminate()
         pool.join()
         raise
+    # In a callback the pool is still open, and an error would only be logged.
+    if pool not in open_pools and (loss := lost_files.pop(pool, None)):
+        raise GrapevineError(loss)
 
 
 def _finish_at_exit() -> None:
@@ -392,6 +399,17 @@ def _finish_at_exit() -> None:
         for pool in pools:
             pool.terminate()
             pool.join()
+        if any(pool.pid == os.getpid() for pool in lost_files):
+            _fail_at_exit()
+
+
+def _fail_at_exit() -> None:
+    """Python ignores what an exit handler raises, and `os._exit` would skip its flushes. A handler of C runs last."""
+    import ctypes
+
+    print("grapevine: the exit code is 1, since files of a pool did not come back", file=sys.stderr)
+    libc = ctypes.CDLL(None)
+    libc["__cxa_atexit"](libc["_exit"], ctypes.c_void_p(1), None)
 
 
 _exiting_pid: int | None = None

@@ -11,10 +11,12 @@ import copy
 import copyreg
 import dis
 import functools
+import hashlib
 import importlib
 import io
 import linecache
 import marshal
+import pickle
 import random
 import sys
 import types
@@ -35,7 +37,7 @@ _DISPATCHER_CODE = cast(types.FunctionType, functools.singledispatch(abs)).__cod
 _sent_classes: dict[int, type] = {}
 
 #: In a worker: the keys of those classes.
-_class_keys: weakref.WeakKeyDictionary[type, int] = weakref.WeakKeyDictionary()
+class_keys: weakref.WeakKeyDictionary[type, int] = weakref.WeakKeyDictionary()
 
 
 def dumps(value: object) -> bytes:
@@ -55,14 +57,40 @@ def try_dumps(value: object) -> bytes:
 
 def dumps_error(error: BaseException) -> bytes:
     """As `try_dumps`, with the repr of each argument and None for each attribute that cannot be pickled."""
-    if whole := try_dumps(error):
-        return whole
     with contextlib.suppress(Exception):
-        cls, arguments, fields = _exception_parts(error)
-        stripped = _make_exception(cls, tuple(it if try_dumps(it) else repr(it) for it in arguments), fields)
-        _fill_exception(stripped, {name: it if try_dumps(it) else None for name, it in vars(error).items()})
-        return dumps(stripped)
+        return try_dumps(error) or dumps(_stripped(error))
     return b""
+
+
+def _stripped(error: BaseException) -> Any:
+    cls, arguments, fields = _exception_parts(error)
+    if any(it.__name__ == "BaseExceptionGroup" for it in cls.__mro__):
+        group: Any = error
+        arguments = (group.message, [it if try_dumps(it) else _stripped(it) for it in group.exceptions])
+    stripped = _make_exception(cls, tuple(it if try_dumps(it) else repr(it) for it in arguments), fields)
+    _fill_exception(stripped, {name: it if try_dumps(it) else None for name, it in vars(error).items()})
+    return stripped
+
+
+def fingerprint(value: object) -> bytes:
+    """Differs after a change in place. It is empty if the value cannot be pickled."""
+    digest = hashlib.sha256()
+    file = types.SimpleNamespace(write=lambda data: digest.update(pickle.PickleBuffer(data).raw()))
+    with contextlib.suppress(Exception):
+        _StatePickler(file, 5).dump(value)
+        return digest.digest()
+    return b""
+
+
+class _StatePickler(cloudpickle.CloudPickler):  # type: ignore[misc]
+    def persistent_id(self, value: object) -> int | None:
+        """Classes and modules are not looked into."""
+        return id(value) if isinstance(value, (type, types.ModuleType)) else None
+
+    def reducer_override(self, value: Any) -> Any:
+        """The state of a function is its attributes, without the globals that it uses."""
+        is_function = isinstance(value, (types.FunctionType, _CACHED_FUNCTION)) and not _is_importable(value)
+        return (int, (id(value),), vars(value)) if is_function else NotImplemented
 
 
 def split(value: object) -> Split:
@@ -74,8 +102,8 @@ def split(value: object) -> Split:
 
 class _ResultPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
     def reducer_override(self, value: Any) -> Any:
-        if isinstance(value, type) and value in _class_keys:
-            return _sent_class, (_class_keys[value],)
+        if isinstance(value, type) and value in class_keys:
+            return _sent_class, (class_keys[value],)
         if isinstance(value, types.CodeType):
             # cloudpickle drops the name of the file.
             return marshal.loads, (marshal.dumps(value),)
@@ -191,7 +219,7 @@ def _make_cached(function: Callable[..., object], parameters: dict[str, Any]) ->
 
 def _make_class(key: int, make: Callable[..., type], arguments: tuple[object, ...]) -> type:
     cls = make(*arguments)
-    _class_keys[cls] = key
+    class_keys[cls] = key
     return cls
 
 

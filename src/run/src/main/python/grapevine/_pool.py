@@ -272,7 +272,10 @@ class Pool:
 
     def _handle(self, worker: Worker[Call], event: Event) -> None:
         if isinstance(event, Ended):
-            del self._remotes[worker]
+            if (machine := self._remotes.pop(worker).finished_on) and event.loss:
+                text = f"Files that finished calls may have written on {machine} did not come back. {event.loss}"
+                lost_files.setdefault(self, text)
+                self._deliver(lambda: print(f"grapevine: {text}", file=sys.stderr))
             self._codes.pop(worker, None)
             if not self._remotes:
                 _buffers.store.forget_recent()
@@ -329,6 +332,7 @@ class Pool:
         else:
             self._scheduler.finished(worker, call, outcome.fields[1] if outcome.kind == protocol.RETURNED else None)
             del self._calls[call.number]
+            self._remotes[worker].finished_on = machine
             self._deliver(call.future._complete, outcome, machine)
         self._begin_first(worker)
 
@@ -420,3 +424,6 @@ def _describe_exit(code: int, machine: str) -> str:
 
 #: The pools that the interpreter waits for when it exits.
 open_pools: set[Pool] = set()
+
+#: The first loss of files of each pool, until `shutdown` has raised it.
+lost_files: dict[Pool, str] = {}

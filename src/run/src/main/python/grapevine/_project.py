@@ -22,17 +22,19 @@ import cloudpickle
 from . import _modules
 from ._code import Layout
 from ._environment import LIBRARY, MODULES, OWN, PACKAGES, Environment
-from ._modules import Stamp, stamp
+from ._modules import stamp
 from ._peer import GrapevineError, Peer
 from ._staging import stage
 
 _PACKAGES_MAX = 16
 
-#: These change all the time, and calls do not read them.
-_UNWATCHED = (".ipynb", ".log", ".out", ".err", ".swp")
+#: Jupyter and editors write these on their own.
+_UNWATCHED = (".ipynb", ".ipynb_checkpoints", ".swp")
 
 #: Looking for changed files may take this share of the time of a caller that submits without a pause.
 _WATCH_SHARE = 0.05
+#: The unused share of this many seconds is saved up, so that each of a few submits in a row gets its look.
+_WATCH_SAVED_SECONDS = 10
 
 
 class Upload(NamedTuple):
@@ -84,14 +86,7 @@ class Project:
             if not self._named:
                 reason = f"The files of {self._root} stay here, since {answer['omitted']}. Your modules go along."
                 warnings.warn(f"{reason} Name the data that calls need: Executor(files=[…])", stacklevel=4)
-        script = os.path.abspath(getattr(sys.modules["__main__"], "__file__", None) or "")
-        files = [*answer["files"], *(it.file for it in self._modules.values())]
-        stamps = {it: stamp(it) for it in files if it != script and not it.endswith(_UNWATCHED)}
-        outputs = {stamp(descriptor) for descriptor in (1, 2)}
-        self._stamps: dict[str, Stamp] = {
-            file: it for file, it in stamps.items() if it not in outputs and not file.startswith(self._staged)
-        }
-        self._folders = {it: _names(it) for it in answer["folders"] if not it.startswith(self._staged)}
+        self._stamps = self._stamps_of(answer)
         self._warned: set[str] = set()
         self._next_look = 0.0
         self._layout = Layout()
@@ -111,9 +106,10 @@ class Project:
         words = ["--upload", *(f"--with={path}" for path in self._named)]
         if any(self._here.is_relative_to(path) for path in self._named):
             words.append("--yes")
-        words += [f"{OWN}={self._staged}", *{it.name: f"{PACKAGES}/{it.name}={it}" for it in folders}.values()]
+        words += {it.name: f"{PACKAGES}/{it.name}={it}" for it in folders}.values()
+        self._scan = [words[0], "--dry-run", *words[1:]]
         try:
-            answer = self._peer.command(words, self._here)
+            answer = self._peer.command([*words, f"{OWN}={self._staged}"], self._here)
         except GrapevineError as failed:
             raise GrapevineError("The files were not sent: " + str(failed).replace("--with ", "")) from None
         payload = {**answer["payload"], "command": environment.command()}
@@ -155,21 +151,34 @@ class Project:
         changed = self._changed_files()
         return f"{self._shown(changed)} has changed" if changed else self.newer_module()
 
+    def _stamps_of(self, scan: Any) -> dict[str, object]:
+        """Those of the peer's scan, and those of the modules, which may be outside the project."""
+        stamps = {file: tuple(it) for file, it in scan["stamps"].items() if not file.startswith(self._staged)}
+        return {**{it.file: stamp(it.file) for it in self._modules.values()}, **stamps}
+
     def _changed_files(self) -> list[str]:
-        changed = [file for file, known in self._stamps.items() if stamp(file) != known]
-        return changed + [os.path.join(it, name) for it, known in self._folders.items() for name in _names(it) - known]
+        """Leaves out the script, whose code travels with each call, and the files to which this process prints."""
+        now = self._stamps_of(self._peer.command(self._scan, self._here))
+        script = getattr(sys.modules["__main__"], "__file__", None) or ""
+        own = {it[2] for it in (stamp(script), stamp(1), stamp(2)) if it}
+        changed = {file for file, _ in now.items() ^ self._stamps.items() if not file.endswith(_UNWATCHED)}
+        return [file for file in changed if not (it := stamp(file)) or it[2] not in own]
 
     def warn_of_changes(self) -> None:
         """Warns once of each file in which calls differ from this process. In a burst it looks only now and then."""
         began = time.monotonic()
         if began < self._next_look:
             return
-        changed = set(self._changed_files()) - self._warned
+        try:
+            changed = set(self._changed_files()) - self._warned
+        except GrapevineError as failed:
+            changed = set()
+            warnings.warn(f"The pool cannot tell whether files have changed. {failed}", stacklevel=4)
         # IPython's autoreload brings a module up to date without an import.
         modules = {} if "IPython.extensions.autoreload" in sys.modules else _modules.imported()
         edited = {it.file for it in modules.values() if it.stamp != stamp(it.file)} - changed - self._warned
         self._warned |= changed | edited
-        self._next_look = began + (time.monotonic() - began) / _WATCH_SHARE
+        self._next_look = max(self._next_look, began - _WATCH_SAVED_SECONDS) + (time.monotonic() - began) / _WATCH_SHARE
         if changed:
             advice = "Calls do not see that until you call restart()."
             warnings.warn(f"Changed since the pool took the project: {self._shown(changed)}. {advice}", stacklevel=4)
@@ -186,21 +195,8 @@ class Project:
     def land(self, upload: Upload, job: str) -> list[str]:
         """Merges the files that a worker has written. Returns what the user has not been told yet. Thread-safe."""
         with self._landing_lock:
-            try:
-                words = ["--land", *upload.landing, str(next(upload.numbers)), job]
-                lines = self._peer.command(words, self._here)["report"]
-            except GrapevineError as failed:
-                lines = [f"the files that a worker has written did not come back: {failed}"]
+            words = ["--land", *upload.landing, str(next(upload.numbers)), job]
+            lines = self._peer.command(words, self._here)["report"]
             news = [it for it in lines if it not in self._reported]
             self._reported.update(news)
             return news
-
-
-def _names(folder: str) -> set[str]:
-    """The entries of a folder, without those that Python, editors and notebooks add on their own."""
-    try:
-        return {
-            it for it in os.listdir(folder) if not it.startswith((".", "__pycache__")) and not it.endswith(_UNWATCHED)
-        }
-    except OSError:
-        return set()

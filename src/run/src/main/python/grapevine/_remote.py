@@ -62,6 +62,8 @@ class Ended(NamedTuple):
 
     cause: Cause
     error: BaseException | None = None
+    #: Why files that it may have written are not here; empty if all are.
+    loss: str = ""
 
 
 Event = Union[Placed, Waiting, Ended, list[Message]]
@@ -94,6 +96,8 @@ class RemoteWorker:
         self._attempt = 0
         self._stopped = threading.Event()
         self._is_killed = False
+        #: The name of its machine, once the pool has got the outcome of a call from there.
+        self.finished_on = ""
         threading.Thread(target=self._live, args=(avoided, delay), name="grapevine-worker", daemon=True).start()
 
     def send(self, messages: Iterable[Message]) -> None:
@@ -130,19 +134,24 @@ class RemoteWorker:
             ended = Ended(Cause.LOST if self._process_id else Cause.REFUSED, error)
         try:
             if run:
-                self._close(run, ended.cause)
+                ended = ended._replace(loss=self._close(run, ended.cause))
         finally:
             self._report(ended)
 
-    def _close(self, run: Run, cause: Cause) -> None:
-        """Ends the job, and brings back the files that its calls have written."""
+    def _close(self, run: Run, cause: Cause) -> str:
+        """Ends the job, and brings back the files that its calls have written. Returns `Ended.loss`."""
         if cause is Cause.STOPPED and self._attempt and run.is_open and run.cancel("KILL"):
             self._await_end(run, lambda: _KILLED_RESULT_SECONDS)
         run.close()
-        if run.has_files:
-            lines = self._launcher.project.land(run.upload, run.id)
-            if lines:
-                self._report([Message(protocol.PRINTED, ("stderr", f"grapevine: {it}\n")) for it in lines])
+        try:
+            lines = self._launcher.project.land(run.upload, run.id) if run.has_files else []
+        except GrapevineError as failed:
+            return str(failed)
+        if lines:
+            self._report([Message(protocol.PRINTED, ("stderr", f"grapevine: {it}\n")) for it in lines])
+        if not run.has_result_of(self._attempt):
+            return "Their worker was lost or cancelled."
+        return str(run.failure()) if cause is Cause.STOPPED and run.was_killed and not self._is_killed else ""
 
     def _serve(self, run: Run) -> Ended:
         """Connects to the process, and reconnects until it has ended."""

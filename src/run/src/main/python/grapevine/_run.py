@@ -198,6 +198,10 @@ class Run:
         text = f"Python ended with exit code {result['exitCode']} on {self.machine}.\n{self._errors_tail}"
         return GrapevineError(text.rstrip())
 
+    def has_result_of(self, attempt: int) -> bool:
+        """Whether this attempt has delivered. A later one does not have its files."""
+        return bool(self._job.get("result")) and all(it["number"] <= attempt for it in self._job["attempts"])
+
     @property
     def has_files(self) -> bool:
         """Whether the job is over, and its result may have files."""

@@ -42,8 +42,11 @@ def serve(supervisor: socket.socket) -> None:
     with contextlib.suppress(OSError):
         cache.trim()
     _buffers.resolve = cache.map
-    for message in transfers.other_messages():
-        runner.handle(message)
+    with contextlib.suppress(ConnectionResetError):
+        for message in transfers.other_messages():
+            runner.handle(message)
+    runner.is_exiting = True
+    warnings.simplefilter("ignore", ResourceWarning)
 
 
 def _read(supervisor: socket.socket) -> Iterator[Message]:
@@ -58,6 +61,7 @@ class _Runner:
         self._supervisor = supervisor
         self._lock = threading.RLock()
         self._pid = os.getpid()
+        self.is_exiting = False
         os.environ[_environment.IN_CALL_VARIABLE] = "1"
         self._loader = Loader([_environment.PACKAGES, _environment.MODULES])
         self._levels = b""
@@ -82,8 +86,8 @@ class _Runner:
             os._exit(0)  # The call has forked, and this is its child.
 
     def send(self, message: Message) -> bool:
-        """Returns False in a process that a call has forked, whose writes would mix with those of the runner."""
-        if os.getpid() != self._pid:
+        """Returns False at the exit, and in a process that a call has forked, whose writes would mix with these."""
+        if self.is_exiting or os.getpid() != self._pid:
             return False
         with self._lock:
             for piece in protocol.encode(message):

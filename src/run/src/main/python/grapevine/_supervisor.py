@@ -13,6 +13,7 @@ import os
 import select
 import signal
 import socket
+import sys
 import time
 import traceback
 from typing import NamedTuple
@@ -30,7 +31,6 @@ _BACKLOG_BYTES_MAX = 16 << 20
 #: While further calls wait, results are collected for this long, so that they share a write.
 _COALESCE_SECONDS = 0.002
 _TICK_SECONDS = 0.05
-_EXIT_SECONDS = 2
 
 
 class Limits(NamedTuple):
@@ -44,6 +44,8 @@ class Limits(NamedTuple):
     queued: float = 0.15
     #: For an aborted call to end, until its runner is killed.
     abort: float = 3
+    #: For the exit handlers and threads of a runner, until it is killed.
+    exit: float = 60
     #: Without a connection, until it ends.
     lease: float = protocol.LEASE_SECONDS
     #: For a connected pool to collect the last results, while no other job wants the slot.
@@ -71,7 +73,7 @@ class Supervisor:
         self._child: _Child | None = None
         self._queue: collections.deque[tuple[Message, float]] = collections.deque()
         self._running: int | None = None
-        self._is_initializing = self._is_stopped = False
+        self._is_initializing = self._is_stopped = self._has_cut_exit = False
         self._disconnected_at = self._active_at = self._written_at = self._ticked_at = time.monotonic()
         self._first_call_at: float | None = None
         self._left_at: float | None = None
@@ -88,8 +90,13 @@ class Supervisor:
                     self._tick(now)
                 self._write(now)
         finally:
-            if self._child:
-                self._child.end(0 if self._is_busy else _EXIT_SECONDS)
+            if self._child and self._is_busy:
+                self._child.end()
+            elif self._child:
+                self._end_child(self._child)
+                self._write(time.monotonic())
+        if self._has_cut_exit:
+            sys.exit(f"Its threads or exit handlers were killed after {self._limits.exit} seconds.")
 
     @property
     def _is_busy(self) -> bool:
@@ -216,7 +223,13 @@ class Supervisor:
                 self._session.send(Message(protocol.PRINTED, (output.name, text)))
 
     def _end_child(self, child: _Child) -> int:
-        code = child.end(_EXIT_SECONDS)
+        child.socket.close()
+        deadline = time.monotonic() + self._limits.exit
+        while not child.has_exited() and time.monotonic() < deadline:
+            self._forward_prints(child)
+            time.sleep(0.005)
+        self._has_cut_exit |= not child.has_exited()
+        code = child.end()
         self._forward_prints(child)
         child.close()
         self._child = None
@@ -288,11 +301,13 @@ class _Child:
                     os.close(reader)
                     os.close(writer)
                 _runner.serve(theirs)
-                os._exit(0)
             except BaseException:
-                traceback.print_exc()
-            finally:
-                os._exit(1)
+                try:
+                    traceback.print_exc()
+                finally:
+                    os._exit(1)
+            # This unwinds the copy of the supervisor, which has no child, and so Python ends in its usual way.
+            sys.exit(0)
         theirs.close()
         for _, writer in pipes.values():
             os.close(writer)
@@ -315,12 +330,8 @@ class _Child:
         if not self.has_exited():
             os.kill(self._pid, number)
 
-    def end(self, grace_seconds: float) -> int:
-        """Lets the runner exit, or else kills it. Returns its exit code, or the negative number of the signal."""
-        self.socket.close()
-        deadline = time.monotonic() + grace_seconds
-        while not self.has_exited() and time.monotonic() < deadline:
-            time.sleep(0.005)
+    def end(self) -> int:
+        """Kills the runner unless it has exited. Returns its exit code, or the negative number of the signal."""
         if self._exit_code is None:
             os.kill(self._pid, signal.SIGKILL)
             self._exit_code = os.waitstatus_to_exitcode(os.waitpid(self._pid, 0)[1])

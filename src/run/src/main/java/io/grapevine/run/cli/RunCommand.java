@@ -104,6 +104,7 @@ public enum RunCommand implements Command {
   UPLOAD(
       "[PLACE=FOLDER ...]",
       "Uploads the project and these folders for the Python package",
+      RunOption.DRY_RUN,
       RunOption.WITH,
       RunOption.YES);
 

@@ -4,10 +4,10 @@ import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.client.Words;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.files.FileNames;
-import io.grapevine.files.Tree;
 import io.grapevine.run.folder.FileChangedException;
 import io.grapevine.run.folder.Listing;
 import io.grapevine.run.request.Items;
+import io.grapevine.run.request.RunOption;
 import io.grapevine.run.rules.Project;
 import io.grapevine.run.send.ProjectFiles;
 import io.grapevine.run.send.RunSources;
@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * The internal command {@code --upload}, through which the Python package sends a project by the
@@ -27,11 +28,13 @@ import java.util.Map;
  * <p>An operand {@code PLACE=FOLDER} is like {@code --with FOLDER}, but the folder arrives at that
  * place below the directory in which the command starts.
  *
- * <p>It submits no job. With {@code --json} it prints one line with these members:
+ * <p>It submits no job, and with {@code --dry-run} it only scans. With {@code --json} it prints one
+ * line with these members:
  *
  * <ul>
  *   <li>{@code payload}: the members of a payload that bring the files along;
- *   <li>{@code files} and {@code folders}: the absolute paths of all that was sent;
+ *   <li>{@code stamps}: by absolute path, the time, size and inode of each file, the target of each
+ *       link, and an empty target for each folder;
  *   <li>{@code scannedNanos}: when the scan began, since 1970;
  *   <li>{@code omitted}: why only the paths of {@code --with} were sent, or the empty string.
  * </ul>
@@ -52,7 +55,9 @@ record UploadCommand(Call call) implements Upload.Observer {
           new RunSources.With(
               parts[1], project.resolve(parts[1]), FileNames.join(project.directory(), parts[0])));
     }
-    new TrustQuestions(call).askBefore(call.arguments());
+    if (!call.arguments().has(RunOption.DRY_RUN)) {
+      new TrustQuestions(call).askBefore(call.arguments());
+    }
     ProjectFiles files =
         new ProjectFiles(
             call.runs().cache(), call.user(), call.arguments(), new Items(Map.of()), project, more);
@@ -73,6 +78,10 @@ record UploadCommand(Call call) implements Upload.Observer {
           "it has %s in %s"
               .formatted(Words.size(listing.size()), Words.count(listing.files().size(), "file"));
       sources = files.scanNamedOnly();
+    }
+    if (call.arguments().has(RunOption.DRY_RUN)) {
+      print(Map.of(), sources, omitted);
+      return;
     }
     Upload upload = new Upload(files, call.jobs().store(), "sending", this);
     Map<String, Object> payload =
@@ -105,28 +114,26 @@ record UploadCommand(Call call) implements Upload.Observer {
   }
 
   private void print(Map<String, Object> payload, RunSources sources, String omitted) {
-    List<String> files = new ArrayList<>();
-    List<String> folders = new ArrayList<>();
+    Map<String, List<?>> stamps = new HashMap<>();
     List<RunSources.Source> all = new ArrayList<>(sources.with());
     all.add(sources.project());
     for (RunSources.Source source : all) {
       String top = source.real().toString();
-      if (!Files.isDirectory(source.real())) {
-        files.add(top);
-        continue;
+      boolean isFolder = Files.isDirectory(source.real());
+      for (var file : source.listing().files()) {
+        stamps.put(
+            isFolder ? top + "/" + file.path() : top,
+            List.of(file.stamp().modified(), file.size(), file.stamp().inode()));
       }
-      folders.add(top);
-      source.listing().files().forEach(file -> files.add(top + "/" + file.path()));
-      source.listing().others().stream()
-          .filter(entry -> entry.type() == Tree.Type.FOLDER)
-          .forEach(folder -> folders.add(top + "/" + folder.path()));
+      for (var other : source.listing().others()) {
+        stamps.put(top + "/" + other.path(), List.of(Objects.toString(other.target(), "")));
+      }
     }
     call.terminal()
         .json()
         .line("upload")
         .with("payload", payload)
-        .with("files", files)
-        .with("folders", folders)
+        .with("stamps", stamps)
         .with("scannedNanos", sources.scannedNanos())
         .with("omitted", omitted)
         .print();

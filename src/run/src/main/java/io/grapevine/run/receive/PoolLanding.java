@@ -39,6 +39,7 @@ public record PoolLanding(
    *
    * @param number of the worker, from 0
    * @return a line for each way in which the files differ from those of a pool on this machine
+   * @throws CommandException if a file did not arrive
    */
   public List<String> land(int number, RunResult result, User user) throws IOException {
     ResultTrees trees = new ResultTrees(jobs);
@@ -72,7 +73,11 @@ public record PoolLanding(
       ResultFolder.create(project.here().resolve(name), user);
     }
     Map<String, IOException> failures = merge.settle().failures();
-    return describe(merge.summary(), failures, result, project);
+    List<String> lines = describe(merge.summary(), failures, result, project);
+    if (!failures.isEmpty()) {
+      throw new CommandException(String.join("\n", lines));
+    }
+    return lines;
   }
 
   private List<String> describe(
