@@ -164,6 +164,7 @@ class PythonPoolIT {
     // A call that ran again would wait for another line.
     assertThat(notebook.run("call.result()")).isEqualTo("returned while the peer was off");
     assertThat(notebook.run("pool.submit(abs, -7).result()")).isEqualTo("7");
+    assertThat(notebook.run("pool.shutdown() or 'no loss'")).isEqualTo("no loss");
   }
 
   @Test
