@@ -15,7 +15,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs the user's git program in one directory.
+ * Runs git in one directory. The environment must be the peer's own: with a client's PATH, a client
+ * in a sandbox could run a program outside it.
  *
  * <p>The configuration of a cloned or unpacked repository is hostile: it can name programs as file
  * system monitor, hook, filter or transport. Monitors, hooks and transports are turned off here.

@@ -59,7 +59,7 @@ public final class GitCopies {
 
   /**
    * @param cache a directory outside the project, which all projects may share
-   * @param environment the user's variables, with which git is found and started
+   * @param environment the peer's own variables, with which git is found and started
    * @param withHistory whether all branches and tags go, with the files of all their commits
    */
   public GitCopies(Path cache, Map<String, String> environment, boolean withHistory) {

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
  *
  * @param root of the project
  * @param scratch a private directory outside the project
- * @param environment the user's variables, with which git is found and started
+ * @param environment the peer's own variables, with which git is found and started
  */
 public record GitFilters(Path root, Path scratch, Map<String, String> environment) {
   /**

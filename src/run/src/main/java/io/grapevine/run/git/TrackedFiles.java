@@ -34,7 +34,7 @@ public final class TrackedFiles {
 
   /**
    * @param cache a directory outside the project, which all projects may share
-   * @param environment the user's variables, with which git is found and started
+   * @param environment the peer's own variables, with which git is found and started
    */
   public TrackedFiles(Path root, Path cache, Map<String, String> environment) {
     this.root = root;

@@ -110,7 +110,7 @@ public final class ProjectFiles {
   public Tree withoutStoredForms(Tree sent, Tree outputs, Blocks blocks, Remarks remarks)
       throws IOException {
     Set<String> stored =
-        new GitFilters(project.root(), cache.git(), user.environment())
+        new GitFilters(project.root(), cache.git(), System.getenv())
             .storedForms(sent, outputs.subtree("files"), blocks);
     remarks.add(Remark.STORED_FORM, stored);
     return stored.isEmpty()
@@ -148,7 +148,7 @@ public final class ProjectFiles {
         ownFolders,
         paths,
         withItems(arguments.words()),
-        root -> new TrackedFiles(root, cache.git(), user.environment()),
+        root -> new TrackedFiles(root, cache.git(), System.getenv()),
         SendMemory.load(memoryFile()));
   }
 
@@ -167,8 +167,7 @@ public final class ProjectFiles {
   /** The generated {@code .git} directories that go along with the scanned files. */
   public RunGit git(RunSources sources) throws IOException {
     return new RunGit(
-        new GitCopies(cache.git(), user.environment(), arguments.has(RunOption.GIT_HISTORY)),
-        sources);
+        new GitCopies(cache.git(), System.getenv(), arguments.has(RunOption.GIT_HISTORY)), sources);
   }
 
   /**

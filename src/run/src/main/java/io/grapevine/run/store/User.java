@@ -15,18 +15,18 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * What a run needs to know of the process that has asked for it. Nothing about a run comes from the
- * peer's own environment or umask.
+ * What a run needs to know of the process that has asked for it. No program on this machine is
+ * started with these variables, because that process may be in a sandbox.
  *
- * @param environment the variables that lead to the user's files and to git, and the locale. It is
- *     stored, so it has no others, which could be secret
+ * @param environment the variables that lead to the user's files, and the locale. It is stored, so
+ *     it has no others, which could be secret
  * @param umask in four octal digits; empty if the system has none
  */
 public record User(Map<String, String> environment, String umask) {
   private static final Pattern KEPT =
       Pattern.compile(
-          "HOME|PATH|TZ|LANG|LANGUAGE|LC_\\w+|XDG_\\w+_HOME|GIT_CONFIG_(GLOBAL|SYSTEM|NOSYSTEM)|GIT_EXEC_PATH"
-              + "|Path|(?i:SystemRoot|USERPROFILE|USERDOMAIN|(LOCAL)?APPDATA|TE?MP)");
+          "HOME|TZ|LANG|LANGUAGE|LC_\\w+|XDG_\\w+_HOME"
+              + "|(?i:SystemRoot|USERPROFILE|USERDOMAIN|(LOCAL)?APPDATA|TE?MP)");
 
   public User {
     environment = new TreeMap<>(environment);

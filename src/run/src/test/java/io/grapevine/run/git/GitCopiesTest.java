@@ -237,6 +237,7 @@ class GitCopiesTest {
             printf '#!/bin/sh\\ntouch %s/ran\\n' "$HOME" >../evil; chmod +x ../evil; evil=$PWD/../evil
             echo '* filter=evil' >.gitattributes; touch src/a src/b; mkdir -p .git/hooks
             for key in core.fsmonitor filter.evil.clean remote.origin.uploadpack; do git config $key $evil; done
+            for key in core.pager pager.config filter.evil.process diff.external; do git config $key $evil; done
             cp $evil .git/hooks/post-index-change; cp $evil git
             """);
 

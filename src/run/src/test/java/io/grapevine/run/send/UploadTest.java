@@ -42,6 +42,16 @@ class UploadTest implements Upload.Observer {
   }
 
   @Test
+  void gitOnThePathOfTheClientDoesNotRun(@TempDir Path bin) throws Exception {
+    sh("touch .npmrc; git init -q; git add .; git commit -qm one");
+    shell.run(bin, "printf '#!/bin/sh\\n: >%s/ran' \"$PWD\" >git; chmod +x git");
+    peer.user.environment.put("PATH", bin.toString());
+
+    assertThat(firstLine()).isEqualTo("sent 1 file, 0 B");
+    assertThat(bin.resolve("ran")).doesNotExist();
+  }
+
+  @Test
   void firstLineCountsOnlyFilesWithNewContent() throws Exception {
     sh("echo x >a; echo y >b; git init -q; git add .; git commit -qm one");
     assertThat(firstLine()).isEqualTo("sent 2 files, 4 B");
