@@ -343,7 +343,7 @@ public final class Run {
         });
   }
 
-  /** Ends a new run that could not start. It leaves no trace, and gives its number back. */
+  /** Ends a new run that could not start. It is no longer listed, but its number stays taken. */
   public void discard(IOException failure) {
     startFailure = failure;
     store.discard(this);

@@ -89,11 +89,11 @@ public final class RunStore {
       Map<String, String> variables)
       throws IOException {
     int number = latest + 1;
-    while (Files.exists(definition.folder().resolve("run-" + number), LinkOption.NOFOLLOW_LINKS)) {
+    // A run that was discarded, or whose row was lost in a crash, has left only its folder.
+    while (Files.exists(folder(number))
+        || Files.exists(definition.folder().resolve("run-" + number), LinkOption.NOFOLLOW_LINKS)) {
       number++;
     }
-    // A store that was replaced may have left a folder with this number.
-    Folders.delete(folder(number));
     Files.createDirectories(folder(number));
     Run run = new Run(this, number, definition, request, new Run.State(launch, null));
     latest = number;
@@ -259,14 +259,13 @@ public final class RunStore {
 
   synchronized void discard(Run run) {
     try {
-      forget(run.number());
-      latest -= latest == run.number() ? 1 : 0;
+      deleteRows(run.number());
     } catch (IOException unwritable) {
-      LOG.debug("{} keeps its number", run, unwritable);
+      LOG.debug("{} keeps its row", run, unwritable);
     }
   }
 
-  private void forget(int number) throws IOException {
+  private void deleteRows(int number) throws IOException {
     await(
         database
             .writer()
@@ -275,7 +274,6 @@ public final class RunStore {
                   batch.add("DELETE FROM run_items WHERE peer = ? AND run = ?", peer, number);
                   batch.add("DELETE FROM runs WHERE peer = ? AND number = ?", peer, number);
                 }));
-    Folders.delete(folder(number));
   }
 
   /** Deletes what runs have kept for {@code undo} a week after their last merge, and old runs. */
@@ -297,7 +295,8 @@ public final class RunStore {
         Folders.delete(log);
       }
       if (number <= newest - KEPT && Files.notExists(log)) {
-        forget(number);
+        deleteRows(number);
+        Folders.delete(folder(number));
       }
     }
   }

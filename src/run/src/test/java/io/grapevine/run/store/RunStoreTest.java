@@ -45,6 +45,18 @@ class RunStoreTest {
   }
 
   @Test
+  void numberOfADiscardedRunIsNotGivenAgainEvenAfterARestart() throws IOException {
+    peer.create("run", "true").discard(new IOException("unreadable"));
+    Run second = peer.create("run", "true");
+    second.discard(new IOException("unreadable"));
+
+    Run third =
+        peer.reopenStore().create(second.definition(), second.request(), second.launch(), Map.of());
+
+    assertThat(List.of(second.number(), third.number())).containsExactly(2, 3);
+  }
+
+  @Test
   void runAndItsRowsSurviveARestartByteForByte() throws IOException {
     Map<String, List<String>> lists = new LinkedHashMap<>();
     lists.put("z", List.of(NOT_UTF8, "ü😀"));
