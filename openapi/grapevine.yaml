@@ -3332,6 +3332,13 @@ components:
         folder:
           type: string
           description: Where it was started.
+        project:
+          type: string
+          description: The root folder of its project.
+        machines:
+          type: array
+          description: The name of its machine; for a sweep, of those that have returned an item.
+          items: {type: string}
         startedAt: {type: string, format: date-time}
         job:
           type: [string, "null"]
@@ -3347,7 +3354,7 @@ components:
         state:
           type: string
           description: What it does or how it has ended, in one line.
-      required: [command, exitCode, folder, job, message, number, result, startedAt, state, status, sweep, title]
+      required: [command, exitCode, folder, job, machines, message, number, project, result, startedAt, state, status, sweep, title]
 
     Sweep:
       type: object

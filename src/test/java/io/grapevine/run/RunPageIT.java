@@ -110,6 +110,11 @@ class RunPageIT extends PageFixture {
     browser.see(run.path("state").asString());
     browser.see(HISTORY);
     assertThat(browser.text()).doesNotContain("cancelled by the client");
+
+    browser.click("Jobs");
+    browser.seeNo(HISTORY);
+    browser.see("Could not run");
+    assertThat(browser.textOf("a.job .status")).isEqualTo("Could not run");
   }
 
   /** It follows the other runs, so that the picture of the list has them. */
@@ -142,7 +147,8 @@ class RunPageIT extends PageFixture {
     browser.click("Retry 1 item");
     browser.see("Succeeded started");
     browser.click("Runs");
-    browser.see("Run Status Command Details Started");
+    browser.see("Run Status Command Project Machine Details Started");
+    browser.see("{rate} project garage-pc");
     assertThat(browser.text()).containsOnlyOnce("train.sh").contains("5 done");
     browser.open(page("garage-pc") + "#/batches/" + run.path("job").asString());
     browser.see("Lowest: 0.27 at rate=0.01. Highest: 0.9 at rate=1.");
@@ -172,6 +178,18 @@ class RunPageIT extends PageFixture {
     browser.press(Keys.HOME);
     browser.click("size=7");
     browser.see("no 7");
+  }
+
+  @Test
+  void listOfRunsNamesConflictsProjectAndMachine() throws IOException {
+    lendAndLogIn();
+    write(".env", "mine");
+    write("clash.sh", "echo theirs >.env");
+    run("-- sh clash.sh");
+
+    browser.click("Runs");
+
+    browser.see("Succeeded, with conflicts sh clash.sh project garage-pc done, with conflicts");
   }
 
   /** It is last, since a machine takes a moment to accept work again. */

@@ -7,7 +7,7 @@ import { downloadButton } from './content.js';
 import { h, render } from './dom.js';
 import { aboutKind, aboutType, answerText } from './features.js';
 import { count, milliseconds, peerName, plural, span } from './format.js';
-import { action, age, duration, errorText, heading, isOpen, labels, problem, status } from './parts.js';
+import { action, age, duration, errorText, heading, isOpen, jobStatus, labels, problem } from './parts.js';
 import { link, replace } from './router.js';
 import { recordRows, table } from './table.js';
 import { showShares } from './task-sources.js';
@@ -76,7 +76,7 @@ function head(batch, button) {
   const counts = { succeeded: batch.succeeded, failed: batch.failed, running: batch.running, waiting: batch.queued };
   return [
     heading(batch.labels.name ?? title, button),
-    h('p', { class: 'summary' }, status(batch.status), batch.finishedAt ? ' after ' : ' for ',
+    h('p', { class: 'summary' }, jobStatus(batch), batch.finishedAt ? ' after ' : ' for ',
       duration(batch.submittedAt, batch.finishedAt), batch.finishedAt && [', ', age(batch.finishedAt)], labels(batch.labels)),
     batch.waitsFor && h('p', { class: 'note plain' }, batch.waitsFor),
     progress(batch),

@@ -6,7 +6,7 @@ import { withoutFeatured } from './features.js';
 import { count } from './format.js';
 import { jobName } from './job-name.js';
 import { every } from './live.js';
-import { age, columnHeads, duration, heading, status } from './parts.js';
+import { age, columnHeads, duration, heading, jobStatus } from './parts.js';
 import { link } from './router.js';
 
 /** The stream of all jobs leaves batches out. */
@@ -45,7 +45,7 @@ function rows(batches) {
   const heads = columnHeads('Status', 'Batch', 'Items done', 'Progress', 'Duration', 'Submitted');
   return [heads, h('ul', { class: 'rows short' }, batches.map(batch => h('li', { 'data-key': batch.id },
     h('a', { class: 'row', href: link('batches/' + batch.id) },
-      status(batch.status),
+      jobStatus(batch),
       h('span', { class: 'type' }, jobName(batch.kind === 'batch' ? batch : { ...batch, type: batch.kind })),
       h('span', { class: 'where' }, `${count(batch.succeeded)} of ${count(batch.items)}`,
         batch.failed > 0 && h('span', { class: 'tries' }, ` ${count(batch.failed)} failed`)),

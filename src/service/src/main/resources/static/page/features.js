@@ -13,6 +13,7 @@
 //     hasNoForm                 whether the page offers no form for a new job
 //     isInLatest(job, may)      whether showLatest covers this job or batch, so that the other lists leave it out
 //     name(beginning)           the name of a job or a share, from the first bytes of its payload
+//     statusText(job)           replaces the word for the status of a job or batch, unless it is undefined
 //     panel(view)               replaces the stored result, and folds the history away; returns {element, update(job)}
 //     input(payload)            replaces the view of the payload
 //     advice(job)               a note below the summary of a job

@@ -8,7 +8,7 @@ import { clock, milliseconds, span, words } from './format.js';
 import { nameOf } from './job-name.js';
 import { every, paced } from './live.js';
 import { network } from './network.js';
-import { action, age, duration, errorText, facts, heading, isOpen, labels, machine, problem, status, STATUS_TEXT } from './parts.js';
+import { action, age, duration, errorText, facts, heading, isOpen, jobStatus, labels, machine, problem, STATUS_TEXT } from './parts.js';
 import { curlButton, optionsOf, requestBody } from './request.js';
 import { link, replace } from './router.js';
 import { checkedJson } from './schema-form.js';
@@ -169,7 +169,7 @@ async function fillOnce(section, title, read) {
 /** The status, and why the job waits or has failed. */
 function summary(job) {
   return [
-    h('p', { class: 'summary' }, status(job.status),
+    h('p', { class: 'summary' }, jobStatus(job),
       job.finishedAt
         ? [' after ', duration(job.submittedAt, job.finishedAt), ', ', age(job.finishedAt)]
         : job.status !== 'SCHEDULED' && [' for ', duration(job.runAt ?? job.submittedAt)],

@@ -8,7 +8,7 @@ import { queryOf, searchField, timeFilter } from './job-filters.js';
 import { jobName } from './job-name.js';
 import { every, live, paced } from './live.js';
 import { network } from './network.js';
-import { action, age, choice, columnHeads, DEAD, duration, heading, problem, status, STATUS_TEXT, STATUSES, WAITING } from './parts.js';
+import { action, age, choice, columnHeads, DEAD, duration, heading, jobStatus, problem, STATUS_TEXT, STATUSES, WAITING } from './parts.js';
 import { COUNTS } from './queues.js';
 import { link, replace } from './router.js';
 import { Selection } from './selection.js';
@@ -34,7 +34,7 @@ export function jobRow(job) {
   const tries = job.attempts?.length ?? 0;
   const labels = Object.entries(job.labels ?? {}).map(([name, value]) => `${name}=${value}`);
   return h('a', { class: 'row job', href: link('jobs/' + job.id) },
-    status(job.status),
+    jobStatus(job),
     h('span', { class: 'type' }, jobName(job)),
     job.status === 'SCHEDULED'
       ? h('span', { class: 'where', title: job.waitsFor }, due(job))

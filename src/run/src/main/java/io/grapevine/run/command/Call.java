@@ -76,6 +76,6 @@ record Call(
 
   /** Prints the line of a run for {@code --json}. */
   void printJson(Run run) {
-    RunJson.print(terminal.json(), run, run.progress().problem());
+    RunJson.print(terminal.json(), run, jobs(), run.progress().problem());
   }
 }

@@ -60,7 +60,7 @@ record JobsCommand(Call call) {
     Run.Ending ending = run.ending();
     String state = ending == null ? state(call.jobs(), run) : summary(run, ending);
     call.terminal().out().println(row("" + run.number(), started, title(run), state));
-    RunJson.print(call.terminal().json(), run, state);
+    RunJson.print(call.terminal().json(), run, call.jobs(), state);
   }
 
   /** The command in one line. */
@@ -83,7 +83,8 @@ record JobsCommand(Call call) {
     if (ending.report().startsWith(run.toString())) {
       return lines.getFirst().substring(run.toString().length()).replaceFirst("^:? (is )?", "");
     }
-    return (ending.exitCode() == 0 ? "done: " : "failed: ")
+    return (ending.exitCode() == 0 ? "done" : "failed")
+        + (ending.facts().at("/files/conflicts").isEmpty() ? ": " : ", with conflicts: ")
         + (lines.isEmpty() ? "" : lines.getLast());
   }
 

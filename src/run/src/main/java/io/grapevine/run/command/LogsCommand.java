@@ -22,7 +22,7 @@ record LogsCommand(Call call) {
               ? Follower.watch(call, run, Follower.Role.READER, output.terminal())
               : print(run, output.terminal());
     }
-    RunJson.print(call.terminal().json(), run, JobsCommand.state(call.jobs(), run));
+    RunJson.print(call.terminal().json(), run, call.jobs(), JobsCommand.state(call.jobs(), run));
     return code;
   }
 

@@ -144,6 +144,11 @@ public record RunJobs(
     var _ = service.cancel(id, "cancelled by the client", signal);
   }
 
+  /** Cancels a job that no machine would ever take. The page recognises it by this reason. */
+  public void cancelAsHopeless(JobId id) {
+    var _ = service.cancel(id, "no machine can run it", StopSignal.TERMINATE);
+  }
+
   public JobWatch watch(JobId id) {
     return new JobWatch(service, journal, id, _ -> {});
   }

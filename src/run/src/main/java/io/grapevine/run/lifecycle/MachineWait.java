@@ -93,7 +93,7 @@ final class MachineWait {
       return all.text();
     } else if (since(hopefulAt).compareTo(HOPELESS) > 0) {
       hopeless = obstacles;
-      jobs.cancel(job.id(), StopSignal.TERMINATE);
+      jobs.cancelAsHopeless(job.id());
     }
     return "";
   }

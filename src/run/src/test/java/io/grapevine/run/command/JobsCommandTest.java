@@ -45,6 +45,8 @@ class JobsCommandTest {
   void jobsNamesAWorkerThatThisPeerCannotReach() throws Exception {
     JobStories.start(peer.service, peer.submit(peer.create("run", "make")));
     assertThat(jobs()).contains("is on box, which is not connected now");
+    assertThat(peer.grapevine("jobs", "--json")).isZero();
+    assertThat(peer.user.out()).contains("\"machines\":[\"box\"]");
 
     peer.members.remove(FakeMembers.OTHER);
     assertThat(jobs()).contains("waits, since box has left the network");

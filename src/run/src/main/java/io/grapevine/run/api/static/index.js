@@ -19,6 +19,7 @@ export default {
       hasNoForm: true,
       isInLatest: (job, may) => may('admin') && Boolean(job.labels?.run),
       redirect: run.addressOf,
+      statusText: job => job.failure?.detail === 'no machine can run it' ? 'Could not run' : undefined,
       panel: runResult,
       input: runInput,
       advice: job => job.status === 'SOLICITING' && lendingAdvice(),

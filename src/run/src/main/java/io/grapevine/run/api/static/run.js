@@ -6,7 +6,7 @@ import { plural } from '../format.js';
 import { show as showJob } from '../job.js';
 import { action, age, heading } from '../parts.js';
 import { showShares } from '../task-sources.js';
-import { poll, runStatus } from './runs.js';
+import { hasConflicts, poll, runStatus } from './runs.js';
 import { sweepItems } from './sweep.js';
 
 const TONES = { open: 'plain', cancelled: 'plain', succeeded: 'good' };
@@ -57,7 +57,7 @@ function head(run) {
       job && left > 0 && action(`Retry ${plural(left, 'item')}`, retry, { class: 'button', 'data-key': 'retry' })),
     h('p', null, h('code', { class: 'command' }, run.title)),
     h('p', { class: 'summary' }, runStatus(run), run.result && ` on ${run.result.machine},`, ' started ', age(run.startedAt), ' in ', h('code', null, run.folder)),
-    h('p', { class: `note report ${TONES[run.status] ?? 'bad'}` }, isOpen && `run ${number} `, run.message),
+    h('p', { class: `note report ${hasConflicts(run) ? 'warn' : TONES[run.status] ?? 'bad'}` }, isOpen && `run ${number} `, run.message),
   ];
 }
 

@@ -25,9 +25,11 @@ const STATUSES = {
   error: ['Could not run', 'REFUSED'],
 };
 
+export const hasConflicts = run => (run.result ?? run.sweep)?.files?.conflicts.length > 0;
+
 export function runStatus(run) {
   const [text, mark] = STATUSES[run.status];
-  return h('span', { class: 'status', 'data-status': mark }, text);
+  return h('span', { class: 'status', 'data-status': mark }, text, hasConflicts(run) && ', with conflicts');
 }
 
 export function show({ element, parameters: { cursor }, signal }) {
@@ -70,11 +72,13 @@ export async function poll(path, parameters, signal, draw) {
 
 function table(runs) {
   return h('table', { class: 'runs' },
-    h('thead', null, h('tr', null, ['Run', 'Status', 'Command', 'Details'].map(text => h('th', null, text)), h('th', { class: 'end' }, 'Started'))),
+    h('thead', null, h('tr', null, ['Run', 'Status', 'Command', 'Project', 'Machine', 'Details'].map(text => h('th', null, text)), h('th', { class: 'end' }, 'Started'))),
     h('tbody', null, runs.map(run => h('tr', { 'data-key': run.number },
       h('td', null, h('a', { href: link('runs/' + run.number), 'aria-label': `Run ${run.number}` }, run.number)),
       h('td', null, runStatus(run)),
       h('td', null, h('code', null, run.title.length > TITLE_MAX ? run.title.slice(0, TITLE_MAX) + '…' : run.title)),
+      h('td', null, run.project.split('/').at(-1)),
+      h('td', null, run.machines.join(', ')),
       h('td', { class: 'quiet' }, run.state),
       h('td', { class: 'end quiet' }, age(run.startedAt))))));
 }
