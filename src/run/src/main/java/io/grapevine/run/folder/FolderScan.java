@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * interrupt ends it with an {@link java.io.InterruptedIOException}, even if a system call hangs.
  */
 public final class FolderScan {
+  /** Why an entry is skipped that the system refuses to read. */
+  public static final String UNREADABLE = "cannot be read";
+
   /** The reason for a folder whose names would take too much memory. */
   public static final String TOO_MANY = "has too many files";
 
@@ -146,7 +149,7 @@ public final class FolderScan {
         }
       }
     } catch (FileSystemException | IllegalArgumentException unreadable) {
-      visitor.skipped(path, "cannot be read");
+      visitor.skipped(path, UNREADABLE);
     }
     return true;
   }

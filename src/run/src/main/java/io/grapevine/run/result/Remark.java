@@ -6,6 +6,7 @@ package io.grapevine.run.result;
  */
 public enum Remark {
   MOVED_INTO_CACHE("not deleted here, since the command moved it to a place that stays on %s"),
+  NOT_DELETED("not deleted here, since it may have moved to what was left out on %s"),
   CACHE_DELETED("deleted on %s too, since it is gone here"),
   CACHE_CHANGED("changed only on %s, so yours is as it was; --out would bring it back"),
   CACHE_MISSING("this workspace on %s lacks caches that another workspace of the project has"),

@@ -103,7 +103,7 @@ final class ChangeScan implements FolderScan.Visitor {
     Snapshot snapshot = new Snapshot(withinLimit(), stored, into, TransferProgress.NONE);
     snapshot.contents().forEach((path, hashed) -> addFile(path, hashed, entries));
     snapshot.unsteady().forEach(path -> changed.leaveOut(path, "changed while it was read"));
-    snapshot.unreadable().keySet().forEach(path -> changed.leaveOut(path, "cannot be read"));
+    snapshot.unreadable().keySet().forEach(path -> changed.leaveOut(path, FolderScan.UNREADABLE));
     addParents(entries);
     // A pattern that names an unchanged file is no mistake.
     for (Entry entry : unmatched.isEmpty() ? List.<Entry>of() : sent.entries()) {
@@ -114,7 +114,11 @@ final class ChangeScan implements FolderScan.Visitor {
       differing.add("");
     }
     // A file that seems deleted may have moved to a place that does not go back.
-    if (!changed.isComplete() || changed.leftOut().containsValue(TOO_LARGE)) {
+    if (!changed.isComplete()
+        || changed.leftOut().containsValue(TOO_LARGE)
+        || changed.leftOut().containsValue(FolderScan.UNREADABLE)
+        || !snapshot.unsteady().isEmpty()) {
+      remarks.add(Remark.NOT_DELETED, deleted);
       deleted.clear();
     }
     SentRefs git = new SentRefs(sent, inputs.blocks());

@@ -364,6 +364,19 @@ class WorkingCopyTest {
   }
 
   @Test
+  void nothingIsDeletedIfAResultCannotBeRead() throws Exception {
+    here("echo 1 > data");
+    send();
+    there("mv data locked; chmod 200 locked");
+    assumeTrue(!Files.isReadable(top.resolve("there/locked")), "root can read every file");
+
+    Changes changes = collect();
+
+    assertThat(changes.deleted()).isEmpty();
+    assertThat(named(changes, Remark.NOT_DELETED)).containsExactly("data");
+  }
+
+  @Test
   void newHardLinkIsNamedSinceItComesBackAsACopy() throws Exception {
     here("echo 1 > a");
     send();
