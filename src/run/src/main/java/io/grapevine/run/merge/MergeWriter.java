@@ -123,13 +123,21 @@ final class MergeWriter {
       if (step.after() != null && !isMetadataOnly(step)) {
         // The nearest directory that stays is on the same file system as the final place.
         String folder = FileNames.parent(step.path());
-        while (changing.contains(folder)) {
+        // A read-only one is passed over, unless the step has to create something in it anyway.
+        boolean mayPass = false;
+        while (changing.contains(folder) || (mayPass && isReadOnly(folder))) {
+          mayPass = isFolder(here.at(folder).entry());
           folder = FileNames.parent(folder);
         }
         String id = Digest.of(FileNames.toBytes(step.path())).hex().substring(0, 20);
         drafts.put(step.path(), FileNames.join(folder, draftPrefix + id));
       }
     }
+  }
+
+  private boolean isReadOnly(String folder) {
+    FileStamp stamp = folder.isEmpty() ? null : here.stamp(folder);
+    return stamp != null && !stamp.isUsable();
   }
 
   /** What the log must know before {@link #run}; empty if there is nothing to do. */

@@ -287,6 +287,15 @@ class FolderMergeTest {
   }
 
   @Test
+  void fileInsideTwoReadOnlyFoldersIsChanged() throws IOException {
+    send("mkdir -p a/b; echo old > a/b/f; chmod 555 a/b a");
+    run("echo new > a/b/f");
+
+    assertThat(merge().failures()).isEmpty();
+    assertThat(sh("cd here; stat -c %a a a/b; cat a/b/f")).isEqualTo("555\n555\nnew");
+  }
+
+  @Test
   void noChangePassesThroughAHardLink() throws IOException {
     send("for f in mode time content alone; do echo old > $f; done; chmod 600 *; touch -d @9 *");
     sh("ln here/mode here/time here/content outside");
