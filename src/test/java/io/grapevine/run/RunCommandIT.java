@@ -305,6 +305,28 @@ class RunCommandIT {
     assertThat(folder.resolve("a")).as(stashed.errors()).hasContent("edited");
     assertThat(here.run(folder, "cat run-*/a")).isEqualTo("first\n");
     assertThat(next.out()).as(next.errors()).isEqualTo("edited\n");
+    Ended undone = run("undo", stashed.errors().replaceAll("(?s).*run (\\d+) on .*", "$1"));
+    assertThat(undone.exitCode()).as(undone.errors()).isZero();
+    assertThat(folder.toFile().list()).containsExactlyInAnyOrder(".git", "a");
+  }
+
+  @Test
+  void resultsWaitForAFetchInTheMovedFolder() throws Exception {
+    Path old = Files.createDirectory(folder.resolve("trial"));
+    folder = old;
+    Process command = launch("laptop", "run", "sh", "-c", "echo begun; cat; echo 1 >model");
+    assertThat(command.inputReader().readLine()).isEqualTo("begun");
+    folder = Files.move(old, old.resolveSibling("moved"));
+    Files.createDirectory(old);
+
+    Ended ended = end(command);
+    Ended fetched = run("fetch");
+
+    assertThat(ended.exitCode()).isEqualTo(125);
+    assertThat(ended.errors()).contains("is no longer at");
+    assertThat(fetched.exitCode()).as(fetched.errors()).isZero();
+    assertThat(folder.resolve("model")).hasContent("1");
+    assertThat(old).isEmptyDirectory();
   }
 
   @Test

@@ -112,7 +112,8 @@ public final class FakeRuns implements Closeable {
     Project project = new Project(folder(), "");
     List<Integer> all = IntStream.range(0, items.count()).boxed().toList();
     return store.create(
-        new Run.Definition(words, folder(), project, items, machines, Instant.now()),
+        new Run.Definition(
+            words, folder(), project, project.inode(), items, machines, Instant.now()),
         new RunRequest(Arguments.parse(words), items, project),
         new Run.Launch(
             UUID.randomUUID().toString(),

@@ -60,8 +60,17 @@ record Call(
         : terminal;
   }
 
-  /** The run that the operands name; without one, the latest at the time of the first request. */
+  /** The run of this command. If its folder was moved to where the user stands, it follows. */
   Run run() throws IOException {
+    Run run = namedRun();
+    if (!run.cameFrom(run.project()) && run.cameFrom(project())) {
+      run.moveTo(project().root());
+    }
+    return run;
+  }
+
+  /** The run that the operands name; without one, the latest at the time of the first request. */
+  private Run namedRun() throws IOException {
     List<String> operands = arguments.operands();
     if (operands.size() == 1) {
       return runs.find(operands.getFirst());

@@ -100,7 +100,8 @@ record FetchCommand(Call call) {
       return code;
     }
     String missing;
-    try (var _ = run.lockFiles()) {
+    try (var _ = run.lockFiles();
+        var _ = run.lockFolder(run.project())) {
       List<String> lost =
           run.isClosed()
               ? new SweepLanding(run, call.jobs(), call.runs().cache()).restoreDeleted()

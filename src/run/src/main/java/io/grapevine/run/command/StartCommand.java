@@ -87,6 +87,7 @@ final class StartCommand {
             arguments.words(),
             terminal.folder(),
             project,
+            project.inode(),
             items,
             List.copyOf(machines.keySet()),
             Instant.now());

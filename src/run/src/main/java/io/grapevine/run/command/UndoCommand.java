@@ -10,6 +10,7 @@ import io.grapevine.run.merge.FolderMerge.Outcome;
 import io.grapevine.run.receive.FetchedCaches;
 import io.grapevine.run.receive.MergeReport;
 import io.grapevine.run.rules.Project;
+import io.grapevine.run.send.ResultFolder;
 import io.grapevine.run.store.Run;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,7 +44,8 @@ record UndoCommand(Call call) {
   }
 
   private Outcome undo(Run run) throws IOException {
-    try (var _ = run.lockFiles()) {
+    try (var _ = run.lockFiles();
+        var _ = run.lockFolder(run.project())) {
       if (run.items().isSweep() && !run.isClosed()) {
         throw new CommandException(
             "%s still brings files back. Wait for it with grapevine wait %s, or end it with grapevine cancel %<s"
@@ -68,6 +70,7 @@ record UndoCommand(Call call) {
         call.runs().tryAgain(run);
       }
       FetchedCaches caches = new FetchedCaches(run);
+      boolean wasMarked = !run.items().isSweep() && ResultFolder.unmark(run.resultFolder());
       try {
         caches.unmark();
         return new FolderMerge(
@@ -78,6 +81,9 @@ record UndoCommand(Call call) {
             .undo();
       } finally {
         caches.restore();
+        if (wasMarked) {
+          ResultFolder.mark(run.resultFolder(), run.launch().user());
+        }
       }
     }
   }

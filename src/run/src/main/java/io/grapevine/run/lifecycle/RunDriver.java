@@ -253,7 +253,7 @@ final class RunDriver {
                     run.progress().problem())));
     run.keepSentTree();
     try (var _ = run.lockFiles()) {
-      landing.collect(job);
+      landing().collect(job);
     }
     if (!run.progress().problem().isEmpty()) {
       run.report(new Run.Progress(run.progress().state(), false, ""));
@@ -289,11 +289,17 @@ final class RunDriver {
       // An undo may have closed it meanwhile.
       if (!run.isClosed()) {
         run.keepSentTree();
-        landing = landing == null ? Landing.of(run, jobs, runs.cache()) : landing;
         Optional<Run.Ending> hopeless = machine.endingIfHopeless(job);
-        run.close(hopeless.isPresent() ? hopeless.get() : landing.finish(job));
+        run.close(hopeless.isPresent() ? hopeless.get() : landing().finish(job));
       }
     }
+  }
+
+  private Landing landing() throws IOException {
+    if (landing == null || landing.hasMoved()) {
+      landing = Landing.of(run, jobs, runs.cache());
+    }
+    return landing;
   }
 
   private static void closeAll(List<? extends AutoCloseable> all) {

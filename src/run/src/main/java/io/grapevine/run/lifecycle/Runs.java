@@ -175,7 +175,8 @@ public final class Runs implements AutoCloseable {
   public void retry(
       Run run, @Nullable JobId ended, Run.Launch launch, Map<String, String> variables)
       throws IOException {
-    try (var _ = run.lockFiles()) {
+    try (var _ = run.lockFiles();
+        var _ = run.lockFolder(run.project())) {
       if (!run.isClosed() || !Objects.equals(run.job(), ended)) {
         throw new CommandException("Another command has started " + run + " again.");
       }
@@ -213,6 +214,7 @@ public final class Runs implements AutoCloseable {
                               + " again."));
       boolean hasFiles = jobs.result(job).isPresent() || jobs.progress(job).shares() > 0;
       if (hasFiles) {
+        run.requireFolder(run.project());
         run.reopen();
         drive(run, null);
       }

@@ -81,6 +81,7 @@ final class Submitter implements Upload.Observer {
    */
   void submit() throws IOException {
     if (request == null) {
+      run.requireFolder(run.project());
       ProjectFiles files = ProjectFiles.of(cache, run);
       RunSources sources = scanned != null ? scanned : files.scanWithConsent(run::say, _ -> false);
       scanned = null;

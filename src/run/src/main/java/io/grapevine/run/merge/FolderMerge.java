@@ -2,7 +2,6 @@ package io.grapevine.run.merge;
 
 import static io.grapevine.run.merge.MergePlan.isFolder;
 
-import io.grapevine.coordination.machine.Disk;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.BulkSync;
 import io.grapevine.files.FileNames;
@@ -60,7 +59,7 @@ import org.jspecify.annotations.Nullable;
  * base of the next merge.
  *
  * <p>Each method is safe to repeat, also after a crash, and its changes are durable when it
- * returns. The caller must keep other processes from working on the same run.
+ * returns. The caller must keep other merges out of the folder.
  */
 public final class FolderMerge {
   /** A plan is made again if the user edits one of its files at the last moment. */
@@ -111,12 +110,11 @@ public final class FolderMerge {
   private final Durability durability;
 
   /**
-   * @param root is created if it is gone
    * @param run the name of the run, such as "run-7"
    * @param undo a directory outside the root for what the run replaces
    */
-  public FolderMerge(Path root, FolderIndex index, String run, Path undo) throws IOException {
-    this(Disk.createDirectories(root), index, run, undo, BulkSync::sync);
+  public FolderMerge(Path root, FolderIndex index, String run, Path undo) {
+    this(root, index, run, undo, BulkSync::sync);
   }
 
   /**

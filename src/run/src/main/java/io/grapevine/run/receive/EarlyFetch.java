@@ -91,7 +91,9 @@ public final class EarlyFetch implements Closeable {
         return Optional.of(new Brought(Outcome.NONE, unread, 0));
       }
       long bytes = fetch(interim);
-      return merge(interim, request).map(outcome -> new Brought(outcome, unread, bytes));
+      try (var _ = run.lockFolder(files.project())) {
+        return merge(interim, request).map(outcome -> new Brought(outcome, unread, bytes));
+      }
     } finally {
       jobs.files().release(this);
     }

@@ -69,6 +69,11 @@ public abstract sealed class Landing permits SingleLanding, SweepLanding {
         : new SingleLanding(run, jobs, cache);
   }
 
+  /** Whether the run's folder has a new path, which needs a new landing. */
+  public final boolean hasMoved() {
+    return !files.project().equals(run.project());
+  }
+
   /** Lands the results that have come while the job goes on. */
   public void collect(Job job) throws IOException {}
 

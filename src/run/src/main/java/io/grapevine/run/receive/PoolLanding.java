@@ -4,6 +4,7 @@ import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Words;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
+import io.grapevine.run.folder.FolderLock;
 import io.grapevine.run.job.RunJobs;
 import io.grapevine.run.merge.FolderMerge.Outcome;
 import io.grapevine.run.merge.SweepMerge;
@@ -72,7 +73,10 @@ public record PoolLanding(
     if (result.gitChanged() || !merge.summary().contested().isEmpty()) {
       ResultFolder.create(project.here().resolve(name), user);
     }
-    Map<String, IOException> failures = merge.settle().failures();
+    Map<String, IOException> failures;
+    try (var _ = FolderLock.acquire(project.root())) {
+      failures = merge.settle().failures();
+    }
     List<String> lines = describe(merge.summary(), failures, result, project);
     if (!failures.isEmpty()) {
       throw new CommandException(String.join("\n", lines));

@@ -182,14 +182,17 @@ final class SingleLanding extends Landing {
     RunChanges inPlace =
         item.staysApart() ? new RunChanges("none", Tree.EMPTY, counted, 0, 0) : item.changes();
     int attempt = job.attempts().getLast().id().number();
-    FolderMerge merge = files.merge(run);
-    Outcome outcome = merge.merge(sent, run.sent().scannedNanos(), attempt, inPlace, item.rules());
-    if (item.staysApart()) {
-      String folder = FileNames.join(run.project().directory(), run.name());
-      outcome = merge.setAside(item.changes(), item.rules(), path -> folder + "/" + path);
-      ResultFolder.mark(run.resultFolder(), run.launch().user());
+    try (var _ = run.lockFolder(files.project())) {
+      FolderMerge merge = files.merge(run);
+      Outcome outcome =
+          merge.merge(sent, run.sent().scannedNanos(), attempt, inPlace, item.rules());
+      if (item.staysApart()) {
+        String folder = FileNames.join(run.project().directory(), run.name());
+        outcome = merge.setAside(item.changes(), item.rules(), path -> folder + "/" + path);
+        ResultFolder.mark(run.resultFolder(), run.launch().user());
+      }
+      recordMerge(outcome.changes());
+      return Optional.of(outcome);
     }
-    recordMerge(outcome.changes());
-    return Optional.of(outcome);
   }
 }

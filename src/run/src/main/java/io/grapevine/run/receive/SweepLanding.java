@@ -111,19 +111,24 @@ public final class SweepLanding extends Landing {
 
   @Override
   public void collect(Job batch) throws IOException {
-    if (System.nanoTime() - roundDueAt >= 0) {
-      landNewResults(batch);
-      roundDueAt = System.nanoTime() + GATHER_NANOS;
-    }
-    if (isTableStale && System.nanoTime() - tableDueAt >= 0) {
-      writeTable(ItemRow.Status.OPEN);
+    try (var _ = run.lockFolder(files.project())) {
+      if (System.nanoTime() - roundDueAt >= 0) {
+        landNewResults(batch);
+        roundDueAt = System.nanoTime() + GATHER_NANOS;
+      }
+      if (isTableStale && System.nanoTime() - tableDueAt >= 0) {
+        writeTable(ItemRow.Status.OPEN);
+      }
     }
   }
 
   @Override
   public Run.Ending finish(Job batch) throws IOException {
-    landNewResults(batch);
-    writeTable(ItemRow.Status.NOT_RUN);
+    try (var _ = run.lockFolder(files.project())) {
+
+      landNewResults(batch);
+      writeTable(ItemRow.Status.NOT_RUN);
+    }
     SweepMerge.Summary summary = merge.summary();
 
     Collection<ItemRow> rows = run.rows().values();

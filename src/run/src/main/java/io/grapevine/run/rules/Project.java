@@ -13,6 +13,7 @@ import java.nio.file.attribute.UserPrincipal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The directory whose files go along with a run, and the place in it where the command starts.
@@ -86,6 +87,16 @@ public record Project(Path root, String directory) {
     return Digest.of(FileNames.toBytes(root.toUri().getRawPath().replaceFirst("/$", "")))
         .hex()
         .substring(0, 32);
+  }
+
+  /**
+   * Identifies the folder that is at the root's path now; null if there is none. The device is no
+   * part of it, since its number can change with a reboot.
+   */
+  public @Nullable Long inode() throws IOException {
+    return Files.isDirectory(root, NOFOLLOW_LINKS)
+        ? (Long) Files.getAttribute(root, "unix:ino")
+        : null;
   }
 
   /** The absolute path of the directory in which the user stands. */

@@ -46,6 +46,12 @@ public final class ResultFolder {
     }
   }
 
+  /** Removes the marker, so that an undo can remove the folder. Returns whether there was one. */
+  public static boolean unmark(Path folder) throws IOException {
+    return Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)
+        && Files.deleteIfExists(folder.resolve(Selection.RESULTS_MARKER));
+  }
+
   /**
    * Tells whether a run names a folder of results: it starts there, or one of its words has the
    * folder's name or a wildcard such as {@code run-*}.

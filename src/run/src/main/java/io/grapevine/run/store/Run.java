@@ -10,6 +10,7 @@ import io.grapevine.files.Tree;
 import io.grapevine.job.JobId;
 import io.grapevine.job.StopSignal;
 import io.grapevine.job.data.BlobId;
+import io.grapevine.run.folder.FolderLock;
 import io.grapevine.run.request.Items;
 import io.grapevine.run.request.RunRequest;
 import io.grapevine.run.rules.Project;
@@ -73,16 +74,18 @@ public final class Run {
   private static final int NOTICES_MAX = 100;
 
   /**
-   * What stays the same through all retries.
+   * What stays the same through all retries. Only the paths change, if the project is moved.
    *
    * @param words the arguments of {@code grapevine}
    * @param folder where it was started. A sweep's table and logs are in a folder there
+   * @param inode of the project's root at the start; null if it is not known
    * @param machines with {@code --on all}, the peer id of the machine of each item; else empty
    */
   public record Definition(
       List<String> words,
       Path folder,
       Project project,
+      @Nullable Long inode,
       Items items,
       List<String> machines,
       Instant startedAt) {}
@@ -167,8 +170,8 @@ public final class Run {
 
   private final RunStore store;
   private final int number;
-  private final Definition definition;
-  private final RunRequest request;
+  private volatile Definition definition;
+  private volatile RunRequest request;
   private final ReentrantLock files = new ReentrantLock();
   private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
   private final CopyOnWriteArrayList<String> notices = new CopyOnWriteArrayList<>();
@@ -187,7 +190,7 @@ public final class Run {
     this.state = state;
   }
 
-  // What never changes
+  // The definition
 
   public int number() {
     return number;
@@ -422,6 +425,52 @@ public final class Run {
   public Closeable lockFiles() {
     files.lock();
     return files::unlock;
+  }
+
+  /** Whether a project is the folder that this run came from, under whatever name. */
+  public boolean cameFrom(Project project) throws IOException {
+    Long inode = definition.inode();
+    return inode == null || inode.equals(project.inode());
+  }
+
+  /** Throws unless the run {@linkplain #cameFrom came from} this project. */
+  public void requireFolder(Project project) throws IOException {
+    if (!cameFrom(project)) {
+      throw new CommandException(
+          "The folder of %s is no longer at %s. Change to where it is now, and try again."
+              .formatted(this, project.root()));
+    }
+  }
+
+  /** Locks the run's folder for a merge or an undo. Call it after {@link #lockFiles}. */
+  public Closeable lockFolder(Project project) throws IOException {
+    Closeable lock = FolderLock.acquire(project.root());
+    try {
+      requireFolder(project);
+      return lock;
+    } catch (IOException | RuntimeException moved) {
+      lock.close();
+      throw moved;
+    }
+  }
+
+  /** Records the new path of the run's folder. */
+  public void moveTo(Path root) throws IOException {
+    try (var _ = lockFiles()) {
+      Definition old = definition;
+      Project moved = new Project(root, old.project().directory());
+      request = new RunRequest(arguments(), items(), moved);
+      definition =
+          new Definition(
+              old.words(),
+              moved.here(),
+              moved,
+              old.inode(),
+              items(),
+              old.machines(),
+              old.startedAt());
+      change(_ -> {});
+    }
   }
 
   /** A private file of this run. */

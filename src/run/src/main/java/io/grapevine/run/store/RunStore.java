@@ -201,7 +201,8 @@ public final class RunStore {
             batch.add(
                 "INSERT INTO runs (peer, number, request, is_open, definition, state) VALUES"
                     + " (?, ?, ?, ?, ?, ?) ON CONFLICT (peer, number) DO UPDATE SET request ="
-                    + " excluded.request, is_open = excluded.is_open, state = excluded.state",
+                    + " excluded.request, is_open = excluded.is_open, state = excluded.state,"
+                    + " definition = excluded.definition",
                 peer,
                 run.number(),
                 request,

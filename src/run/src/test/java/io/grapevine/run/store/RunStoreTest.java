@@ -83,6 +83,7 @@ class RunStoreTest {
             new ItemRow(0, "batch", ItemRow.Status.NOT_RUN, "", null),
             new ItemRow(1, "batch", ItemRow.Status.DONE, NOT_UTF8, result));
     run.addRows(rows);
+    run.moveTo(peer.folder().resolveSibling("moved"));
     run.close(new Run.Ending(3, NOT_UTF8, true, JsonMapper.shared().readTree("{\"exitCode\":3}")));
 
     RunStore next = peer.reopenStore();
