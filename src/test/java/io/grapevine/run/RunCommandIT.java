@@ -327,6 +327,11 @@ class RunCommandIT {
     assertThat(fetched.exitCode()).as(fetched.errors()).isZero();
     assertThat(folder.resolve("model")).hasContent("1");
     assertThat(old).isEmptyDirectory();
+
+    Folders.delete(folder);
+    folder = old;
+    Ended rescued = run("fetch");
+    assertThat(old.resolve("model")).as(rescued.errors()).hasContent("1");
   }
 
   @Test

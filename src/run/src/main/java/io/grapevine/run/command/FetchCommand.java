@@ -13,9 +13,12 @@ import io.grapevine.run.receive.SweepLanding;
 import io.grapevine.run.send.ProgressBar;
 import io.grapevine.run.store.Run;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
 
 /**
  * {@code grapevine fetch}: brings what a running command has written so far, waits for the files of
@@ -24,6 +27,16 @@ import java.util.OptionalInt;
 record FetchCommand(Call call) {
   int run() throws IOException {
     Run run = call.run();
+    // If the run's folder is gone for good, an empty one may stand in, since nothing in it can be
+    // harmed.
+    if (!run.cameFrom(run.project())) {
+      try (Stream<Path> entries = Files.list(call.project().root())) {
+        if (entries.findAny().isEmpty()) {
+          run.moveTo(call.project().root());
+        }
+      }
+    }
+
     JobId job = run.job();
     OptionalInt early =
         job == null || run.items().isSweep() || !call.jobs().isRunning(job)

@@ -74,7 +74,7 @@ public final class Run {
   private static final int NOTICES_MAX = 100;
 
   /**
-   * What stays the same through all retries. Only the paths change, if the project is moved.
+   * What stays the same through all retries. Only the folder changes, if the project is moved.
    *
    * @param words the arguments of {@code grapevine}
    * @param folder where it was started. A sweep's table and logs are in a folder there
@@ -437,7 +437,7 @@ public final class Run {
   public void requireFolder(Project project) throws IOException {
     if (!cameFrom(project)) {
       throw new CommandException(
-          "The folder of %s is no longer at %s. Change to where it is now, and try again."
+          "The folder of %s is no longer at %s. Try again where it is now, or fetch its files into an empty folder."
               .formatted(this, project.root()));
     }
   }
@@ -465,7 +465,7 @@ public final class Run {
               old.words(),
               moved.here(),
               moved,
-              old.inode(),
+              moved.inode(),
               items(),
               old.machines(),
               old.startedAt());
