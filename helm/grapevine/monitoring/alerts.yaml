@@ -1,4 +1,5 @@
 # Alerting rules for Prometheus. "grapevine" in `up` is the job name of your scrape configuration.
+# The labels namespace and service tell the releases of a cluster apart, and may be absent elsewhere.
 groups:
   - name: grapevine
     rules:
@@ -9,6 +10,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           description: Its jobs wait until it is started again, or until another requester on the same database takes them over.
+      - alert: GrapevineNoRequester
+        # Only requesters have the meter grapevine_workers. A pod that does not exist has no `up` at all.
+        expr: count by (namespace, service) (up{job="grapevine"}) unless on (namespace, service) grapevine_workers or absent(up{job="grapevine"})
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: No requester answers
+          description: No job is accepted or started. Look at the requester's pod or process, and at its log, which says if it waits for its database.
       # Remove this rule if the network has a single machine.
       - alert: GrapevinePeerAlone
         expr: sum by (instance) (grapevine_connections) == 0
@@ -30,6 +39,24 @@ groups:
         annotations:
           summary: "No worker accepts {{ $labels.type }} jobs of {{ $labels.instance }}"
           description: The failure and the refusals of such a job say why. /api/v1/workers lists the workers that this peer knows.
+      - alert: GrapevineJobsWithoutWorker
+        # The empty pattern is the place for types whose pool scales from zero. The chart fills it in.
+        expr: max by (namespace, service, type) (grapevine_jobs_waiting{type!~""}) > 0 unless on (namespace, service, type) grapevine_workers > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.type }} jobs wait, and no worker offers that type"
+          description: Start a worker for it, or cancel the jobs if the name is misspelt. /api/v1/workers lists the known workers.
+      - alert: GrapevineCallbacksFail
+        expr: >-
+          sum by (namespace, service) (increase(grapevine_callback_attempts_total{state!="delivered"}[15m])) > 0
+          and sum by (namespace, service) (grapevine_callbacks_pending or increase(grapevine_callback_attempts_total{state="given_up"}[3m])) > 0
+          unless sum by (namespace, service) (increase(grapevine_callback_attempts_total{state="delivered"}[2m])) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: Webhooks fail, and none is delivered
+          description: The callback of a job has its last error. Check the receiver, the network policy and grapevine.callbacks.allowed-networks.
       - alert: GrapevineJobsWait
         # All requesters on one store report the same jobs, so each store must count only once.
         expr: sum by (type) (max by (store, type) (grapevine_jobs_waiting)) > 0

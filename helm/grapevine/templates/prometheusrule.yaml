@@ -10,7 +10,13 @@ metadata:
     {{- end }}
 {{- /* The ServiceMonitor names the scrape job after the chart, or after nameOverride. */}}
 {{- $job := printf "job=%q" (include "grapevine.name" .) }}
-{{- $file := .Files.Get "monitoring/alerts.yaml" | replace "job=\"grapevine\"" $job | fromYaml }}
+{{- /* The jobs of a pool that scales from zero are meant to wait without a worker. */}}
+{{- $types := list }}
+{{- range include "grapevine.pools" . | fromYamlArray }}
+{{- if and .autoscaling.enabled (eq (int .autoscaling.minReplicas) 0) }}{{ $types = concat $types (default (list ".+") .workTypes) }}{{ end }}
+{{- end }}
+{{- $exempt := printf "type!~%q" (join "|" $types) }}
+{{- $file := .Files.Get "monitoring/alerts.yaml" | replace "job=\"grapevine\"" $job | replace "type!~\"\"" $exempt | fromYaml }}
 {{- range $group := $file.groups }}
 {{- $kept := list }}
 {{- range $group.rules }}

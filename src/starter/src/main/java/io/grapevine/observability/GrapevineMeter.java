@@ -87,6 +87,7 @@ public enum GrapevineMeter {
       COUNTER, "Outcomes that contradict an earlier one of the same requester and job"),
   OUTCOMES_READ(COUNTER, "Outcomes read from the ledgers of other peers, known ones included"),
   OUTCOMES_DROPPED(COUNTER, "Outcomes that came faster than the ledger could be written"),
+  WORKERS(GAUGE, "Known workers that offer the type. Only requesters have this meter", "type"),
   PEERS_KNOWN(GAUGE, "Peers in the directory"),
   DISCOVERY_DIALS(COUNTER, "Dials of peers that discovery has found: reached or failed", "end"),
   WATCHES(GAUGE, "Jobs that clients watch"),

@@ -24,6 +24,7 @@ import static io.grapevine.observability.GrapevineMeter.WORKER_SKIPS;
 import static io.grapevine.observability.GrapevineMeter.tag;
 import static io.grapevine.observability.GrapevineMeter.tagsOf;
 
+import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.monitoring.CoordinationListener;
@@ -87,6 +88,9 @@ public final class JobMeters implements CoordinationListener {
 
   private volatile int stuckSchedules;
 
+  /** Guarded by this; null unless this peer is a requester. */
+  private @Nullable Supplier<List<KnownPeer>> peers;
+
   private final Map<JobId, MeteredJob> jobs = new BoundedMap<>(JOBS_MAX);
 
   private record Waiting(long stored, long inMemory, Duration oldest) {
@@ -114,7 +118,28 @@ public final class JobMeters implements CoordinationListener {
     declareCounters();
   }
 
+  /** Adds the number of workers of each type, by which alerts also recognise a requester. */
+  public synchronized void countWorkersAmong(Supplier<List<KnownPeer>> known) {
+    peers = known;
+    tagged.forEach(type -> declareWorkers(type.name()));
+    declareWorkers(OTHER_TYPE);
+  }
+
+  private void declareWorkers(String tag) {
+    Supplier<List<KnownPeer>> known = peers;
+    if (known != null) {
+      GrapevineMeter.WORKERS.gauge(
+          registry, () -> known.get().stream().filter(peer -> offers(peer, tag)).count(), tag);
+    }
+  }
+
+  private synchronized boolean offers(KnownPeer peer, String tag) {
+    return peer.announcement().workTypes().stream()
+        .anyMatch(type -> tag.equals(tagged.contains(type) ? type.name() : OTHER_TYPE));
+  }
+
   private void declareJobs(String type) {
+    declareWorkers(type);
     Supplier<Waiting> now = () -> waiting.getOrDefault(type, Waiting.NONE);
     GrapevineMeter.JOBS_WAITING.gauge(registry, () -> now.get().stored(), type, store);
     // What only this requester knows counts as a store of its own, so one formula sums up

@@ -18,6 +18,8 @@ import io.grapevine.observability.JobTraces;
 import io.grapevine.observability.NetworkMeters;
 import io.grapevine.observability.PeerGauges;
 import io.grapevine.observability.Spans;
+import io.grapevine.starter.settings.PeerProperties;
+import io.grapevine.starter.settings.Role;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -87,7 +89,10 @@ class ObservabilityConfiguration {
     }
 
     @Bean
-    PeerGauges grapevinePeerGauges(Peer peer) {
+    PeerGauges grapevinePeerGauges(Peer peer, Meters meters, PeerProperties own) {
+      if (own.roles().contains(Role.REQUESTER) && meters.jobs() instanceof JobMeters jobs) {
+        jobs.countWorkersAmong(peer.coordination()::workers);
+      }
       return new PeerGauges(peer.coordination()::snapshot);
     }
 

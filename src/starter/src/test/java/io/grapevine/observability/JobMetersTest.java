@@ -2,6 +2,7 @@ package io.grapevine.observability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
@@ -11,6 +12,8 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Announcement;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeCoordinationService.Peers;
@@ -23,6 +26,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -221,5 +225,25 @@ class JobMetersTest {
           JobStories.succeeded(job, new AttemptId(job.id(), number), number, job.spec().payload());
       meters.jobEvent(new JobEvent.Concluded(job.id(), at(millis), outcome));
     }
+  }
+
+  @Test
+  void workersAreCountedByTypeOnlyOnARequester() {
+    var said =
+        new Announcement(
+            Peers.numbered(1),
+            "",
+            new TreeSet<>(Set.of(new WorkType("mail"))),
+            null,
+            "1",
+            List.of(),
+            Attributes.NONE);
+    assertThat(registry.find("grapevine.workers").gauges()).isEmpty();
+
+    meters.countWorkersAmong(() -> List.of(new KnownPeer(said, Instant.EPOCH, false)));
+    meters.peerJoined(said);
+
+    assertThat(registry.get("grapevine.workers").tag("type", "mail").gauge().value()).isEqualTo(1);
+    assertThat(registry.get("grapevine.workers").tag("type", "echo").gauge().value()).isZero();
   }
 }

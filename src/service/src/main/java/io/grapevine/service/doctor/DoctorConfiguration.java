@@ -69,6 +69,7 @@ public class DoctorConfiguration {
                     InstantSource.system())
                 : new BootstrapCheck(peer.host(), network.bootstrap()),
             new EndpointCheck(servers),
+            new QueueCheck(peer.journal().queue(), service),
             new MachineCheck(
                 peer.journal()::health,
                 data,

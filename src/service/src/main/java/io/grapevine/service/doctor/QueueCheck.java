@@ -1,0 +1,32 @@
+package io.grapevine.service.doctor;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.StoredQueue;
+import io.grapevine.coordination.monitoring.Finding;
+import io.grapevine.job.WorkType;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Finds the work types whose jobs wait although no machine offers them. */
+record QueueCheck(StoredQueue queue, CoordinationService service) implements Finding.Check {
+  /** Clients can make up any number of types. */
+  private static final int NAMED_MAX = 20;
+
+  @Override
+  public List<Finding> examine() {
+    Map<WorkType, StoredQueue.Due> waiting = new TreeMap<>(queue.due());
+    service.workers().forEach(peer -> waiting.keySet().removeAll(peer.announcement().workTypes()));
+    return waiting.keySet().stream()
+        .limit(NAMED_MAX)
+        .map(
+            type ->
+                Finding.warning(
+                    "work type " + type,
+                    "Its jobs wait, and no machine offers it.",
+                    "Start a worker for it. If the name is misspelt, cancel the jobs with POST"
+                        + " /api/v1/jobs/cancel?type="
+                        + type))
+        .toList();
+  }
+}

@@ -1,0 +1,157 @@
+# Run with: promtool test rules src/test/system/alerts/tests.yaml
+rule_files: [../../../../helm/grapevine/monitoring/alerts.yaml]
+tests:
+  - name: GrapevinePeerDown fires when a peer does not answer
+    interval: 1m
+    input_series:
+      - {series: 'up{job="grapevine"}', values: '0x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevinePeerDown",alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}
+  - name: GrapevinePeerDown is silent when a peer restarts
+    interval: 1m
+    input_series:
+      - {series: 'up{job="grapevine"}', values: '1 1 1 1 0 0 0 1'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevinePeerDown",alertstate="firing"})', eval_time: 6m, exp_samples: []}
+  - name: GrapevineNoRequester fires when only workers are left
+    interval: 1m
+    input_series:
+      - {series: 'up{job="grapevine"}', values: '1x20'}
+      - {series: 'grapevine_workers{type="echo"}', values: '2 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineNoRequester",alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}
+  - name: GrapevineNoRequester fires when no pod is left
+    interval: 1m
+    input_series:
+      - {series: 'up{job="grapevine"}', values: '1 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineNoRequester",alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}
+  - name: GrapevineNoRequester is silent when a requester has no workers
+    interval: 1m
+    input_series:
+      - {series: 'up{job="grapevine"}', values: '1x20'}
+      - {series: 'grapevine_workers{type="echo"}', values: '0x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineNoRequester",alertstate="firing"})', eval_time: 6m, exp_samples: []}
+  - name: GrapevinePeerAlone fires when a peer has no connection
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_connections', values: '0x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevinePeerAlone",alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}
+  - name: GrapevinePeerAlone is silent when a peer is connected
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_connections', values: '1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevinePeerAlone",alertstate="firing"})', eval_time: 6m, exp_samples: []}
+  - name: GrapevineStoreFails fires when writes fail
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_store_writes_failed_total', values: '0+1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineStoreFails",alertstate="firing"})', eval_time: 2m, exp_samples: [{value: 1}]}
+  - name: GrapevineStoreFails is silent when writes failed long ago
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_store_writes_failed_total', values: '0 3x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineStoreFails",alertstate="firing"})', eval_time: 9m, exp_samples: []}
+  - name: GrapevineNoWorkers fires when jobs are refused
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_jobs_finished_total{kind="single",outcome="refused"}', values: '0+1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineNoWorkers",alertstate="firing"})', eval_time: 7m, exp_samples: [{value: 1}]}
+  - name: GrapevineNoWorkers is silent when jobs succeed
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_jobs_finished_total{kind="single",outcome="succeeded"}', values: '0+1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineNoWorkers",alertstate="firing"})', eval_time: 7m, exp_samples: []}
+  - name: GrapevineJobsWithoutWorker fires when the workers are gone
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_jobs_waiting{type="echo"}', values: '1+9x20'}
+      - {series: 'grapevine_workers{type="echo"}', values: '2 0x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineJobsWithoutWorker",alertstate="firing"})', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: GrapevineJobsWithoutWorker is silent when the workers are busy
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_jobs_waiting{type="echo"}', values: '1+9x20'}
+      - {series: 'grapevine_workers{type="echo"}', values: '2x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineJobsWithoutWorker",alertstate="firing"})', eval_time: 5m, exp_samples: []}
+  - name: GrapevineCallbacksFail fires when deliveries stop
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_callbacks_pending', values: '0+9x20'}
+      - {series: 'grapevine_callback_attempts_total{state="pending"}', values: '0+9x20'}
+      - {series: 'grapevine_callback_attempts_total{state="delivered"}', values: '0 9x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineCallbacksFail",alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}
+  - name: GrapevineCallbacksFail is silent when some are delivered
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_callbacks_pending', values: '1x20'}
+      - {series: 'grapevine_callback_attempts_total{state="pending"}', values: '0+1x20'}
+      - {series: 'grapevine_callback_attempts_total{state="delivered"}', values: '0+9x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineCallbacksFail",alertstate="firing"})', eval_time: 6m, exp_samples: []}
+  - name: GrapevineCallbacksFail is silent when a retry has succeeded
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_callbacks_pending', values: '0 1 0x20'}
+      - {series: 'grapevine_callback_attempts_total{state="pending"}', values: '0 1x20'}
+      - {series: 'grapevine_callback_attempts_total{state="delivered"}', values: '0 0 1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineCallbacksFail",alertstate="firing"})', eval_time: 9m, exp_samples: []}
+  - name: GrapevineJobsWait fires when a backlog stays
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_jobs_waiting{type="echo"}', values: '5x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineJobsWait",alertstate="firing"})', eval_time: 16m, exp_samples: [{value: 1}]}
+  - name: GrapevineJobsWait is silent when a backlog was cleared in between
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_jobs_waiting{type="echo"}', values: '5x8 0 5x9'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineJobsWait",alertstate="firing"})', eval_time: 16m, exp_samples: []}
+  - name: GrapevineDeadJobs fires when a job fails
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_jobs_finished_total{kind="single",outcome="failed"}', values: '0 1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineDeadJobs",alertstate="firing"})', eval_time: 2m, exp_samples: [{value: 1}]}
+  - name: GrapevineDeadJobs is silent when a job is cancelled
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_jobs_finished_total{kind="single",outcome="cancelled"}', values: '0 1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineDeadJobs",alertstate="firing"})', eval_time: 2m, exp_samples: []}
+  - name: GrapevineSchedulesStuck fires when a schedule stays stuck
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_schedules_stuck', values: '1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineSchedulesStuck",alertstate="firing"})', eval_time: 16m, exp_samples: [{value: 1}]}
+  - name: GrapevineSchedulesStuck is silent when a schedule recovers
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_schedules_stuck', values: '1x9 0x9'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineSchedulesStuck",alertstate="firing"})', eval_time: 16m, exp_samples: []}
+  - name: GrapevineWorkersLost fires when many workers are lost
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_failovers_total{after="connection_lost"}', values: '0+1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineWorkersLost",alertstate="firing"})', eval_time: 9m, exp_samples: [{value: 1}]}
+  - name: GrapevineWorkersLost is silent when one worker is lost
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_failovers_total{after="connection_lost"}', values: '0 1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineWorkersLost",alertstate="firing"})', eval_time: 9m, exp_samples: []}
