@@ -38,7 +38,7 @@ RUN java -cp tools AotCache grapevine.jar /grapevine
 FROM ${JRE_IMAGE}
 RUN echo 'grapevine:x:10001:10001:Grapevine:/grapevine:/usr/sbin/nologin' >>/etc/passwd \
  && echo 'grapevine:x:10001:' >>/etc/group \
- && install -d -o 10001 -g 10001 /grapevine/data /grapevine/network
+ && install -d -o 10001 -g 10001 /grapevine/data /grapevine/network /grapevine/access
 WORKDIR /grapevine
 COPY src/docker/probe ./
 COPY --from=trained /grapevine ./

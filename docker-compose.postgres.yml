@@ -6,7 +6,8 @@ x-environment: &environment
   GRAPEVINE_STORAGE_USER: grapevine
   GRAPEVINE_STORAGE_PASSWORD: ${POSTGRES_PASSWORD:?a password for the database}
   # The secret of webhooks is derived from this key. Both requesters need the same, since either may send a webhook.
-  GRAPEVINE_ACCESS_KEYFILE: /grapevine/network/access.key
+  # It has all rights, so it is in a volume that the workers lack.
+  GRAPEVINE_ACCESS_KEYFILE: /grapevine/access/access.key
 
 services:
   postgres:
@@ -26,6 +27,7 @@ services:
     environment: *environment
     depends_on: &database
       postgres: {condition: service_healthy}
+    volumes: [access:/grapevine/access]
   requester-2:
     extends: {file: docker-compose.yml, service: requester}
     build: !reset null
@@ -33,8 +35,9 @@ services:
     environment: *environment
     depends_on: *database
     ports: !override ["127.0.0.1:${GRAPEVINE_HTTP_PORT_2:-8081}:8080"]
-    volumes: !override [requester-2:/grapevine/data, network:/grapevine/network]
+    volumes: !override [requester-2:/grapevine/data, network:/grapevine/network, access:/grapevine/access]
 
 volumes:
+  access:
   postgres:
   requester-2:
