@@ -12,6 +12,10 @@ info:
 
     Times are RFC 3339, durations ISO 8601 (in requests also 30s, 5m, 2h), peer ids base58. Every error is a problem as
     RFC 9457 defines it, of a type that is listed at /problems.
+
+
+    Answers are open: a later release may add members to their objects and values to their enums. A client must accept
+    both, so turn on your generator's fallback for unknown enum values.
   version: "1"
 servers:
   - url: /
@@ -4820,13 +4824,17 @@ components:
         version:
           type: string
           description: Version of its software.
+        capabilities:
+          type: array
+          description: The optional parts of the protocol that it has.
+          items: {type: string}
         self:
           type: boolean
           description: Whether it is the peer that answers.
         reach:
           anyOf: [{$ref: "#/components/schemas/Reach"}, {type: "null"}]
           description: Null for a peer that was never dialled from here, and for this peer while it cannot tell.
-      required: [attributes, freeGpuMemoryMb, freeMemoryMb, lastSeen, load, modelServer, models, name, peerId, reach, self, version, workTypes]
+      required: [attributes, capabilities, freeGpuMemoryMb, freeMemoryMb, lastSeen, load, modelServer, models, name, peerId, reach, self, version, workTypes]
 
     Reach:
       type: object

@@ -93,6 +93,7 @@ nav:
   - Explanations:
       - explanation/protocol.md
       - explanation/guarantees.md
+      - explanation/upgrades.md
       - explanation/architecture.md
       - explanation/security.md
       - explanation/comparison.md

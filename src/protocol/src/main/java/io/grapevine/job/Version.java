@@ -1,5 +1,6 @@
 package io.grapevine.job;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -23,6 +24,12 @@ public final class Version {
 
   /** The name by which this program introduces itself in Identify. */
   public static final String AGENT = AGENT_PREFIX + CURRENT;
+
+  /**
+   * The optional parts of the protocol that this version has. A later release adds a name for each
+   * new message, and sends that only to peers that announce it.
+   */
+  public static final List<String> CAPABILITIES = List.of("groups", "take-over");
 
   private Version() {}
 

@@ -59,7 +59,7 @@ final class OutboxTable {
   record Row(JobSpec job, JobJournal.@Nullable Key key) {}
 
   /** The column {@code job}, as JSON. */
-  private record Stored(String submission, JobJournal.@Nullable Key key) {}
+  private record Stored(int version, String submission, JobJournal.@Nullable Key key) {}
 
   /**
    * @param storeId only rows that name this store are seen
@@ -122,7 +122,9 @@ final class OutboxTable {
 
   void insert(JobEvent.Submitted entry, JobJournal.@Nullable Key key) {
     String id = entry.job().toString();
-    byte[] job = JsonMapper.shared().writeValueAsBytes(new Stored(EventCodec.encode(entry), key));
+    byte[] job =
+        JsonMapper.shared()
+            .writeValueAsBytes(new Stored(EventCodec.VERSION, EventCodec.encode(entry), key));
     sql.sql("INSERT INTO " + NAME + " (id, store_id, job_key, job, payload) VALUES (?, ?, ?, ?, ?)")
         .params(
             id,
@@ -171,6 +173,9 @@ final class OutboxTable {
   private static Optional<Row> decode(ResultSet row, int number) throws SQLException {
     try {
       Stored stored = JsonMapper.shared().readValue(row.getBytes(2), Stored.class);
+      if (stored.version() > EventCodec.VERSION) {
+        return Optional.empty(); // An instance of that version relays it.
+      }
       JobSpec job = ((JobEvent.Submitted) EventCodec.decode(stored.submission())).spec();
       Content payload = Content.of(job.payload().mediaType(), row.getBytes(3));
       return Optional.of(new Row(job.withPayload(payload), stored.key()));

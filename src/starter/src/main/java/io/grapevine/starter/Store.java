@@ -17,11 +17,20 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.StoreException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The database of a peer, with the retention limits for jobs and outcomes. */
 record Store(Database database, JournalConfig jobsKept, int outcomesKept) implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Store.class);
+
+  /** How long a start waits for its database, which may be starting too. */
+  private static final Duration WAIT_MAX = Duration.ofMinutes(10);
+
+  private static final int PAUSE_SECONDS_MAX = 10;
   private static final int IN_MEMORY_MAX = 10_000;
   private static final long IN_MEMORY_BYTES_MAX = 256L << 20;
 
@@ -36,7 +45,7 @@ record Store(Database database, JournalConfig jobsKept, int outcomesKept) implem
   }
 
   static Store open(StorageProperties properties, JobProperties jobs, List<ModuleTables> modules) {
-    Database database = Database.open(properties.toDatabase());
+    Database database = awaitDatabase(properties.toDatabase());
     try {
       modules.forEach(tables -> database.migrate(tables.module()));
     } catch (StoreException unusable) {
@@ -44,6 +53,33 @@ record Store(Database database, JournalConfig jobsKept, int outcomesKept) implem
       throw unusable;
     }
     return new Store(database, properties.toJournal(), jobs.outcomesKept());
+  }
+
+  private static Database awaitDatabase(DatabaseConfig config) {
+    long deadline = System.nanoTime() + WAIT_MAX.toNanos();
+    // Spring's own hook waits for the end of the start, so SIGTERM alone would not end this wait.
+    Thread hook = new Thread(Thread.currentThread()::interrupt);
+    Runtime.getRuntime().addShutdownHook(hook);
+    try {
+      for (int pause = 1; ; pause = Math.min(2 * pause, PAUSE_SECONDS_MAX)) {
+        try {
+          return Database.open(config);
+        } catch (StoreException failed) {
+          if (!failed.mayPass() || System.nanoTime() - deadline > 0) {
+            throw failed;
+          }
+          LOG.warn("{} This peer waits for it.", failed.getMessage());
+          Thread.sleep(Duration.ofSeconds(pause));
+        }
+      }
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+      throw new StoreException("This peer was stopped while it waited for its store.", stopped);
+    } finally {
+      if (!Thread.currentThread().isInterrupted()) {
+        Runtime.getRuntime().removeShutdownHook(hook);
+      }
+    }
   }
 
   /** Opens another store, in memory. */

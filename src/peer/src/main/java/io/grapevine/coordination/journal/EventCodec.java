@@ -32,6 +32,7 @@ import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.exc.InvalidTypeIdException;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.NamedType;
 import tools.jackson.databind.module.SimpleModule;
@@ -40,7 +41,10 @@ import tools.jackson.databind.util.StdConverter;
 /**
  * The stored JSON of an entry in a job's history: the components of its record, and its {@code
  * kind}. A payload is described by its digest and media type only. Clients never see this form.
- * When it changes after a release, raise {@link #VERSION} and keep the released forms readable.
+ *
+ * <p>A reader ignores members and kinds of events that it does not know, and keeps them in the row.
+ * So a release may add whatever its predecessor can do without. Any other change needs a higher
+ * {@link #VERSION}, whose rows older peers leave alone.
  */
 public final class EventCodec {
   /** The version that is written. */
@@ -76,8 +80,19 @@ public final class EventCodec {
       JobEvent event = JSON.readValue(stored, JobEvent.class);
       checkElement(event);
       return event;
+    } catch (InvalidTypeIdException unknown) {
+      throw unknown.getTypeId() == null
+          ? new IllegalArgumentException(unknown)
+          : new UnknownKindException(unknown);
     } catch (JacksonException | IndexOutOfBoundsException | NullPointerException damaged) {
       throw new IllegalArgumentException(damaged.getMessage(), damaged);
+    }
+  }
+
+  /** The event is of a kind that a newer version has added. */
+  public static final class UnknownKindException extends IllegalArgumentException {
+    UnknownKindException(Throwable cause) {
+      super(cause);
     }
   }
 

@@ -31,6 +31,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.StopSignal;
+import io.grapevine.job.Version;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
@@ -675,7 +676,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         isStopping ? List.of() : components.runner().variants(),
         components.worker().attributes(),
         directory.interval(available, clock.instant()),
-        components.runner().pausedFor());
+        components.runner().pausedFor(),
+        Version.CAPABILITIES);
   }
 
   private void announce(Announcement announcement) {

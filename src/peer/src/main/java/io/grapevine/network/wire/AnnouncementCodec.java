@@ -28,6 +28,7 @@ public final class AnnouncementCodec {
 
   static final int WORK_TYPES_MAX = 64;
   static final int VERSION_LENGTH_MAX = 64;
+  private static final int CAPABILITIES_MAX = 64;
 
   /** Bytes before an attribute or a variant: its tag and its length. */
   private static final int FIELD_OVERHEAD_MAX = 3;
@@ -50,6 +51,7 @@ public final class AnnouncementCodec {
     var message =
         io.grapevine.network.wire.Announcement.newBuilder()
             .setName(announcement.name())
+            .addAllCapabilities(announcement.capabilities())
             .setIntervalMs(WireFields.millis(announcement.interval()))
             .setPausedMs(WireFields.millis(announcement.pausedFor(), 0))
             .setVersion(WellFormedText.shortened(announcement.version(), VERSION_LENGTH_MAX));
@@ -114,7 +116,11 @@ public final class AnnouncementCodec {
             variants(message),
             attributes(message),
             Duration.ofMillis(Integer.toUnsignedLong(message.getIntervalMs())),
-            WireFields.duration(message.getPausedMs(), 0)),
+            WireFields.duration(message.getPausedMs(), 0),
+            message.getCapabilitiesList().stream()
+                .limit(CAPABILITIES_MAX)
+                .filter(Announcement::isName)
+                .toList()),
         peerRecord(message.getPeerRecord(), author));
   }
 

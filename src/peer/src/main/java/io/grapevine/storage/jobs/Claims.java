@@ -32,8 +32,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -68,7 +68,7 @@ final class Claims implements AutoCloseable {
   private final JobTables tables;
   private final Lease lease;
   private final InstantSource clock;
-  private final Function<JobId, List<JobEvent>> endDamaged;
+  private final BiFunction<JobId, JobTables.Fault, List<JobEvent>> endDamaged;
   private final PeriodicTask task = new PeriodicTask("store-claims", RETRY_PAUSE, this::work);
 
   /** The claimed jobs, including those whose submission is still being written. */
@@ -94,7 +94,8 @@ final class Claims implements AutoCloseable {
   private record FromLane(List<JobId> jobs, Rest rest) {}
 
   /**
-   * @param endDamaged fails a job that cannot be read, and returns what stands in for its history
+   * @param endDamaged fails a job that cannot be read or written, and returns what stands in for
+   *     its history
    */
   Claims(
       PeerId self,
@@ -102,7 +103,7 @@ final class Claims implements AutoCloseable {
       JobTables tables,
       Lease lease,
       InstantSource clock,
-      Function<JobId, List<JobEvent>> endDamaged) {
+      BiFunction<JobId, JobTables.Fault, List<JobEvent>> endDamaged) {
     this.self = self;
     this.database = database;
     this.tables = tables;
@@ -413,6 +414,11 @@ final class Claims implements AutoCloseable {
    * Puts a job into memory, and returns its history; empty if it is too damaged to have an outcome.
    */
   private List<JobEvent> remember(JobTables.Claimed row) {
+    if (find(row.id()).filter(UnfinishedJob::isRejected).isPresent()) {
+      LOG.error("Job {} fails, because the store rejects its data", row.id());
+      jobs.remove(row.id());
+      return endDamaged.apply(row.id(), JobTables.Fault.REJECTED);
+    }
     try {
       UnfinishedJob job = JobTables.load(row);
       jobs.put(row.id(), job);
@@ -421,7 +427,7 @@ final class Claims implements AutoCloseable {
       LOG.error(
           "Job {} is damaged in the store and cannot continue: {}", row.id(), damaged.getMessage());
       jobs.remove(row.id());
-      return endDamaged.apply(row.id());
+      return endDamaged.apply(row.id(), JobTables.Fault.DAMAGED);
     }
   }
 

@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The stored form of a history. It has a line for each event: eight hexadecimal digits of a
@@ -48,20 +49,26 @@ final class HistoryText {
               .formatted(version, EventCodec.VERSION));
     }
     List<JobEvent> events = new ArrayList<>();
-    text.lines().limit(eventsMax).forEachOrdered(line -> events.add(event(events.size(), line)));
+    List<String> lines = text.lines().limit(eventsMax).toList();
+    for (int number = 0; number < lines.size(); number++) {
+      event(number, lines.get(number)).ifPresent(events::add);
+    }
     if (version < 1 || events.isEmpty()) {
       throw new DamagedJobException("The store holds a job without a history of a known version");
     }
     return events;
   }
 
-  private static JobEvent event(int number, String line) {
+  /** Empty for an event of a newer version. Its checksum shows that it is no damage. */
+  private static Optional<JobEvent> event(int number, String line) {
     String json = line.substring(Math.min(CHECKSUM_LENGTH, line.length()));
     if (!line.startsWith(checksum(number, json))) {
       throw new DamagedJobException("The store holds an event that does not match its checksum");
     }
     try {
-      return EventCodec.decode(json);
+      return Optional.of(EventCodec.decode(json));
+    } catch (EventCodec.UnknownKindException _) {
+      return Optional.empty();
     } catch (IllegalArgumentException damaged) {
       throw new DamagedJobException(
           "The store holds an event that cannot be read: " + damaged.getMessage(), damaged);

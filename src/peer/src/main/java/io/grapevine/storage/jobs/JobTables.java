@@ -14,6 +14,8 @@ import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Client;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -30,6 +32,7 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.LargeContents;
 import io.grapevine.storage.sql.Statements;
+import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.WhereClause;
 import io.grapevine.storage.sql.WriteBatch;
 import java.io.UncheckedIOException;
@@ -270,7 +273,7 @@ final class JobTables {
       WriteBatch batch, JobId job, List<@Nullable Object> values) throws SQLException {
     if (values.getLast() != null) {
       batch.add(
-          "INSERT INTO content_users VALUES (?, ?) ON CONFLICT DO NOTHING",
+          "INSERT INTO content_users (content, job) VALUES (?, ?) ON CONFLICT DO NOTHING",
           values.getLast(),
           Columns.id(job));
     }
@@ -342,12 +345,22 @@ final class JobTables {
     }
   }
 
-  /** Ends a job of this requester whose history is damaged, and leaves that history as it is. */
-  void markDamaged(WriteBatch batch, JobId job, Instant at) throws SQLException {
+  /** Why a history cannot be continued. The column {@code status} has it. */
+  enum Fault {
+    DAMAGED,
+    REJECTED
+  }
+
+  /**
+   * Ends a job of this requester whose history cannot be continued, and leaves that history as it
+   * is.
+   */
+  void markDamaged(WriteBatch batch, JobId job, Fault fault, Instant at) throws SQLException {
     batch.add(sql("free_unique_key"), (Object) Columns.id(job));
     batch.addRequired(
         sql("mark_damaged"),
         () -> takenOver(job),
+        fault.name(),
         Columns.nanos(at),
         Columns.id(job),
         self.toString());
@@ -425,20 +438,37 @@ final class JobTables {
    */
   private static Stored stored(ResultSet row) throws SQLException {
     String status = row.getString("status");
-    boolean isDamaged = status.equals("DAMAGED");
+    boolean isDamaged = status.equals(Fault.DAMAGED.name());
     List<JobEvent> history =
         HistoryText.read(
             row.getInt("version"), row.getString("history"), isDamaged ? 1 : Integer.MAX_VALUE);
     Job job = UnfinishedJob.fold(history);
-    if (isDamaged) {
+    if (isDamaged || status.equals(Fault.REJECTED.name())) {
       history.add(
           new JobEvent.Concluded(
               job.id(),
               Instant.EPOCH.plusNanos(row.getLong("finished_at")),
-              Outcome.faulted(job, true)));
+              isDamaged ? Outcome.faulted(job, true) : rejected(job)));
       job = job.apply(history.getLast());
     }
     return new Stored(status.equals(JobStatus.QUEUED.name()) ? job.due() : job, history);
+  }
+
+  private static Outcome rejected(Job job) {
+    Failure failure =
+        Failure.permanent(
+            FailureCode.INTERNAL,
+            "The database has rejected the data of this job, which may have run. The log of its"
+                + " requester has the reason.");
+    return new Outcome(
+        job.id(),
+        job.spec().type(),
+        JobStatus.FAILED,
+        job.requester(),
+        job.worker(),
+        job.attempts().size(),
+        failure,
+        null);
   }
 
   /**
@@ -499,8 +529,8 @@ final class JobTables {
             (ResultSet row) -> {
               try {
                 jobs.put(id(row, 0), stored(row).job());
-              } catch (DamagedJobException _) {
-                // One damaged job must not hide the others.
+              } catch (DamagedJobException | StoreException _) {
+                // A job that is damaged, or of a newer version, must not hide the others.
               }
             });
     return jobs;

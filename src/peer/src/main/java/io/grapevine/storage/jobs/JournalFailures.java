@@ -38,7 +38,7 @@ public final class JournalFailures {
   public static <T> T read(Supplier<T> query) {
     try {
       return query.get();
-    } catch (UncheckedIOException unreadable) {
+    } catch (UncheckedIOException | StoreException unreadable) {
       throw new JournalException(String.valueOf(unreadable.getMessage()), unreadable);
     } catch (DataAccessException unreachable) {
       throw new JournalException(

@@ -602,6 +602,9 @@ public final class SqlJobJournal implements JobJournal {
   private void ended(JobWrite write, @Nullable Throwable failure) {
     UnfinishedJob job = write.job;
     if (failure != null) {
+      if (cause(failure) instanceof StoreException refused && refused.isRejection()) {
+        job.markRejected();
+      }
       job.failed().forEach(done -> done.completeExceptionally(journalException(failure)));
       return;
     }
@@ -806,12 +809,12 @@ public final class SqlJobJournal implements JobJournal {
    * A damaged job must not continue from the events that are left, since a lost one may be an
    * award.
    */
-  private List<JobEvent> endDamaged(JobId id) {
+  private List<JobEvent> endDamaged(JobId id, JobTables.Fault fault) {
     Instant now = clock.instant();
     Write end =
         batch -> {
           lease.fence(batch);
-          tables.markDamaged(batch, id, now);
+          tables.markDamaged(batch, id, fault, now);
         };
     JournalFailures.await(writer.submit(end), WRITE_LIMIT);
     Optional<Job> failed = Optional.ofNullable(tables.findAll(List.of(id)).get(id));

@@ -186,7 +186,9 @@ public final class SqlResultStore implements ResultStore {
 
   @Override
   public CompletableFuture<List<StoredAttempt>> recallAttempts() {
-    String sql = "SELECT * FROM worker_attempts WHERE worker = ?";
+    String sql =
+        "SELECT worker, requester, job, attempt, reservation, type, requirements, ends_at, client,"
+            + " client_peer, digest, media_type, content FROM worker_attempts WHERE worker = ?";
     return soundRows(sql, (row, _) -> attempt(row));
   }
 

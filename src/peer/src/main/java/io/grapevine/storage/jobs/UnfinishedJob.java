@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.StringUtils;
 
 /**
  * A job that this requester has claimed: as it is in the store, and the entries that are not
@@ -38,6 +39,7 @@ final class UnfinishedJob {
   private int entries;
   private boolean isWriting;
   private boolean isBroken;
+  private boolean isRejected;
 
   /**
    * Something that waits for a write.
@@ -207,7 +209,9 @@ final class UnfinishedJob {
       }
       starts = starts(parts);
       next = new StringBuilder(text);
-      number = history.size();
+
+      // The text may have events of a newer version, which the history has skipped.
+      number = StringUtils.countOccurrencesOf(text, "\n");
     }
     for (Pending part : parts) {
       if (part.event() != null) {
@@ -268,6 +272,15 @@ final class UnfinishedJob {
   /** The row may differ from this memory, so all further writes must fail. */
   synchronized void markBroken() {
     isBroken = true;
+  }
+
+  /** The store will never accept its next entry, so the job has to end without that. */
+  synchronized void markRejected() {
+    isRejected = true;
+  }
+
+  synchronized boolean isRejected() {
+    return isRejected;
   }
 
   synchronized boolean isBroken() {

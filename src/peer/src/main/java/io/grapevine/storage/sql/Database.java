@@ -48,6 +48,7 @@ public final class Database implements AutoCloseable {
       ConnectionFactory writing,
       DataSource reading,
       DatabaseConfig config,
+      boolean isPooled,
       AutoCloseable held) {
     this.dialect = dialect;
     this.name = name;
@@ -56,7 +57,8 @@ public final class Database implements AutoCloseable {
     this.writer = new GroupWriter(dialect, name, writing, config);
     this.pool = readers(config, reading, dialect);
     this.reads = JdbcClient.create(pool);
-    this.notifications = new Notifications(dialect == Dialect.POSTGRESQL ? reading : null, writer);
+    this.notifications =
+        new Notifications(dialect == Dialect.POSTGRESQL ? reading : null, writer, !isPooled);
     this.clock = dialect == Dialect.POSTGRESQL ? new ServerClock(pool) : InstantSource.system();
     this.held = held;
   }
@@ -86,10 +88,18 @@ public final class Database implements AutoCloseable {
       PGSimpleDataSource source = Postgres.source(config);
       String name = Postgres.name(source);
       String schema = Postgres.schema(config);
+      boolean isPooled = Postgres.examine(source, schema);
+      if (isPooled) {
+        LOG.info(
+            "The store {} is behind a pooler, so this peer polls it, and prepares no statements"
+                + " there",
+            name);
+        source.setPrepareThreshold(0);
+      }
       Postgres.migrate(config, Migrations.CORE, Database.class.getClassLoader());
       DataSource tables = new SchemaDataSource(source, schema);
       ConnectionFactory writing = wrapper.apply(tables::getConnection);
-      return new Database(Dialect.POSTGRESQL, name, writing, tables, config, () -> {});
+      return new Database(Dialect.POSTGRESQL, name, writing, tables, config, isPooled, () -> {});
     }
     throw new StoreException(
         "grapevine.storage.url begins with jdbc:sqlite: or jdbc:postgresql:, or is 'memory'");
@@ -101,7 +111,7 @@ public final class Database implements AutoCloseable {
       Connection first = source.getConnection();
       createCore(source, "in memory");
       return new Database(
-          Dialect.SQLITE, "in memory", source::getConnection, source, config, first);
+          Dialect.SQLITE, "in memory", source::getConnection, source, config, false, first);
     } catch (SQLException failed) {
       SqliteFile.requireSupportedPlatform();
       throw new StoreException(
@@ -122,7 +132,7 @@ public final class Database implements AutoCloseable {
       createCore(source, file.toString());
       ConnectionFactory writing = wrapper.apply(() -> SqliteFile.connect(source));
       return new Database(
-          Dialect.SQLITE, file.toString(), writing, SqliteFile.reading(file), config, lock);
+          Dialect.SQLITE, file.toString(), writing, SqliteFile.reading(file), config, false, lock);
     } catch (SQLException broken) {
       release(lock);
       throw new StoreException(

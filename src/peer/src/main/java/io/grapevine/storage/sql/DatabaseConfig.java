@@ -45,9 +45,9 @@ public record DatabaseConfig(
         url, user, password, name, readers, patience, queueMax, queueBytesMax);
   }
 
-  /** Leaves out the password field, so that it does not reach a log. */
+  /** Leaves out the password, and the URL, which may have one. */
   @Override
   public String toString() {
-    return "%s as %s".formatted(url, user);
+    return "a store with the user " + user;
   }
 }

@@ -122,7 +122,10 @@ public enum Dialect {
             "",
             // A row of a few kilobytes stays in one piece, and is not compressed at each write.
             "wideRows",
-            "WITH (toast_tuple_target = 8160)",
+
+            // Each job leaves dead rows, so vacuum must not wait for a fifth of a large table.
+            "WITH (toast_tuple_target = 8160, autovacuum_vacuum_scale_factor = 0.02,"
+                + " autovacuum_vacuum_cost_limit = 2000)",
             "sequence",
             "BIGINT GENERATED ALWAYS AS IDENTITY",
             "anyOf",

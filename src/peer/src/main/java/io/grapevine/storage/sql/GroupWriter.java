@@ -400,6 +400,8 @@ public final class GroupWriter implements AutoCloseable {
       if (line != null) {
         LOG.error(line);
       }
+    } else {
+      LOG.warn("A write has failed: {}", sentence);
     }
     return new StoreException(dialect.forClients(broken), sentence, broken);
   }

@@ -168,14 +168,19 @@ public final class LargeContents {
     String until = database.dialect().nowMillis() + " + " + GRACE.toMillis();
     if (isFirst) {
       batch.add(
-          "INSERT INTO large_contents VALUES (?, ?, " + until + ") ON CONFLICT DO NOTHING",
+          "INSERT INTO large_contents (id, size, kept_until) VALUES (?, ?, "
+              + until
+              + ") ON CONFLICT DO NOTHING",
           id,
           size);
     } else {
       keepUntil(batch, id, until);
     }
     for (Object[] row : rows) {
-      batch.add("INSERT INTO content_parts VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING", row);
+      batch.add(
+          "INSERT INTO content_parts (content, place, checksum, part) VALUES (?, ?, ?, ?) ON"
+              + " CONFLICT DO NOTHING",
+          row);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.grapevine.storage.sql;
 
+import io.grapevine.coordination.loop.PeriodicTask;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -53,6 +54,10 @@ public final class Notifications implements AutoCloseable {
   private final List<Consumer<String>> subscribers = new CopyOnWriteArrayList<>();
   private final CountDownLatch closed = new CountDownLatch(1);
 
+  /** Without notifications, subscribers are told regularly to look for themselves. */
+  private final PeriodicTask polling =
+      PeriodicTask.every(Duration.ofMillis(SILENCE_MILLIS), "store-polling", () -> deliver(GAP));
+
   /** Guarded by this. */
   private final Set<String> unsent = new LinkedHashSet<>();
 
@@ -60,12 +65,16 @@ public final class Notifications implements AutoCloseable {
 
   /**
    * @param source of the listening connection; null if no other process can use the database
+   * @param mayListen false behind a pooler, where {@code LISTEN} would stay with a session that
+   *     other clients get next
    */
-  Notifications(@Nullable DataSource source, GroupWriter writer) {
+  Notifications(@Nullable DataSource source, GroupWriter writer, boolean mayListen) {
     this.source = source;
     this.writer = writer;
-    if (source != null) {
+    if (source != null && mayListen) {
       Thread.ofPlatform().name("store-listener").daemon().start(() -> listen(source));
+    } else if (source != null) {
+      polling.start();
     }
   }
 
@@ -140,6 +149,7 @@ public final class Notifications implements AutoCloseable {
   public void close() {
     flush();
     closed.countDown();
+    polling.close();
     Connection connection = listening;
     if (connection != null) {
       try {

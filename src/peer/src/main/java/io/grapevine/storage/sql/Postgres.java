@@ -1,19 +1,30 @@
 package io.grapevine.storage.sql;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
+import java.net.URLDecoder;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Arrays;
 import java.util.StringJoiner;
 import java.util.regex.Pattern;
+import org.postgresql.PGConnection;
+import org.postgresql.PGProperty;
 import org.postgresql.ds.PGSimpleDataSource;
+import org.springframework.util.Assert;
 
-/** Connections to a PostgreSQL server. Every wait has a timeout. */
+/**
+ * Connections to a PostgreSQL server. Every wait has a timeout, which the URL can change. Nothing
+ * relies on a start-up parameter or on the state of a session, so a pooler may stand in between.
+ */
 final class Postgres {
   static final String URL = "jdbc:postgresql:";
   private static final int DEFAULT_PORT = 5432;
-  private static final int CONNECT_SECONDS = 3;
+  private static final int CONNECT_SECONDS = 5;
+  private static final int LOGIN_SECONDS = 30;
   private static final int ANSWER_SECONDS = 15;
 
   /** Longest answer to a statement of a migration, which may change every row of a large store. */
@@ -34,17 +45,37 @@ final class Postgres {
 
   private static final Pattern SCHEMA_NAME = Pattern.compile("[a-z_][a-z0-9_]{0,62}");
 
+  /** A URL without its parameters. It has no room for a misplaced password. */
+  private static final Pattern ADDRESS =
+      Pattern.compile(URL + "(//(([\\w.-]+|\\[[\\w:.%]+])(:\\d+)?,?)*+/)?[^/:;=&@\\s]*");
+
   private Postgres() {}
 
+  /** The driver logs a URL that it cannot read, so it never sees the parameters as a text. */
   private static PGSimpleDataSource parse(DatabaseConfig config) {
     PGSimpleDataSource source = new PGSimpleDataSource();
+    String[] parts = config.url().split("\\?", 2);
     try {
-      source.setURL(config.url());
-    } catch (IllegalArgumentException wrong) {
+      Assert.isTrue(ADDRESS.matcher(parts[0]).matches(), "malformed");
+      source.setURL(parts[0]);
+      source.setConnectTimeout(CONNECT_SECONDS);
+      source.setLoginTimeout(LOGIN_SECONDS);
+      source.setSslResponseTimeout(LOGIN_SECONDS * 1_000);
+      source.setSocketTimeout(ANSWER_SECONDS);
+      for (String parameter : (parts.length == 1 ? "" : parts[1]).split("&", -1)) {
+        String[] pair = parameter.split("=", 2);
+        PGProperty property = PGProperty.forName(pair[0]);
+        String value = pair.length == 1 ? "" : URLDecoder.decode(pair[1], UTF_8);
+        // After a wrong separator the password is part of another value, which errors quote.
+        Assert.isTrue(property == PGProperty.PASSWORD || !value.contains("password="), "malformed");
+        if (property != null) {
+          source.setProperty(property, value);
+        }
+      }
+    } catch (IllegalArgumentException _) {
       throw new StoreException(
           "grapevine.storage.url is not the address of a PostgreSQL database, such as"
-              + " jdbc:postgresql://host:5432/grapevine",
-          wrong);
+              + " jdbc:postgresql://host:5432/grapevine");
     }
     return source;
   }
@@ -73,9 +104,9 @@ final class Postgres {
     }
     source.setCurrentSchema(null);
     source.setApplicationName("grapevine");
-    source.setConnectTimeout(CONNECT_SECONDS);
-    source.setLoginTimeout(CONNECT_SECONDS);
-    source.setSocketTimeout(ANSWER_SECONDS);
+    // An application's URL may ask for this, which would hide how many rows a statement has
+    // changed.
+    source.setReWriteBatchedInserts(false);
     source.setTcpKeepAlive(true);
     // An error would otherwise quote the row, with its payload and the tokens of its awards.
     source.setLogServerErrorDetail(false);
@@ -102,10 +133,57 @@ final class Postgres {
     }
   }
 
+  /**
+   * Checks that the database can be a store, and returns whether a pooler stands in front of it.
+   * That shows itself by making up the process id which it gives at the login.
+   *
+   * @throws StoreException if it cannot be used; says what to do
+   */
+  static boolean examine(PGSimpleDataSource source, String schema) {
+    String question =
+        "SELECT pg_backend_pid(), current_setting('server_encoding'), current_user, (SELECT has_schema_privilege(oid, 'USAGE') FROM pg_namespace WHERE nspname = '%s') IS FALSE"
+            .formatted(schema);
+    try (Connection connection = source.getConnection();
+        Statement query = connection.createStatement();
+        ResultSet row = query.executeQuery(question)) {
+      row.next();
+      if (!row.getString(2).equals("UTF8")) {
+        throw new StoreException(
+            "The store %s has the encoding %s, which cannot hold every text. Use a database that was created with ENCODING 'UTF8'."
+                .formatted(name(source), row.getString(2)));
+      }
+      if (row.getBoolean(4)) {
+        throw new SQLException(
+            "permission denied to %s for schema %s".formatted(row.getString(3), schema), "42501");
+      }
+      return row.getInt(1) != connection.unwrap(PGConnection.class).getBackendPID();
+    } catch (SQLException failed) {
+      throw cannotOpen(source, failed);
+    }
+  }
+
   private static StoreException cannotOpen(PGSimpleDataSource source, SQLException failure) {
     String advice =
-        "Check that the server runs, and check grapevine.storage.url, grapevine.storage.user and"
-            + " grapevine.storage.password.";
+        switch (String.valueOf(failure.getSQLState())) {
+          case "28P01", "08004" -> "Check grapevine.storage.user and grapevine.storage.password.";
+          case "28000" ->
+              "Check grapevine.storage.user, and that the server's pg_hba.conf admits it from"
+                  + " here.";
+          case "3D000" -> "Create that database, or name another one in grapevine.storage.url.";
+          case "42501" ->
+              "Grant the user CONNECT and CREATE on the database, or make it the owner of the"
+                  + " schema that grapevine.storage.schema names, and of its tables.";
+          case "25006" -> "Name the primary server in grapevine.storage.url, and not a standby.";
+          case "53300" ->
+              "Raise max_connections, or use a pooler. Each peer needs six connections.";
+          case "55P03" ->
+              "A long transaction keeps a migration from its table. End it, or wait for it.";
+          case "08P01" ->
+              "This is usually the answer of a pooler. Check that it knows the database, the user"
+                  + " and the password, that it pools sessions or transactions, and that the URL"
+                  + " has no options.";
+          default -> "Check that the server runs, and check grapevine.storage.url.";
+        };
     return new StoreException(
         "The store %s cannot be opened: %s %s"
             .formatted(name(source), StoreException.reason(failure), advice),

@@ -53,6 +53,10 @@ final class SchemaDataSource extends DelegatingDataSource {
     return qualifying(super.getConnection());
   }
 
+  /** The pool of readers would replace the timeout of the URL by its own, for the writer too. */
+  @Override
+  public void setLoginTimeout(int seconds) {}
+
   /** Lets the statements of a connection to the same database find the tables. */
   @SuppressWarnings("ReferenceEquality") // A proxy is equal to itself only.
   Connection qualifying(Connection connection) {

@@ -2,6 +2,7 @@ package io.grapevine.storage.sql;
 
 import io.grapevine.coordination.StoreTrouble;
 import java.net.UnknownHostException;
+import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /** The store failed. The message is a sentence for an operator. */
@@ -46,5 +47,22 @@ public final class StoreException extends RuntimeException {
       return reason.substring(0, REASON_MAX) + "…";
     }
     return reason.endsWith(".") ? reason : reason + ".";
+  }
+
+  /** Whether the server is out of reach, starting or busy, so that waiting may help. */
+  public boolean mayPass() {
+    return hasState("0800[136]|57P0[123]|53300|55P03|40...");
+  }
+
+  /**
+   * Whether the server has rejected the data itself, so that it would reject the same write again.
+   */
+  public boolean isRejection() {
+    return hasState("(22|23|54|P0)...");
+  }
+
+  private boolean hasState(String pattern) {
+    return getCause() instanceof SQLException cause
+        && String.valueOf(cause.getSQLState()).matches(pattern);
   }
 }

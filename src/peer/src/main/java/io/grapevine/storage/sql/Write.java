@@ -24,7 +24,8 @@ public interface Write {
     long at = clock.millis();
     long id = ThreadLocalRandom.current().nextLong();
     return batch -> {
-      if (batch.execute("INSERT INTO applied_writes VALUES (?, ?) ON CONFLICT DO NOTHING", at, id)
+      if (batch.execute(
+              "INSERT INTO applied_writes (at, id) VALUES (?, ?) ON CONFLICT DO NOTHING", at, id)
           > 0) {
         write.addTo(batch);
         batch.add("DELETE FROM applied_writes WHERE at < ?", at - Duration.ofHours(1).toMillis());

@@ -5,6 +5,10 @@
 -- A job that finds a slot at once is written twice: by insert_job, together with its award, and by finish_job. One that
 -- waits in the store adds claim_lane, and record_history for its award.
 
+-- name: readable
+-- The rows of a newer version are left to a peer that can read them. The number is EventCodec.VERSION.
+version <= 1
+
 -- Writing a job --------------------------------------------------------------------------------------------------------
 
 -- name: insert_job
@@ -65,7 +69,7 @@ UPDATE jobs SET owner = NULL, waits_for = ?, wake_at = coalesce(?, expires_at),
 WHERE id = ? AND owner = ?
 
 -- name: mark_damaged
-UPDATE jobs SET status = 'DAMAGED', outcome = 'FAILED', finished_at = ? WHERE id = ? AND owner = ?
+UPDATE jobs SET status = ?, outcome = 'FAILED', finished_at = ? WHERE id = ? AND owner = ?
 
 -- Claims ---------------------------------------------------------------------------------------------------------------
 
@@ -76,26 +80,26 @@ payload_type, payload_digest, payload, payload_large, (SELECT size FROM large_co
 
 -- name: claim_lane
 WITH next AS MATERIALIZED (
-  SELECT id FROM jobs WHERE waits_for = 'WORKER' AND lane = ? ORDER BY due_at, id LIMIT ? ${skipLocked})
+  SELECT id FROM jobs WHERE waits_for = 'WORKER' AND lane = ? AND ${readable} ORDER BY due_at, id LIMIT ? ${skipLocked})
 UPDATE jobs SET owner = ?, waits_for = NULL WHERE id IN (SELECT id FROM next)
 RETURNING ${claimed_columns}
 
 -- name: lane_has_jobs
-SELECT 1 FROM jobs WHERE waits_for = 'WORKER' AND lane = ? ORDER BY due_at LIMIT 1
+SELECT 1 FROM jobs WHERE waits_for = 'WORKER' AND lane = ? AND ${readable} ORDER BY due_at LIMIT 1
 
 -- name: claim_jobs
 -- For jobs that have to end, whatever they wait for.
-WITH next AS MATERIALIZED (SELECT id FROM jobs WHERE id ${anyOf} AND owner IS NULL ${skipLocked})
+WITH next AS MATERIALIZED (SELECT id FROM jobs WHERE id ${anyOf} AND owner IS NULL AND ${readable} ${skipLocked})
 UPDATE jobs SET owner = ?, waits_for = NULL WHERE id IN (SELECT id FROM next)
 RETURNING ${claimed_columns}
 
 -- name: take_over
-WITH next AS MATERIALIZED (SELECT id FROM jobs WHERE owner = ? AND outcome IS NULL ORDER BY id LIMIT ? ${skipLocked})
+WITH next AS MATERIALIZED (SELECT id FROM jobs WHERE owner = ? AND outcome IS NULL AND ${readable} ORDER BY id LIMIT ? ${skipLocked})
 UPDATE jobs SET owner = ? WHERE id IN (SELECT id FROM next)
 RETURNING ${claimed_columns}
 
 -- name: own_jobs
-SELECT id FROM jobs WHERE owner = ? AND outcome IS NULL ORDER BY id
+SELECT id FROM jobs WHERE owner = ? AND outcome IS NULL AND ${readable} ORDER BY id
 
 -- name: load_jobs
 SELECT ${claimed_columns} FROM jobs WHERE id ${anyOf}
@@ -110,7 +114,7 @@ WHERE (SELECT owner = ? AND outcome IS NULL FROM jobs WHERE id = job) ORDER BY s
 -- name: look
 SELECT
   (SELECT wake_at FROM jobs WHERE waits_for = 'TIME' ORDER BY wake_at LIMIT 1),
-  (SELECT wake_at FROM jobs WHERE waits_for = 'WORKER' ORDER BY wake_at LIMIT 1),
+  (SELECT wake_at FROM jobs WHERE waits_for = 'WORKER' AND ${readable} ORDER BY wake_at LIMIT 1),
   (SELECT awaited FROM jobs WHERE awaited = 1 AND outcome IS NOT NULL ORDER BY awaited LIMIT 1),
   EXISTS (SELECT 1 FROM job_predecessors),
   EXISTS (SELECT 1 FROM job_cancellations),
@@ -122,10 +126,10 @@ SELECT
 SELECT lane, id, content_size, version, history,
   (SELECT count(*) FROM (
     SELECT 1 FROM jobs WHERE waits_for = 'WORKER' AND lane = head.lane ORDER BY due_at LIMIT ?) counted)
-FROM jobs head WHERE waits_for = 'WORKER' AND lane > ? ORDER BY lane, due_at, id LIMIT 1
+FROM jobs head WHERE waits_for = 'WORKER' AND lane > ? AND ${readable} ORDER BY lane, due_at, id LIMIT 1
 
 -- name: expired_jobs
-SELECT id, content_size FROM jobs WHERE waits_for = 'WORKER' AND wake_at <= ? ORDER BY wake_at LIMIT ?
+SELECT id, content_size FROM jobs WHERE waits_for = 'WORKER' AND wake_at <= ? AND ${readable} ORDER BY wake_at LIMIT ?
 
 -- name: postpone_expiry
 -- A pause changes no job at once, since there may be millions. A job that would expire is looked at again later instead,
@@ -138,7 +142,7 @@ RETURNING id
 -- name: cancelled_jobs
 -- With a join, PostgreSQL would scan the jobs as long as it has no statistics of them.
 SELECT job, (SELECT content_size FROM jobs WHERE id = job) FROM job_cancellations
-WHERE (SELECT owner IS NULL FROM jobs WHERE id = job) LIMIT ?
+WHERE (SELECT owner IS NULL AND ${readable} FROM jobs WHERE id = job) LIMIT ?
 
 -- name: spent_cancellations
 SELECT job FROM job_cancellations WHERE (SELECT outcome FROM jobs WHERE id = job) IS NOT NULL LIMIT ?
@@ -146,7 +150,8 @@ SELECT job FROM job_cancellations WHERE (SELECT outcome FROM jobs WHERE id = job
 -- Promotion ------------------------------------------------------------------------------------------------------------
 
 -- name: take_arrivals
-WITH next AS MATERIALIZED (SELECT job FROM job_arrivals ORDER BY job LIMIT ?)
+WITH next AS MATERIALIZED (
+  SELECT job FROM job_arrivals WHERE coalesce((SELECT ${readable} FROM jobs WHERE id = job), TRUE) ORDER BY job LIMIT ?)
 DELETE FROM job_arrivals WHERE job IN (SELECT job FROM next)
 RETURNING job, key_name, fingerprint, (SELECT version FROM jobs WHERE id = job), (SELECT history FROM jobs WHERE id = job)
 

@@ -1,29 +1,38 @@
 -- The statements of SqlScheduleStore. The head of jobs.sql explains the form of this file.
 
+-- name: version
+-- The number is EventCodec.VERSION.
+1
+
+-- name: readable
+-- The schedules of a newer version are left to a peer that can read them.
+version <= ${version}
+
 -- name: select
-SELECT schedules.*, coalesce((SELECT coalesce(outcome, status) FROM jobs WHERE id = last_job), last_outcome) AS last_status
-FROM schedules
+SELECT name, client, origin, paused, next_run_at, planned_at, last_job, skipped, skipped_at, skip_reason, cron, zone, template, payload,
+  coalesce((SELECT coalesce(outcome, status) FROM jobs WHERE id = last_job), last_outcome) AS last_status
+FROM schedules WHERE ${readable}
 
 -- name: find
-${select} WHERE name = ? AND client = ?
+${select} AND name = ? AND client = ?
 
 -- name: list
-${select} WHERE ? IN ('', client) AND (name, client) > (?, ?) ORDER BY name, client LIMIT ?
+${select} AND ? IN ('', client) AND (name, client) > (?, ?) ORDER BY name, client LIMIT ?
 
 -- name: due
-${select} WHERE paused = 0 AND (next_run_at <= ? OR planned_at > ?) ORDER BY next_run_at LIMIT 100
+${select} AND paused = 0 AND (next_run_at <= ? OR planned_at > ?) ORDER BY next_run_at LIMIT 100
 
 -- name: count
 SELECT count(*) FROM schedules WHERE ? IN ('', client)
 
 -- name: outlook
-SELECT min(next_run_at), count(CASE WHEN skipped_in_row > 1 THEN 1 END) FROM schedules WHERE paused = 0
+SELECT min(next_run_at), count(CASE WHEN skipped_in_row > 1 THEN 1 END) FROM schedules WHERE paused = 0 AND ${readable}
 
 -- name: put
-INSERT INTO schedules AS kept (name, client, origin, paused, cron, zone, template, payload, next_run_at, planned_at)
-VALUES (?, ?, ?, 0, ?, ?, ?, ?, ?, ?)
+INSERT INTO schedules AS kept (name, client, origin, paused, version, cron, zone, template, payload, next_run_at, planned_at)
+VALUES (?, ?, ?, 0, ${version}, ?, ?, ?, ?, ?, ?)
 ON CONFLICT (name, client) DO UPDATE SET origin = excluded.origin, cron = excluded.cron, zone = excluded.zone,
-  template = excluded.template, payload = excluded.payload, planned_at = excluded.planned_at,
+  version = excluded.version, template = excluded.template, payload = excluded.payload, planned_at = excluded.planned_at,
   next_run_at = CASE WHEN ? = 1 THEN kept.next_run_at ELSE excluded.next_run_at END
 
 -- name: set_paused

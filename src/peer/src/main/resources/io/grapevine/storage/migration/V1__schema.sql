@@ -133,6 +133,7 @@ CREATE TABLE schedules (
     skip_reason    TEXT,
     cron           TEXT     NOT NULL,
     zone           TEXT     NOT NULL,
+    version        INTEGER  NOT NULL, -- of the form of the template
     template       TEXT     NOT NULL, -- the submission that each tick repeats, as in a history
     payload        ${bytes} NOT NULL,
     PRIMARY KEY (name, client)

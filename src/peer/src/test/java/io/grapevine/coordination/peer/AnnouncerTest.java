@@ -88,7 +88,8 @@ class AnnouncerTest {
                     List.of(),
                     Attributes.NONE,
                     intervalAt.apply(second[0]),
-                    Duration.ZERO),
+                    Duration.ZERO,
+                    List.of()),
             _ -> seconds.add(second[0]),
             CoordinationSamples.T0);
     for (; seconds.size() < 2; second[0]++) {

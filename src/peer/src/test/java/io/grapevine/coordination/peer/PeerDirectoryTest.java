@@ -124,7 +124,8 @@ class PeerDirectoryTest {
         List.of(),
         Attributes.NONE,
         interval,
-        Duration.ZERO);
+        Duration.ZERO,
+        List.of());
   }
 
   private static PeerDirectory directory(int sizeMax, Duration timeToLive) {

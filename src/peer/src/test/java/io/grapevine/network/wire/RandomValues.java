@@ -266,7 +266,8 @@ public final class RandomValues {
         List.of(),
         attributes(),
         Duration.ofSeconds(random.nextInt(10, 1_800)),
-        Duration.ofHours(types.isEmpty() ? 2 : 0));
+        Duration.ofHours(types.isEmpty() ? 2 : 0),
+        types.isEmpty() ? List.of() : List.of("groups", "not-invented-yet"));
   }
 
   WorkMessage.Award award() {

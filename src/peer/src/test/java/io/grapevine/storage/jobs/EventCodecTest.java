@@ -125,14 +125,8 @@ class EventCodecTest {
         .isInstanceOf(StoreException.class)
         .hasMessageContaining("version 99")
         .hasMessageContaining("newer");
-    for (String damaged :
-        List.of(
-            "",
-            "{}",
-            "[]",
-            "null",
-            "{\"kind\":\"OTHER\"}",
-            "{\"kind\":\"RESUMED\",\"job\":\"x\"}")) {
+    for (String damaged : List.of("", "{}", "[]", "null", "{\"kind\":\"RESUMED\",\"job\":\"x\"}")) {
+
       assertThatThrownBy(() -> HistoryText.read(1, StoredJobs.line(0, damaged), 1))
           .as(damaged)
           .isInstanceOf(DamagedJobException.class);
@@ -224,7 +218,7 @@ class EventCodecTest {
         "ada");
   }
 
-  /** Prints what the file should hold after a change of the form. */
+  /** Prints the samples in their stored form. Lines may be added to the file, but never changed. */
   public static void main(String... arguments) {
     samples().forEach(event -> System.out.println(EventCodec.encode(event)));
   }

@@ -99,14 +99,14 @@ class QueryPlansTest {
     }
   }
 
-  /** The names in jobs.sql, except that of a list of columns. */
+  /** The names in jobs.sql, except those of parts of statements. */
   private static List<String> names() throws IOException {
     try (InputStream file = requireNonNull(JobTables.class.getResourceAsStream("jobs.sql"))) {
       return Pattern.compile("-- name: (\\w+)")
           .matcher(new String(file.readAllBytes(), UTF_8))
           .results()
           .map(found -> found.group(1))
-          .filter(name -> !name.equals("claimed_columns"))
+          .filter(name -> !name.equals("claimed_columns") && !name.equals("readable"))
           .toList();
     }
   }

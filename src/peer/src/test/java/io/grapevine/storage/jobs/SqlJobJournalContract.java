@@ -10,11 +10,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQuery.Scope;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.ScheduleStore;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
@@ -31,10 +34,11 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
-import io.grapevine.storage.sql.StoreException;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +63,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     return reopened();
   }
 
-  private SqlJobJournal reopened() {
+  SqlJobJournal reopened() {
     database.ifPresent(Database::close);
     Database opened = Database.open(DatabaseConfig.of(url()));
     database = Optional.of(opened);
@@ -300,8 +304,51 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     database.orElseThrow().writer().submit(rows -> rows.add("UPDATE jobs SET version = 99")).join();
     SqlJobJournal second = reopened();
     assertThatThrownBy(() -> second.history(job(1)))
-        .isInstanceOf(StoreException.class)
+        .isInstanceOf(JournalException.class)
         .hasMessageContaining("version 99");
+  }
+
+  @Test
+  void unknownEventIsSkippedAndStaysInTheRow() {
+    reopened().admit(submitted(1), null, null).join();
+    String unknown = StoredJobs.line(1, "{\"kind\":\"AUDITED\"}");
+    change("UPDATE jobs SET history = history || ?", unknown);
+
+    SqlJobJournal older = reopened();
+    assertThat(older.unfinished()).containsExactly(List.of(submitted(1)));
+    older.append(StoredJobs.refused(1), null).join();
+
+    assertThat(reopened().history(job(1))).hasSize(2).endsWith(StoredJobs.refused(1));
+    assertThat(lines(1)).hasSize(3).contains(unknown);
+  }
+
+  @Test
+  void unfinishedJobOfANewerVersionIsLeftAlone() {
+    reopened().admit(submitted(1), null, null).join();
+    change("UPDATE jobs SET version = 2");
+
+    assertThat(reopened().unfinished()).isEmpty();
+
+    change("UPDATE jobs SET version = 1");
+    assertThat(reopened().unfinished()).containsExactly(List.of(submitted(1)));
+  }
+
+  @Test
+  void scheduleOfANewerVersionIsNeverDue() {
+    ScheduleStore schedules = reopened().schedules();
+    Instant later = Instant.EPOCH.plusSeconds(120);
+    schedules.put(
+        new Schedule.Id("often", "ada"),
+        Schedule.Origin.CLIENT,
+        new Cron("* * * * *", ZoneOffset.UTC),
+        submitted(1),
+        Instant.EPOCH,
+        null);
+    assertThat(schedules.due(later, later)).hasSize(1);
+
+    change("UPDATE schedules SET version = 2");
+
+    assertThat(schedules.due(later, later)).isEmpty();
   }
 
   @Test

@@ -2,6 +2,11 @@ package io.grapevine.storage.sql;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -9,8 +14,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class PostgresStartFailureTest {
   private static final String ADVICE =
-      " Check that the server runs, and check grapevine.storage.url, grapevine.storage.user and"
-          + " grapevine.storage.password.";
+      " Check that the server runs, and check grapevine.storage.url.";
 
   private final PostgresServer server = TestPostgres.server();
 
@@ -19,7 +23,8 @@ class PostgresStartFailureTest {
     assertRefused(
         server.strangersUrl("postgres"),
         "The store 127.0.0.1:%d/postgres cannot be opened: FATAL: password authentication failed"
-            + " for user \"stranger\".");
+            + " for user \"stranger\". Check grapevine.storage.user and"
+            + " grapevine.storage.password.");
   }
 
   @Test
@@ -27,7 +32,7 @@ class PostgresStartFailureTest {
     assertRefused(
         server.url("nowhere"),
         "The store 127.0.0.1:%d/nowhere cannot be opened: FATAL: database \"nowhere\" does not"
-            + " exist.");
+            + " exist. Create that database, or name another one in grapevine.storage.url.");
   }
 
   @Test
@@ -35,19 +40,48 @@ class PostgresStartFailureTest {
     assertRefused(
         "jdbc:postgresql://nowhere.invalid/grapevine",
         "The store nowhere.invalid:5432/grapevine cannot be opened: there is no host"
-            + " nowhere.invalid.");
+            + " nowhere.invalid."
+            + ADVICE);
   }
 
   @Test
   void closedPortIsNamed() {
     assertRefused(
         "jdbc:postgresql://127.0.0.1:1/grapevine",
-        "The store 127.0.0.1:1/grapevine cannot be opened: Connection refused.");
+        "The store 127.0.0.1:1/grapevine cannot be opened: Connection refused." + ADVICE);
+  }
+
+  @Test
+  void databaseThatIsNotUtf8IsRefused() throws SQLException {
+    try (Connection connection = DriverManager.getConnection(server.url("postgres"));
+        Statement statement = connection.createStatement()) {
+      statement.execute("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0");
+    }
+
+    assertRefused(
+        server.url("latin"),
+        "The store 127.0.0.1:%d/latin has the encoding LATIN1, which cannot hold every text. Use a"
+            + " database that was created with ENCODING 'UTF8'.");
+  }
+
+  @Test
+  void misplacedPasswordIsInNoError() {
+    for (String rest :
+        List.of(
+            "ada:hush@127.0.0.1/db",
+            "127.0.0.1:1/db;password=hush",
+            "127.0.0.1:1/db?user=ada;password=hush",
+            "127.0.0.1:1/db?password=hush%")) {
+      assertRefused(
+          "jdbc:postgresql://" + rest,
+          "grapevine.storage.url is not the address of a PostgreSQL database, such as"
+              + " jdbc:postgresql://host:5432/grapevine");
+    }
   }
 
   private void assertRefused(String url, String sentence) {
     assertThatThrownBy(() -> Database.open(DatabaseConfig.of(url)).close())
         .isInstanceOf(StoreException.class)
-        .hasMessage(sentence.replace("%d", String.valueOf(server.port())) + ADVICE);
+        .hasMessage(sentence.replace("%d", String.valueOf(server.port())));
   }
 }

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param attributes of the machine, such as its processors and its memory
  * @param interval the mean time between its announcements, see {@link #intervalAmong}
  * @param pausedFor the rest of the time for which its owner has paused it; zero if it is not paused
+ * @param capabilities the optional parts of the protocol that the peer has, among them unknown ones
  */
 public record Announcement(
     PeerId peer,
@@ -34,7 +35,8 @@ public record Announcement(
     List<Variant> variants,
     Attributes attributes,
     Duration interval,
-    Duration pausedFor) {
+    Duration pausedFor,
+    List<String> capabilities) {
   /** The maximum length of a peer's name. */
   public static final int NAME_LENGTH_MAX = 63;
 
@@ -54,6 +56,7 @@ public record Announcement(
   public Announcement {
     workTypes = Collections.unmodifiableSortedSet(new TreeSet<>(workTypes));
     variants = List.copyOf(variants);
+    capabilities = List.copyOf(capabilities);
     interval = inRange(interval.toMillis());
   }
 
@@ -66,7 +69,17 @@ public record Announcement(
       String version,
       List<Variant> variants,
       Attributes attributes) {
-    this(peer, name, workTypes, load, version, variants, attributes, INTERVAL_MIN, Duration.ZERO);
+    this(
+        peer,
+        name,
+        workTypes,
+        load,
+        version,
+        variants,
+        attributes,
+        INTERVAL_MIN,
+        Duration.ZERO,
+        List.of());
   }
 
   /**

@@ -60,7 +60,7 @@ public final class LoginStore {
     write(
         batch -> {
           batch.add(
-              "INSERT INTO login_tokens VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
+              "INSERT INTO login_tokens () VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
               token.id().hex(),
               token.seal().hex(),
               token.client(),

@@ -27,6 +27,7 @@ public record WorkerView(
     @Nullable Load load,
     Instant lastSeen,
     String version,
+    List<String> capabilities,
     boolean self,
     @Nullable Reach reach) {
   public record Reach(
@@ -72,6 +73,7 @@ public record WorkerView(
         said.load(),
         known.lastSeen(),
         said.version(),
+        said.capabilities(),
         known.self(),
         reach == null ? null : Reach.of(reach, names));
   }

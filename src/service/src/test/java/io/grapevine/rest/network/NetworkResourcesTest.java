@@ -55,7 +55,7 @@ class NetworkResourcesTest extends RestTest {
         .isEqualTo(
             ("{\"peerId\":\"%s\",\"name\":\"gpu-box\",\"workTypes\":[\"echo\",\"http\"],\"models\":[\"llama3:8b\"],\"modelServer\":\"Ollama\",\"freeMemoryMb\":null,\"freeGpuMemoryMb\":null,\"attributes\":{\"cpus\":\"8\"},\"load\":{\"running\":1,"
                  + "\"reserved\":0,\"slots\":4,\"cpu\":0.5,\"memory\":0.25},"
-                 + "\"lastSeen\":\"2026-03-01T12:00:00Z\",\"version\":\"1.0\",\"self\":true,\"reach\":null}")
+                 + "\"lastSeen\":\"2026-03-01T12:00:00Z\",\"version\":\"1.0\",\"capabilities\":[],\"self\":true,\"reach\":null}")
                 .formatted(Peers.numbered(1)));
     assertThat(items.path(1).path("load").isNull()).isTrue();
   }
