@@ -2,8 +2,8 @@
 # docs/guides/kubernetes.md says when one requester is enough, and when to use PostgreSQL.
 
 image:
-  # No registry has the image. docs/guides/kubernetes.md says how to build and push it.
-  repository: grapevine
+  # Required, since no registry has the image. docs/guides/kubernetes.md says how to build and push it.
+  repository: ""
   # Default: the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent

@@ -43,7 +43,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- $tag := .Values.image.tag -}}
 {{- /* A number in a values file is a float, which prints as 2.0260101e+07. */ -}}
 {{- if kindIs "float64" $tag }}{{ $tag = int64 $tag }}{{ end -}}
-{{ .Values.image.repository }}:{{ if kindIs "int64" $tag }}{{ $tag }}{{ else }}{{ default .Chart.AppVersion $tag }}{{ end }}
+{{ required "Set image.repository in your values file. No image is published, and docs/guides/kubernetes.md says how to build one." .Values.image.repository }}:{{ if kindIs "int64" $tag }}{{ $tag }}{{ else }}{{ default .Chart.AppVersion $tag }}{{ end }}
 {{- end }}
 
 {{- define "grapevine.serviceAccountName" -}}

@@ -21,6 +21,10 @@ import tools.jackson.databind.json.JsonMapper;
 record Helm(Path program) {
 
   static final Path CHART = Path.of("helm", "grapevine");
+
+  /** The only value that the chart requires. */
+  static final String IMAGE = "--set=image.repository=grapevine";
+
   private static final long RUN_SECONDS_MAX = 60;
   private static final JsonMapper JSON = new JsonMapper();
 
@@ -42,7 +46,8 @@ record Helm(Path program) {
   /** The rendered objects of a release named "demo" in the namespace "jobs". */
   List<JsonNode> render(String... options) {
     List<String> arguments =
-        new ArrayList<>(List.of("template", "demo", CHART.toString(), "--namespace", "jobs"));
+        new ArrayList<>(
+            List.of("template", "demo", CHART.toString(), "--namespace", "jobs", IMAGE));
     arguments.addAll(List.of(options));
     Run run = run(arguments.toArray(String[]::new));
     assertThat(run.exitCode()).as(run.output()).isZero();

@@ -54,7 +54,8 @@ class HelmChartTest {
   @MethodSource("ciValues")
   void chartRendersWith(Path values) {
     Helm.Run lint =
-        helm.run("lint", "--strict", Helm.CHART.toString(), "--values", values.toString());
+        helm.run(
+            "lint", "--strict", Helm.IMAGE, Helm.CHART.toString(), "--values", values.toString());
     assertThat(lint.exitCode()).as(lint.output()).isZero();
     List<JsonNode> objects = helm.render("--values", values.toString());
     assertThat(kinds(objects)).contains("StatefulSet", "Service");
@@ -464,6 +465,21 @@ class HelmChartTest {
   }
 
   @Test
+  void chartIsRefusedWithoutAnImage() {
+    assertThat(helm.run("template", "demo", Helm.CHART.toString()).output())
+        .contains("Set image.repository");
+  }
+
+  @Test
+  void poolThatScalesFromZeroMayBeWithoutWorkers() {
+    String values =
+        "prometheusRule.enabled=true,workers.default.workTypes={echo,mail},workers.default.autoscaling.enabled=true,workers.default.autoscaling.minReplicas=0,workers.default.autoscaling.keda.prometheusUrl=http://prometheus";
+
+    assertThat(one(helm.render("--set", values), "PrometheusRule").findValuesAsString("expr"))
+        .anyMatch(rule -> rule.contains("type!~\"echo|mail\""));
+  }
+
+  @Test
   void prometheusRuleFollowsTheNameAndOmitsDisabledAlerts() {
     String values =
         "prometheusRule.enabled=true,nameOverride=vine,prometheusRule.disabledAlerts={GrapevinePeerAlone}";
@@ -568,7 +584,8 @@ class HelmChartTest {
 
   /** What helm prints when it refuses to render the chart with this setting. */
   private String refusal(String setting) {
-    Helm.Run run = helm.run("template", "demo", Helm.CHART.toString(), "--set", setting);
+    Helm.Run run =
+        helm.run("template", "demo", Helm.CHART.toString(), Helm.IMAGE, "--set", setting);
     assertThat(run.exitCode()).as(run.output()).isNotZero();
     return run.output();
   }
