@@ -28,6 +28,11 @@ class SimulationTest {
   }
 
   @Test
+  void jobWhoseHeldAttemptWasLostDoesNotAlsoRunUnheard() {
+    Simulation.run(-7_092_002_008_889_512_844L);
+  }
+
+  @Test
   @Tag("quick")
   void awardsThatAreAnsweredLateDelayJobsAndFailNone() {
     Set<AttemptEnd> ends = EnumSet.noneOf(AttemptEnd.class);

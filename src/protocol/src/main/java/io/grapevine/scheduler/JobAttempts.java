@@ -443,13 +443,15 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, LongRunningAtte
   /**
    * Whether the payload goes ahead of the confirmation, which saves a round trip. If the dial then
    * times out, the worker may run the job without that being counted as an attempt. So this is done
-   * only if the job may run twice, and only until a dial has failed.
+   * only if the job may run twice, and only until a dial has failed or a held attempt has ended.
+   * Either may have been such a run.
    *
    * @param job the job whose options decide that
    */
   boolean maySendEarly(JobSpec job) {
     return mayRunTwice(job)
-        && !attempts.has(each -> each.end == AttemptEnd.DIAL_FAILED)
+        && !attempts.has(
+            each -> each.end == AttemptEnd.DIAL_FAILED || (each.isHeld && !each.isLive()))
         && spec.payload().size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
   }
 
