@@ -170,12 +170,12 @@ ingress:
   tlsSecret: ""
   annotations: {}
 
-# Java starts slowly on a quarter of a core, so it has 150 x 2 s.
+# Java starts slowly on a quarter of a core, and a peer waits up to ten minutes for its database.
 startupProbe:
   initialDelaySeconds: 3
   periodSeconds: 2
   timeoutSeconds: 5
-  failureThreshold: 150
+  failureThreshold: 330
 livenessProbe:
   periodSeconds: 10
   timeoutSeconds: 5

@@ -81,7 +81,7 @@ public final class EventCodec {
       checkElement(event);
       return event;
     } catch (InvalidTypeIdException unknown) {
-      throw unknown.getTypeId() == null
+      throw unknown.getTypeId() == null || !unknown.getBaseType().hasRawClass(JobEvent.class)
           ? new IllegalArgumentException(unknown)
           : new UnknownKindException(unknown);
     } catch (JacksonException | IndexOutOfBoundsException | NullPointerException damaged) {

@@ -118,7 +118,7 @@ SELECT
   (SELECT awaited FROM jobs WHERE awaited = 1 AND outcome IS NOT NULL ORDER BY awaited LIMIT 1),
   EXISTS (SELECT 1 FROM job_predecessors),
   EXISTS (SELECT 1 FROM job_cancellations),
-  EXISTS (SELECT 1 FROM job_arrivals)
+  EXISTS (SELECT 1 FROM job_arrivals WHERE coalesce((SELECT ${readable} FROM jobs WHERE id = job), TRUE))
 
 
 -- name: next_lane

@@ -25,7 +25,9 @@ class PostgresJobJournalTest extends SqlJobJournalContract {
         .database()
         .writer()
         .submit(
-            rows -> rows.execute("ALTER TABLE jobs ADD CHECK (history NOT LIKE '%nobody came%')"))
+            rows ->
+                rows.execute(
+                    "ALTER TABLE grapevine.jobs ADD CHECK (history NOT LIKE '%nobody came%')"))
         .join();
 
     assertThatThrownBy(() -> journal.append(StoredJobs.refused(1), null).join())

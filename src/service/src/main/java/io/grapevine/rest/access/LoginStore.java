@@ -60,7 +60,8 @@ public final class LoginStore {
     write(
         batch -> {
           batch.add(
-              "INSERT INTO login_tokens () VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
+              "INSERT INTO login_tokens (id, seal, client, login, expires_at) VALUES (?, ?, ?, ?,"
+                  + " ?) ON CONFLICT DO NOTHING",
               token.id().hex(),
               token.seal().hex(),
               token.client(),
