@@ -58,6 +58,9 @@ final class Safety {
 
   private final Set<ReceivedBid> bids = new LinkedHashSet<>();
 
+  /** A held job quotes the bid of the latest success, which an earlier life may have received. */
+  private final Set<ReceivedBid> delivered = new LinkedHashSet<>();
+
   private final Map<AttemptId, JobEvent.Awarded> awards = new LinkedHashMap<>();
 
   /** An entry can be read from now on, whatever happens to the requester. */
@@ -197,6 +200,10 @@ final class Safety {
           default -> Duration.ZERO;
         };
     JobEvent.Awarded award = awards.get(event.attempt());
+    if (event instanceof AttemptEvent.ResultReceived && award != null) {
+      delivered.add(
+          new ReceivedBid(requester.id(), requester.life(), award.worker(), award.reservation()));
+    }
     if (slotFor.isPositive() && award != null) {
       bids.add(
           new ReceivedBid(requester.id(), requester.life(), award.worker(), award.reservation()));
@@ -266,11 +273,12 @@ final class Safety {
         watched.dialledUntil.put(dial.attempt(), watched.requester.clock().plus(dial.timeout()));
         require(
             watched.live.contains(dial.attempt()), "an award is recorded before its dial", dial);
+        ReceivedBid quoted =
+            new ReceivedBid(requester.id(), requester.life(), dial.worker(), dial.reservation());
         require(
             !watched.isFirst(dial)
-                || bids.contains(
-                    new ReceivedBid(
-                        requester.id(), requester.life(), dial.worker(), dial.reservation())),
+                || bids.contains(quoted)
+                || (dial.mayWait() && delivered.contains(quoted)),
             "awards go to bidders only",
             dial);
       }
