@@ -13,6 +13,7 @@ import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.model.InvitationView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -38,6 +39,7 @@ import org.springframework.web.bind.annotation.RestController;
 @RequestMapping(path = "/api/v1/network", produces = MediaType.APPLICATION_JSON_VALUE)
 final class MemberController {
   private static final int JOBS_NAMED = 10;
+  private static final Duration ABSENCE_MAX = Duration.ofMinutes(5);
 
   private final CoordinationService service;
   private final JournalReader journal;
@@ -70,8 +72,17 @@ final class MemberController {
       known.pausedUntil().ifPresent(end -> pauses.put(known.announcement().peer(), end));
     }
     Map<PeerId, String> versions = versions();
+    Instant recently = Instant.now().minus(ABSENCE_MAX);
     return new Members(
         members.members().stream()
+            // With a fixed key nobody is invited or removed, and each replaced pod would stay for
+            // ever.
+            .filter(
+                peer ->
+                    !administrators.isEmpty()
+                        || peer.equals(self)
+                        || connected.contains(peer)
+                        || names.lastSeen(peer).filter(recently::isBefore).isPresent())
             .map(
                 peer ->
                     new MemberView(
