@@ -5,6 +5,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.ImpossibleNameException;
 import io.grapevine.job.data.Digest;
+import io.grapevine.run.system.Linux;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -91,11 +92,13 @@ public record Project(Path root, String directory) {
 
   /**
    * Identifies the folder that is at the root's path now; null if there is none. The device is no
-   * part of it, since its number can change with a reboot.
+   * part of it, since its number can change with a reboot. The generation is, since a new folder
+   * often gets the inode of a deleted one.
    */
   public @Nullable Long inode() throws IOException {
     return Files.isDirectory(root, NOFOLLOW_LINKS)
         ? (Long) Files.getAttribute(root, "unix:ino")
+            ^ ((long) Linux.generation(root) << Integer.SIZE)
         : null;
   }
 

@@ -77,6 +77,21 @@ public final class Linux {
     }
   }
 
+  /** The number that tells the uses of a folder's inode apart; 0 if its file system has none. */
+  public static int generation(Path folder) {
+    int file = IS_HERE ? open(folder, /* O_NONBLOCK */ 0x800) : -1;
+    if (file < 0) {
+      return 0;
+    }
+    try (Arena memory = Arena.ofConfined()) {
+      MemorySegment number = memory.allocate(JAVA_LONG);
+      call("ioctl", file, /* FS_IOC_GETVERSION */ 0x80087601L, number.address());
+      return number.get(JAVA_INT, 0);
+    } finally {
+      call("close", file);
+    }
+  }
+
   /** The user of this process. */
   public static int user() {
     return call("geteuid");

@@ -1,10 +1,13 @@
 package io.grapevine.run.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.grapevine.run.system.Linux;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -36,5 +39,17 @@ class ProjectTest {
   @CsvSource({"'', a/b, a/b", "a, a/b, b", "a, a, .", "a/b, a/c, ../c", "a, ab, ../ab"})
   void pathIsShownFromWhereTheUserStands(String directory, String path, String shown) {
     assertThat(new Project(home, directory).fromHere(path)).isEqualTo(shown);
+  }
+
+  @Test
+  void folderThatIsMadeAnewIsAnotherOne() throws IOException {
+    Project project = new Project(Files.createDirectory(home.resolve("trial")), "");
+    assumeTrue(Linux.generation(project.root()) != 0, "the file system has no generations");
+    Long first = project.inode();
+
+    Files.delete(project.root());
+    Files.createDirectory(project.root());
+
+    assertThat(project.inode()).isNotEqualTo(first);
   }
 }
