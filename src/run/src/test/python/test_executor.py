@@ -408,6 +408,17 @@ class ProjectTest(unittest.TestCase):
         self.assertEqual(Path("rows").read_text(), "row")
         self.assertIn("farewell", self.errors.getvalue())
 
+    def test_files_follow_a_renamed_folder(self) -> None:
+        old = Path("trial").absolute()
+        old.mkdir()
+        os.chdir(old)
+        Path(".grapevineignore").touch()
+        with executor() as pool:
+            pool.submit(Path("model").touch).result(PATIENCE)
+            moved = old.rename(old.with_name("moved"))
+            old.mkdir()
+        self.assertEqual(((moved / "model").exists(), os.listdir(old)), (True, []))
+
     def test_lost_files_fail_the_shutdown_or_else_the_program(self) -> None:
         script = f"""if True:
             import grapevine

@@ -13,6 +13,7 @@ import threading
 import time
 import uuid
 import warnings
+import weakref
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -65,6 +66,9 @@ class Project:
         self._peer = peer
         self._describe = describe
         self._here = Path.cwd()
+        # While the folder is open, no other one can get its inode.
+        self._folder = os.open(self._here, os.O_RDONLY)
+        weakref.finalize(self, os.close, self._folder).atexit = False
         self._named = [
             Path(os.path.abspath(it)) for it in ([files] if isinstance(files, (str, os.PathLike)) else files)
         ]
@@ -192,11 +196,18 @@ class Project:
         )
         return ", ".join(names[:5]) + (", …" if names[5:] else "")
 
+    def _origin(self) -> Path:
+        """The folder in which the pool began. After a move it is found if this process still stands in it."""
+        for path in (self._here, Path()):
+            if path.is_dir() and os.path.samestat(path.stat(), own := os.fstat(self._folder)) and own.st_nlink:
+                return path.absolute()
+        raise GrapevineError(f"The folder {self._here} was moved or replaced.")
+
     def land(self, upload: Upload, job: str) -> list[str]:
         """Merges the files that a worker has written. Returns what the user has not been told yet. Thread-safe."""
         with self._landing_lock:
             words = ["--land", *upload.landing, str(next(upload.numbers)), job]
-            lines = self._peer.command(words, self._here)["report"]
+            lines = self._peer.command(words, self._origin())["report"]
             news = [it for it in lines if it not in self._reported]
             self._reported.update(news)
             return news

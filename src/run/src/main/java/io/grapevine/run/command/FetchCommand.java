@@ -29,7 +29,8 @@ record FetchCommand(Call call) {
     Run run = call.run();
     // If the run's folder is gone for good, an empty one may stand in, since nothing in it can be
     // harmed.
-    if (!run.cameFrom(run.project())) {
+    // A sweep would not bring again what it has merged already.
+    if (!run.items().isSweep() && !run.cameFrom(run.project())) {
       try (Stream<Path> entries = Files.list(call.project().root())) {
         if (entries.findAny().isEmpty()) {
           run.moveTo(call.project().root());

@@ -437,8 +437,11 @@ public final class Run {
   public void requireFolder(Project project) throws IOException {
     if (!cameFrom(project)) {
       throw new CommandException(
-          "The folder of %s is no longer at %s. Try again where it is now, or fetch its files into an empty folder."
-              .formatted(this, project.root()));
+          "The folder of %s is no longer at %s. It was moved or replaced. Try again where it is now%s."
+              .formatted(
+                  this,
+                  project.root(),
+                  items().isSweep() ? "" : ", or fetch its files into an empty folder"));
     }
   }
 
