@@ -9,7 +9,6 @@ import io.grapevine.job.JobStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.StringJoiner;
 
 /**
@@ -78,7 +77,7 @@ public record Retries(CoordinationService service, JournalReader journal) {
 
   private JobId latestRetry(JobId job) {
     JobId latest = job;
-    for (Optional<JobId> next; (next = journal.retriedBy(latest)).isPresent(); ) {
+    for (var next = journal.retriedBy(job); next.isPresent(); next = journal.retriedBy(latest)) {
       latest = next.get();
     }
     return latest;

@@ -36,6 +36,8 @@ public record Schedule(
   public record Id(String name, String client) {}
 
   /**
+   * When the schedule ticks, and what it then does.
+   *
    * @param job what each tick submits, with an id of its own
    */
   public record Definition(Cron cron, JobSpec job) {}

@@ -311,7 +311,7 @@ public final class JobMeters implements CoordinationListener {
 
   @Override
   public void turnsSkipped(long turns) {
-    GrapevineMeter.SCHEDULE_TURNS_SKIPPED.add(registry, (int) turns);
+    GrapevineMeter.SCHEDULE_TURNS_SKIPPED.add(registry, turns);
   }
 
   @Override

@@ -153,6 +153,8 @@ public final class SettingsCheck implements BindHandler {
   @Override
   public Object onSuccess(
       ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
+    Bounds bounds = target.getAnnotation(Bounds.class);
+    Matches form = target.getAnnotation(Matches.class);
     // Spring would silently read a bare number as milliseconds or bytes.
     if ((result instanceof Duration || result instanceof DataSize)
         && context
@@ -161,11 +163,10 @@ public final class SettingsCheck implements BindHandler {
             .get()
             .matches(" *0*[1-9]\\d* *")) {
       mistakes.add(name + " needs a unit, as in 30s or 8MB.");
-    } else if (target.getAnnotation(Bounds.class) instanceof Bounds bounds) {
+    } else if (bounds != null) {
       checkBounds(name, bounds, result);
     }
-    if (target.getAnnotation(Matches.class) instanceof Matches form
-        && !result.toString().matches(form.regexp())) {
+    if (form != null && !result.toString().matches(form.regexp())) {
       mistakes.add("%s %s.".formatted(name, form.message()));
     }
     // Spring leaves an unresolved ${VARIABLE} as it is, so that text could become an API key.
