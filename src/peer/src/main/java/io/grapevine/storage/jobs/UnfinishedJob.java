@@ -16,7 +16,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.StringUtils;
 
 /**
  * A job that this requester has claimed: as it is in the store, and the entries that are not
@@ -211,7 +210,7 @@ final class UnfinishedJob {
       next = new StringBuilder(text);
 
       // The text may have events of a newer version, which the history has skipped.
-      number = StringUtils.countOccurrencesOf(text, "\n");
+      number = (int) text.lines().count();
     }
     for (Pending part : parts) {
       if (part.event() != null) {

@@ -14,7 +14,6 @@ import java.util.regex.Pattern;
 import org.postgresql.PGConnection;
 import org.postgresql.PGProperty;
 import org.postgresql.ds.PGSimpleDataSource;
-import org.springframework.util.Assert;
 
 /**
  * Connections to a PostgreSQL server. Every wait has a timeout, which the URL can change. Nothing
@@ -56,7 +55,9 @@ final class Postgres {
     PGSimpleDataSource source = new PGSimpleDataSource();
     String[] parts = config.url().split("\\?", 2);
     try {
-      Assert.isTrue(ADDRESS.matcher(parts[0]).matches(), "malformed");
+      if (!ADDRESS.matcher(parts[0]).matches()) {
+        throw new IllegalArgumentException();
+      }
       source.setURL(parts[0]);
       source.setConnectTimeout(CONNECT_SECONDS);
       source.setLoginTimeout(LOGIN_SECONDS);
@@ -67,7 +68,9 @@ final class Postgres {
         PGProperty property = PGProperty.forName(pair[0]);
         String value = pair.length == 1 ? "" : URLDecoder.decode(pair[1], UTF_8);
         // After a wrong separator the password is part of another value, which errors quote.
-        Assert.isTrue(property == PGProperty.PASSWORD || !value.contains("password="), "malformed");
+        if (property != PGProperty.PASSWORD && value.contains("password=")) {
+          throw new IllegalArgumentException();
+        }
         if (property != null) {
           source.setProperty(property, value);
         }
