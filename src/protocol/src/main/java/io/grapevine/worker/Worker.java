@@ -274,11 +274,12 @@ public final class Worker {
     if (isEntitled && attach(award)) {
       return;
     }
+    // No token is kept for an award that was declined, so anybody may learn that it never began.
     boolean isKnown =
         live.containsKey(assignment)
             || held.has(assignment)
             || results.has(assignment)
-            || context.bids.isEnded(assignment);
+            || (context.bids.isEnded(assignment) && !context.bids.isForbidden(assignment));
     if (!isKnown && context.bids.find(assignment, context.now()).isPresent()) {
       // The successor will award the job anew, so the first requester must not begin it any more.
       context.bids.forbid(assignment);

@@ -100,6 +100,14 @@ class HeldJobsTest {
   }
 
   @Test
+  void successorLearnsThatADeclinedAwardNeverBegan() {
+    fixture.award(2);
+    var again = WorkerFixture.award(fixture.assignment(2, 1), JobSamples.ECHO, 0, TIME_LEFT, LEASE);
+    assertThat(fixture.send(new WorkerEvent.SuccessorArrived(again, false)).lines())
+        .containsExactly("decline #2 NO_CAPACITY");
+  }
+
+  @Test
   void jobIsHeldOnlyIfItsAwardAllowsItAndItIsSmallAndHasTime() {
     assertThat(fixture.award(2).lines()).containsExactly("decline #2 NO_CAPACITY");
     assertThat(fixture.hold(3, 1, HeldJobs.WAIT_MAX).lines())
