@@ -57,8 +57,8 @@ import java.util.random.RandomGenerator;
 final class Simulation {
   private static final WorkType RARE = Settings.LONG_RUNNING;
   private static final Duration STORM = Duration.ofSeconds(15);
-  private static final Duration LONGEST_JOB =
-      Duration.ofSeconds(20).plus(ObservedJob.LAST_DELIVERY);
+  private static final Duration LONGEST_TIMEOUT = Duration.ofSeconds(50);
+  private static final Duration LONGEST_JOB = LONGEST_TIMEOUT.plus(ObservedJob.LAST_DELIVERY);
   private static final Duration PROBE_TIME = Duration.ofMinutes(2);
 
   /** Timers are late, and what happens counts when it is written. */
@@ -391,7 +391,7 @@ final class Simulation {
     JobSpec plain =
         spec(
             random.nextInt(5) == 0 ? RARE : ECHO,
-            world.between(500, LONGEST_JOB.toMillis() - 100),
+            world.between(500, LONGEST_TIMEOUT.toMillis() - 100),
             1 + random.nextInt(4),
             random.nextInt(3) == 0 ? Delivery.AT_MOST_ONCE : Delivery.AT_LEAST_ONCE);
     SelectionPolicy[] policies = SelectionPolicy.values();
