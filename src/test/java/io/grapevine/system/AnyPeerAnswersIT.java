@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -150,6 +151,17 @@ class AnyPeerAnswersIT {
         .isNotEmpty()
         .allSatisfy(finding -> assertThat(finding.path("severity").asString()).isIn("OK", "NOTE"))
         .anySatisfy(finding -> assertThat(finding.path("subject").asString()).isEqualTo("clock"));
+  }
+
+  @Test
+  void doctorNamesATypeThatHasJobsAndNoWorker() throws Exception {
+    String job =
+        submit("{\"type\":\"misspelt\",\"payload\":1,\"timeout\":\"1h\"}", "respond-async");
+    Callable<String> findings = () -> get(requester, "/api/v1/doctor").toString();
+
+    await().atMost(PATIENCE).until(findings, it -> it.contains("work type misspelt"));
+    send(requester, "/api/v1/jobs/" + job + "/cancel", "POST");
+    await().atMost(PATIENCE).until(findings, it -> !it.contains("work type misspelt"));
   }
 
   @Test

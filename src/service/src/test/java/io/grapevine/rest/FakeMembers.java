@@ -113,7 +113,7 @@ public final class FakeMembers implements NetworkMembers {
 
   @Override
   public List<PeerId> administrators() {
-    return List.copyOf(administrators);
+    return fixed ? List.of() : List.copyOf(administrators);
   }
 
   @Override

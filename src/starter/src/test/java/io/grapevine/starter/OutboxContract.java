@@ -2,6 +2,7 @@ package io.grapevine.starter;
 
 import static io.grapevine.starter.ClientViews.internal;
 import static io.grapevine.starter.TestApplications.PATIENCE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -25,6 +26,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.test.util.ReflectionTestUtils;
 
 /** What only the outbox does, on every database. */
@@ -127,6 +129,28 @@ abstract class OutboxContract extends TransactionsContract {
     assertThat(context.getBean(Letters.class).written).containsOnlyOnce("left");
     assertThat(foreign.idsAfter(null)).containsExactly(internal(ofOtherStore));
     assertThat(jobs.find(ofOtherStore)).isEmpty();
+  }
+
+  @Test
+  void rowOfANewerVersionIsLeftAlone() {
+    OutboxTable table = table(UUID.randomUUID().toString());
+    JobId id = leaveRow(table, "from the future");
+    JdbcClient rows = context.getBean(JdbcClient.class);
+    byte[] stored =
+        rows.sql("SELECT job FROM grapevine_outbox WHERE id = ?")
+            .param(id.toString())
+            .query(byte[].class)
+            .single();
+    byte[] newer =
+        new String(stored, UTF_8).replace("\"version\":", "\"version\":9").getBytes(UTF_8);
+    assertThat(table.find(List.of(internal(id)))).hasSize(1);
+
+    rows.sql("UPDATE grapevine_outbox SET job = ? WHERE id = ?")
+        .params(newer, id.toString())
+        .update();
+
+    assertThat(table.find(List.of(internal(id)))).isEmpty();
+    assertThat(table.idsAfter(null)).containsExactly(internal(id));
   }
 
   /** Inserts the row that an instance leaves if it is killed right after the commit. */

@@ -1,5 +1,6 @@
 package io.grapevine.storage.sql;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.Connection;
@@ -9,6 +10,8 @@ import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What an operator reads when the database in the settings is not to be had. */
 @Tag("slow")
@@ -53,10 +56,9 @@ class PostgresStartFailureTest {
 
   @Test
   void databaseThatIsNotUtf8IsRefused() throws SQLException {
-    try (Connection connection = DriverManager.getConnection(server.url("postgres"));
-        Statement statement = connection.createStatement()) {
-      statement.execute("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0");
-    }
+    execute(
+        server.url("postgres"),
+        "CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0");
 
     assertRefused(
         server.url("latin"),
@@ -76,6 +78,44 @@ class PostgresStartFailureTest {
           "jdbc:postgresql://" + rest,
           "grapevine.storage.url is not the address of a PostgreSQL database, such as"
               + " jdbc:postgresql://host:5432/grapevine");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "no_create, SELECT 1, database",
+    "no_usage, CREATE SCHEMA grapevine, schema grapevine"
+  })
+  void missingRightIsNamedAndNotWaitedFor(String user, String preparation, String denied)
+      throws SQLException {
+    String url = TestPostgres.freshUrl();
+    execute(url, "CREATE USER " + user + "; " + preparation);
+
+    assertThatThrownBy(() -> Database.open(DatabaseConfig.of(url, user, null)).close())
+        .hasMessageContainingAll("permission denied", "for " + denied, "Grant the user")
+        .isInstanceOfSatisfying(StoreException.class, it -> assertThat(it.mayPass()).isFalse());
+  }
+
+  @Test
+  void ownerOfTheSchemaNeedsNoRightOnTheDatabase() throws SQLException {
+    String url = TestPostgres.freshUrl();
+    execute(url, "CREATE USER tenant; CREATE SCHEMA grapevine AUTHORIZATION tenant");
+
+    Database.open(DatabaseConfig.of(url, "tenant", null)).close();
+  }
+
+  @Test
+  void schemaWithCapitalsIsRefused() {
+    assertRefused(
+        server.url("postgres") + "&currentSchema=Jobs",
+        "'Jobs' cannot be the name of the store's schema. Set grapevine.storage.schema to a name of"
+            + " lower-case letters, digits and underscores.");
+  }
+
+  private static void execute(String url, String sql) throws SQLException {
+    try (Connection connection = DriverManager.getConnection(url);
+        Statement statement = connection.createStatement()) {
+      statement.execute(sql);
     }
   }
 

@@ -12,6 +12,7 @@ import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobStories;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.time.Instant;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,6 +56,17 @@ class MembersTest extends RestTest {
 
     assertThat(names()).contains("me").doesNotContain("laptop");
     assertThat(delete(laptop.toString()).statusCode()).isEqualTo(404);
+  }
+
+  @Test
+  void memberOfANetworkWithAFixedKeyIsNotListedAfterFiveMinutesOfAbsence() throws Exception {
+    members.reset(true);
+
+    service.names().heard(FakeMembers.OTHER, "pod", Instant.now());
+    assertThat(names()).contains("me", "pod");
+
+    service.names().heard(FakeMembers.OTHER, "pod", Instant.now().minusSeconds(301));
+    assertThat(names()).contains("me").doesNotContain("pod");
   }
 
   @Test
