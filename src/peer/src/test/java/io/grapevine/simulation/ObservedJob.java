@@ -10,8 +10,10 @@ import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.testing.Settings;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,12 @@ final class ObservedJob {
   boolean resultLost;
 
   @Nullable Instant resumedAt;
+
+  /**
+   * If the store holds up a resumption for seconds, the search for the worker begins anew, as after
+   * a sleep.
+   */
+  Instant searchEnd = Instant.MIN;
 
   /** Attempts whose award is on the disk. */
   final Set<AttemptId> awardsWritten = new LinkedHashSet<>();
@@ -86,7 +94,7 @@ final class ObservedJob {
   Instant latestEnd() {
     Instant back = resumedAt;
     Instant asked = back == null ? Instant.MIN : back.plus(config.reconnect().grace());
-    Instant end = asked.isAfter(deadline) ? asked : deadline;
+    Instant end = Collections.max(List.of(deadline, asked, searchEnd));
     return job.spec().type().equals(Settings.LONG_RUNNING) ? end.plus(LAST_DELIVERY) : end;
   }
 

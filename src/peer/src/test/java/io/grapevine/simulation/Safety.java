@@ -69,6 +69,10 @@ final class Safety {
     require(watched.outcome == null, "nothing is written after the outcome", event);
     require(watched.stored || !watched.discarded, "a discarded job is not stored later", event);
     watched.stored = true;
+    if (event instanceof JobEvent.Resumed
+        && requester.clock().isAfter(event.at().plus(watched.config.reconnect().grace()))) {
+      watched.searchEnd = requester.clock().plus(watched.config.reconnect().limit());
+    }
     if (event instanceof JobEvent.Awarded awarded) {
       watched.awardsWritten.add(awarded.attempt());
     }

@@ -33,6 +33,11 @@ class SimulationTest {
   }
 
   @Test
+  void jobWhoseResumptionIsStoredLateEndsAfterOneMoreSearch() {
+    Simulation.run(-5_451_575_884_345_545_380L);
+  }
+
+  @Test
   @Tag("quick")
   void awardsThatAreAnsweredLateDelayJobsAndFailNone() {
     Set<AttemptEnd> ends = EnumSet.noneOf(AttemptEnd.class);
