@@ -123,6 +123,12 @@ def starter_rows(warm_up):
         yield title, dict(zip(("Grapevine", "db-scheduler"), map(float, re.findall(rf"^ +{figure} +(\d+)$", report, re.MULTILINE)), strict=True))
 
 
+def await_outcomes(query):
+    open_jobs = "SELECT FROM grapevine.jobs WHERE waits_for IS NOT NULL UNION ALL SELECT FROM grapevine.jobs WHERE outcome IS NULL AND owner > ''"
+    while query(f"SET enable_seqscan = off; SET enable_bitmapscan = off; SELECT EXISTS ({open_jobs})").endswith("t"):
+        time.sleep(0.25)
+
+
 def submit_in_bulk(system, query):
     """Returns the jobs a second, from the first submission to the last stored outcome."""
     body = json.dumps({"jobs": [JOB] * BULK_JOBS})
@@ -134,9 +140,7 @@ def submit_in_bulk(system, query):
         text = answer.read()
         if answer.status != 202:
             raise SystemExit(f"The peer has refused a call: {text}")
-    open_jobs = "SELECT FROM grapevine.jobs WHERE waits_for IS NOT NULL UNION ALL SELECT FROM grapevine.jobs WHERE outcome IS NULL AND owner > ''"
-    while query(f"SET enable_seqscan = off; SET enable_bitmapscan = off; SELECT EXISTS ({open_jobs})").endswith("t"):
-        time.sleep(0.25)
+    await_outcomes(query)
     return BULK_CALLS * BULK_JOBS / (time.monotonic() - began)
 
 

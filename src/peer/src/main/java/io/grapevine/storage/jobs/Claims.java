@@ -1,6 +1,7 @@
 package io.grapevine.storage.jobs;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.toMap;
 
 import io.grapevine.coordination.JobJournal.Ownership;
 import io.grapevine.coordination.loop.PeriodicTask;
@@ -77,6 +78,8 @@ final class Claims implements AutoCloseable {
   /** The number of jobs that the scheduler wants from each lane. */
   private final Map<Long, Integer> wanted = new ConcurrentHashMap<>();
 
+  private final LaneCursors cursors = new LaneCursors();
+
   /** When to compare next, by {@link System#nanoTime}. */
   private volatile long compareAt = System.nanoTime() + COMPARISON_INTERVAL.toNanos();
 
@@ -90,8 +93,11 @@ final class Claims implements AutoCloseable {
   /** The rows of one transaction, with the stored cancellations of their jobs. */
   private record Found(List<JobTables.Claimed> rows, Map<JobId, CancelRequested> cancellations) {}
 
-  /** The answer for one lane. */
-  private record FromLane(List<JobId> jobs, Rest rest) {}
+  /**
+   * The jobs that were claimed from one lane, and the {@code due_at} of the next one if there is
+   * any.
+   */
+  private record FromLane(List<JobId> jobs, Optional<Long> next) {}
 
   /**
    * @param endDamaged fails a job that cannot be read or written, and returns what stands in for
@@ -165,6 +171,10 @@ final class Claims implements AutoCloseable {
 
   // Claims
 
+  LaneCursors cursors() {
+    return cursors;
+  }
+
   /** Asks for the first jobs of a lane. The lanes that wait together share one transaction. */
   void claim(long lane, int count) {
     wanted.put(lane, count);
@@ -183,6 +193,7 @@ final class Claims implements AutoCloseable {
 
   private void claimLanes(Map<Long, Integer> counts) {
     wanted.keySet().removeAll(counts.keySet());
+    Map<Long, Long> starts = counts.keySet().stream().collect(toMap(lane -> lane, cursors::remove));
     Map<Long, FromLane> answers = new ConcurrentHashMap<>();
     Map<JobId, Recovered> loaded = new HashMap<>();
     boolean isComplete = false;
@@ -191,7 +202,9 @@ final class Claims implements AutoCloseable {
           true,
           (batch, rows) -> {
             for (var lane : counts.entrySet()) {
-              answers.put(lane.getKey(), claimLane(batch, lane.getKey(), lane.getValue(), rows));
+              long from = requireNonNull(starts.get(lane.getKey()));
+              answers.put(
+                  lane.getKey(), claimLane(batch, lane.getKey(), from, lane.getValue(), rows));
             }
           },
           job -> loaded.put(job.history().getFirst().job(), job));
@@ -200,30 +213,39 @@ final class Claims implements AutoCloseable {
       // The scheduler holds the lane's slots until it has an answer, so it gets one whatever
       // happens.
       for (long lane : counts.keySet()) {
-        FromLane answer = answers.getOrDefault(lane, new FromLane(List.of(), Rest.UNKNOWN));
+        FromLane answer = answers.getOrDefault(lane, new FromLane(List.of(), Optional.empty()));
         List<Recovered> claimed =
             answer.jobs().stream().map(loaded::get).filter(Objects::nonNull).toList();
-        owner()
-            .report(
-                new SchedulerEvent.Claimed(
-                    lane, claimed, isComplete ? answer.rest() : Rest.UNKNOWN));
+        Rest rest = Rest.UNKNOWN;
+        if (isComplete) {
+          answer.next().ifPresent(dueAt -> cursors.include(lane, dueAt));
+          rest = answer.next().isPresent() ? Rest.MORE : Rest.NONE;
+        }
+        owner().report(new SchedulerEvent.Claimed(lane, claimed, rest));
       }
     }
   }
 
-  private FromLane claimLane(WriteBatch batch, long lane, int count, List<JobTables.Claimed> all)
+  private FromLane claimLane(
+      WriteBatch batch, long lane, long from, int count, List<JobTables.Claimed> all)
       throws SQLException {
+    String claim = tables.sql("claim_lane");
     List<JobTables.Claimed> rows =
-        batch.query(tables.sql("claim_lane"), tables::claimed, lane, count, self.toString());
+        new ArrayList<>(batch.query(claim, tables::claimed, lane, from, count, self.toString()));
+    Optional<Long> next = rows.size() == count ? firstOfLane(batch, lane, from) : Optional.empty();
+    if (next.isEmpty() && from != LaneCursors.START) {
+      // A job at or after the cursor is locked by another requester, or this claim would have it.
+      next = firstOfLane(batch, lane, LaneCursors.START).filter(dueAt -> dueAt < from);
+    }
     all.addAll(rows);
-    boolean hasMore =
-        rows.size() == count
-            && !batch.query(tables.sql("lane_has_jobs"), (_, _) -> true, lane).isEmpty();
-    Comparator<JobTables.Claimed> order =
-        Comparator.comparingLong(JobTables.Claimed::dueAt).thenComparing(JobTables.Claimed::id);
-    return new FromLane(
-        rows.stream().sorted(order).map(JobTables.Claimed::id).toList(),
-        hasMore ? Rest.MORE : Rest.NONE);
+    rows.sort(
+        Comparator.comparingLong(JobTables.Claimed::dueAt).thenComparing(JobTables.Claimed::id));
+    return new FromLane(rows.stream().map(JobTables.Claimed::id).toList(), next);
+  }
+
+  private Optional<Long> firstOfLane(WriteBatch batch, long lane, long from) throws SQLException {
+    return batch.query(tables.sql("first_of_lane"), (row, _) -> row.getLong(1), lane, from).stream()
+        .findFirst();
   }
 
   /** Claims jobs that have expired, were cancelled or are damaged, whatever they wait for. */

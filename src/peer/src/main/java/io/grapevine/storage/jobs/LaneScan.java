@@ -30,21 +30,23 @@ final class LaneScan {
 
   private final JobTables tables;
   private final JdbcClient reads;
+  private final LaneCursors cursors;
 
   /**
    * The last lane that was read of each client that has too many, by {@link Lanes#lastOfClient}.
    */
-  private final Map<Long, Long> cursors = new BoundedMap<>(LANES_MAX);
+  private final Map<Long, Long> lastLanes = new BoundedMap<>(LANES_MAX);
 
   /** The lane after which the next scan begins. */
   private long start = -1;
 
   private record Head(
-      long lane, JobId id, long payloadSize, int version, String history, int jobs) {}
+      long lane, JobId id, long payloadSize, int version, String history, int jobs, long dueAt) {}
 
-  LaneScan(JobTables tables, JdbcClient reads) {
+  LaneScan(JobTables tables, JdbcClient reads, LaneCursors cursors) {
     this.tables = tables;
     this.reads = reads;
+    this.cursors = cursors;
   }
 
   /**
@@ -62,6 +64,7 @@ final class LaneScan {
     start = next.map(head -> head.lane() - 1).orElse(-1L);
     List<Count> counts = new ArrayList<>();
     for (Head head : heads) {
+      cursors.include(head.lane(), head.dueAt());
       try {
         JobSpec first =
             UnfinishedJob.fold(HistoryText.read(head.version(), head.history(), 1)).spec();
@@ -80,11 +83,11 @@ final class LaneScan {
   /** Adds the lanes of one client, and returns the first lane of the next client. */
   private Optional<Head> readClient(Head first, List<Head> heads) {
     long last = Lanes.lastOfClient(first.lane());
-    Long cursor = cursors.remove(last);
-    Optional<Head> next = cursor == null ? Optional.of(first) : after(cursor);
+    Long previous = lastLanes.remove(last);
+    Optional<Head> next = previous == null ? Optional.of(first) : after(previous);
     for (int read = 0; next.isPresent() && next.get().lane() <= last; read++) {
       if (read == LANES_PER_CLIENT) {
-        cursors.put(last, heads.getLast().lane());
+        lastLanes.put(last, heads.getLast().lane());
         return after(last);
       }
       heads.add(next.get());
@@ -105,7 +108,8 @@ final class LaneScan {
                     row.getLong(3),
                     row.getInt(4),
                     row.getString(5),
-                    row.getInt(6)))
+                    row.getInt(6),
+                    row.getLong(7)))
         .optional();
   }
 }

@@ -90,7 +90,7 @@ final class QueueWatch implements AutoCloseable {
     this.tables = tables;
     this.claims = claims;
     this.clock = clock;
-    this.lanes = new LaneScan(tables, database.reads());
+    this.lanes = new LaneScan(tables, database.reads(), claims.cursors());
   }
 
   void start(Ownership owner) {

@@ -28,6 +28,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
+import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.jobs.JobTables.KeyTakenException;
 import io.grapevine.storage.jobs.JobTables.KeyUse;
 import io.grapevine.storage.jobs.JobTables.NewJob;
@@ -617,6 +618,9 @@ public final class SqlJobJournal implements JobJournal {
       concluded(change.job());
     } else if (change.pause() != null) {
       claims.remove(id, job);
+      if (change.pause().isZero()) {
+        claims.cursors().include(Lanes.of(change.job().spec()), LaneCursors.START);
+      }
       waits(change.pause().isPositive() || change.job().status() == JobStatus.SCHEDULED);
     }
     announce(id);

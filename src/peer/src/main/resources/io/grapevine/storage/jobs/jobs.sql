@@ -79,13 +79,15 @@ payload_type, payload_digest, payload, payload_large, (SELECT size FROM large_co
   id, due_at, expires_at, version, history
 
 -- name: claim_lane
+-- It begins at a cursor, which the class LaneCursors explains.
 WITH next AS MATERIALIZED (
-  SELECT id FROM jobs WHERE waits_for = 'WORKER' AND lane = ? AND ${readable} ORDER BY due_at, id LIMIT ? ${skipLocked})
+  SELECT id FROM jobs WHERE waits_for = 'WORKER' AND lane = ? AND due_at >= ? AND ${readable}
+  ORDER BY due_at, id LIMIT ? ${skipLocked})
 UPDATE jobs SET owner = ?, waits_for = NULL WHERE id IN (SELECT id FROM next)
 RETURNING ${claimed_columns}
 
--- name: lane_has_jobs
-SELECT 1 FROM jobs WHERE waits_for = 'WORKER' AND lane = ? AND ${readable} ORDER BY due_at LIMIT 1
+-- name: first_of_lane
+SELECT due_at FROM jobs WHERE waits_for = 'WORKER' AND lane = ? AND due_at >= ? AND ${readable} ORDER BY due_at LIMIT 1
 
 -- name: claim_jobs
 -- For jobs that have to end, whatever they wait for.
@@ -125,7 +127,8 @@ SELECT
 -- The first job and the length of the next lane. Repeating it walks the lanes without reading their jobs.
 SELECT lane, id, content_size, version, history,
   (SELECT count(*) FROM (
-    SELECT 1 FROM jobs WHERE waits_for = 'WORKER' AND lane = head.lane ORDER BY due_at LIMIT ?) counted)
+    SELECT 1 FROM jobs WHERE waits_for = 'WORKER' AND lane = head.lane AND due_at >= head.due_at ORDER BY due_at LIMIT ?) counted),
+  due_at
 FROM jobs head WHERE waits_for = 'WORKER' AND lane > ? AND ${readable} ORDER BY lane, due_at, id LIMIT 1
 
 -- name: expired_jobs

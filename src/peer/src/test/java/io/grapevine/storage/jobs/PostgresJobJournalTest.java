@@ -2,11 +2,28 @@ package io.grapevine.storage.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JournalException;
+import io.grapevine.job.JobId;
+import io.grapevine.scheduler.SchedulerEvent.Claimed;
+import io.grapevine.scheduler.SchedulerEvent.LanesSeen;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestPostgres;
+import io.grapevine.testing.JobSamples;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 @Tag("slow")
 class PostgresJobJournalTest extends SqlJobJournalContract {
@@ -15,6 +32,52 @@ class PostgresJobJournalTest extends SqlJobJournalContract {
   @Override
   String url() {
     return url;
+  }
+
+  @Test
+  void claimsDoNotReadTheClaimedJobsAgainWhileAnOldSnapshotKeepsTheirIndexEntries()
+      throws SQLException {
+    int jobs = 2_000;
+    int claims = 200;
+    JdbcClient sql = JdbcClient.create(new DriverManagerDataSource(url));
+    try (Connection backup = DriverManager.getConnection(url);
+        Statement snapshot = backup.createStatement();
+        Database database = Database.open(DatabaseConfig.of(url).inSchema("backed_up"));
+        SqlJobJournal journal =
+            SqlJobJournal.open(
+                database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system())) {
+      snapshot.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+      IntStream.rangeClosed(1, jobs)
+          .mapToObj(
+              number ->
+                  journal.enqueue(
+                      StoredJobs.submitted(number, "ada", it -> it.timeout(Duration.ofHours(1))),
+                      null))
+          .toList()
+          .forEach(CompletableFuture::join);
+      RecordingOwner owner = new RecordingOwner();
+      journal.own(owner);
+      long lane = owner.await(LanesSeen.class, _ -> true).lanes().getFirst().lane();
+
+      for (int claim = 1; claim <= claims; claim++) {
+        journal.claim(lane, jobs / claims);
+        JobId last = JobSamples.job(claim * jobs / claims);
+        owner.await(
+            Claimed.class, it -> it.jobs().getLast().history().getFirst().job().equals(last));
+      }
+    }
+
+    // A session reports its statistics when it ends. Claims from the start would read jobs * claims
+    // entries.
+    String updates =
+        "SELECT n_tup_upd FROM pg_stat_user_tables WHERE relid = 'backed_up.jobs'::regclass";
+    String reads =
+        "SELECT idx_tup_read FROM pg_stat_user_indexes WHERE indexrelid ="
+            + " 'backed_up.jobs_waiting'::regclass";
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> sql.sql(updates).query(Integer.class).single() >= jobs);
+    assertThat(sql.sql(reads).query(Integer.class).single()).isBetween(jobs, jobs * claims / 2);
   }
 
   @Test

@@ -81,6 +81,25 @@ abstract class StoredQueueContract {
         .containsExactly(job(1), job(3));
   }
 
+  @Test
+  void jobThatEntersALaneAheadOfItsCursorIsFirstAfterTheNextScan() {
+    long lane = Lanes.of(submitted(1).spec());
+    IntStream.rangeClosed(1, 4).forEach(number -> journal.enqueue(submitted(number), null).join());
+    journal.own(owner);
+    journal.claim(lane, 1);
+    owner.await(Claimed.class, _ -> true);
+
+    database
+        .writer()
+        .submit(rows -> rows.execute("UPDATE jobs SET due_at = 0 WHERE id = ?", Columns.id(job(4))))
+        .join();
+    owner.await(LanesSeen.class, it -> it.lanes().getFirst().first().id().equals(job(4)));
+    journal.claim(lane, 2);
+
+    assertThat(ids(owner.await(Claimed.class, it -> it.jobs().size() == 2)))
+        .containsExactly(job(4), job(2));
+  }
+
   private static List<JobId> ids(Claimed answer) {
     return answer.jobs().stream().map(job -> job.history().getFirst().job()).toList();
   }
@@ -153,7 +172,10 @@ abstract class StoredQueueContract {
         .toList()
         .forEach(CompletableFuture::join);
     LaneScan scan =
-        new LaneScan(new JobTables(SELF, database, InstantSource.system()), database.reads());
+        new LaneScan(
+            new JobTables(SELF, database, InstantSource.system()),
+            database.reads(),
+            new LaneCursors());
 
     Set<Long> seen = new HashSet<>();
     for (int round = 1; round <= 3; round++) {
