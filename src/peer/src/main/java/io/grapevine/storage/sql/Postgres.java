@@ -165,9 +165,9 @@ final class Postgres {
     }
   }
 
-  private static StoreException cannotOpen(PGSimpleDataSource source, SQLException failure) {
+  static StoreException cannotOpen(PGSimpleDataSource source, SQLException failure) {
     String advice =
-        switch (String.valueOf(failure.getSQLState())) {
+        switch (state(failure)) {
           case "28P01", "08004" -> "Check grapevine.storage.user and grapevine.storage.password.";
           case "28000" ->
               "Check grapevine.storage.user, and that the server's pg_hba.conf admits it from"
@@ -182,15 +182,30 @@ final class Postgres {
           case "55P03" ->
               "A long transaction keeps a migration from its table. End it, or wait for it.";
           case "08P01" ->
-              "This is usually the answer of a pooler. Check that it knows the database, the user"
-                  + " and the password, that it pools sessions or transactions, and that the URL"
-                  + " has no options.";
+              "This is usually the answer of a pooler. Check that it knows the database, that its"
+                  + " pool_mode is session or transaction, and that the URL has no parameter named"
+                  + " options.";
           default -> "Check that the server runs, and check grapevine.storage.url.";
         };
     return new StoreException(
         "The store %s cannot be opened: %s %s"
             .formatted(name(source), StoreException.reason(failure), advice),
         failure);
+  }
+
+  /**
+   * The SQLSTATE of a failure. PgBouncer reports all as 08P01, and keeps only the server's words.
+   */
+  private static String state(SQLException failure) {
+    if (!"08P01".equals(failure.getSQLState())) {
+      return String.valueOf(failure.getSQLState());
+    }
+    return switch (StoreException.reason(failure)) {
+      case String it when it.contains("authentication failed") -> "28P01";
+      case String it when it.contains("permission denied") -> "42501";
+      case String it when it.matches(".*database \".*\" does not exist.*") -> "3D000";
+      default -> "08P01";
+    };
   }
 
   /** Servers and database for an operator, without user and password. */

@@ -104,6 +104,20 @@ class PostgresStartFailureTest {
     Database.open(DatabaseConfig.of(url, "tenant", null)).close();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "SASL authentication failed, grapevine.storage.password",
+    "permission denied for database \"jobs\", Grant the user",
+    "database \"jobs\" does not exist, Create that database",
+    "transaction blocks not allowed in statement pooling mode, pool_mode"
+  })
+  void refusalThroughPgBouncerGetsTheRemedyForItsCause(String words, String remedy) {
+    var source = Postgres.source(DatabaseConfig.of(server.url("jobs")));
+
+    assertThat(Postgres.cannotOpen(source, new SQLException("FATAL: " + words, "08P01")))
+        .hasMessageContainingAll(words, remedy);
+  }
+
   @Test
   void schemaWithCapitalsIsRefused() {
     assertRefused(
