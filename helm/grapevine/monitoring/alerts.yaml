@@ -56,7 +56,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Webhooks fail, and none is delivered
-          description: The callback of a job has its last error. Check the receiver, the network policy and grapevine.callbacks.allowed-networks.
+          description: The requester's log names a job, its receiver and the error. Check the receiver, the network policy and grapevine.callbacks.allowed-networks.
       - alert: GrapevineJobsWait
         # All requesters on one store report the same jobs, so each store must count only once.
         expr: sum by (type) (max by (store, type) (grapevine_jobs_waiting)) > 0

@@ -28,6 +28,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,6 +85,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
       new PeriodicTask("grapevine-callbacks", POLL_INTERVAL, this::poll);
   private final Set<Entry> underWay = ConcurrentHashMap.newKeySet();
   private final Map<State, Long> attemptsByState = new ConcurrentHashMap<>();
+  private final AtomicLong minuteOfWarning = new AtomicLong();
   private volatile Map<String, Integer> pendingByClient = Map.of();
 
   /** When to count the pending callbacks again, by {@link System#nanoTime}. */
@@ -196,6 +198,15 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
   }
 
   /**
+   * A receiver that is down fails every callback, so only the first failure of each minute is
+   * logged.
+   */
+  private boolean isWarningDue() {
+    long minute = clock.instant().getEpochSecond() / 60;
+    return minuteOfWarning.getAndSet(minute) != minute;
+  }
+
+  /**
    * Makes one delivery attempt. If its result is not recorded, the claim expires and the callback
    * is sent again.
    */
@@ -214,6 +225,12 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
             attempt.job(),
             attempt.receiver(),
             status.attempts(),
+            status.lastError());
+      } else if (status.state() == State.PENDING && isWarningDue()) {
+        LOG.warn(
+            "The callback of job {} to {} has failed, and will be repeated. {}",
+            attempt.job(),
+            attempt.receiver(),
             status.lastError());
       }
     } catch (JournalException unavailable) {

@@ -38,8 +38,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** The sender with a real store and a real receiver. Its clock moves only when a test moves it. */
 @Tag("slow")
@@ -119,6 +122,20 @@ class CallbackSenderTest {
 
     assertThat(awaitStatus(1, status -> status.state() == State.DELIVERED).attempts()).isEqualTo(2);
     assertThat(receiver.requests()).hasSize(2).allMatch(one -> one.id().equals(job(1).toString()));
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void failuresAreLoggedOnceAMinute(CapturedOutput log) {
+    receiver.answer(500);
+    finish(1, receiver.url());
+    await().atMost(PATIENCE).until(() -> log.getAll().contains(job(1).toString()));
+
+    finish(2, receiver.url());
+    await().atMost(PATIENCE).until(() -> sender.attemptsEndingAs(State.PENDING) == 2);
+
+    assertThat(log.getAll())
+        .containsOnlyOnce("will be repeated. The receiver answered with status 500.");
   }
 
   @Test
