@@ -14,8 +14,8 @@ info:
     RFC 9457 defines it, of a type that is listed at /problems.
 
 
-    Answers are open: a later release may add members to their objects and values to their enums. A client must accept
-    both, so turn on your generator's fallback for unknown enum values.
+    Answers are open: a later release may add members to their objects and values to their enums, which are therefore
+    listed as x-extensible-enum. A client must accept both.
   version: "1"
 servers:
   - url: /
@@ -520,7 +520,7 @@ paths:
         - name: cursor
           in: query
           description: The nextCursor of the page before.
-          schema: {type: string}
+          schema: {$ref: "#/components/schemas/WorkTypeName"}
       responses:
         "200":
           description: OK
@@ -2620,7 +2620,7 @@ components:
       name: worker
       in: query
       description: "Only jobs whose latest attempt is at this peer: its id or its name."
-      schema: {type: string}
+      schema: {type: string, minLength: 1}
 
   responses:
     BadRequest:
@@ -2925,7 +2925,7 @@ components:
         end:
           anyOf:
             - type: string
-              enum:
+              x-extensible-enum:
                 [SUCCEEDED, FAILED_RESULT, DIAL_FAILED, DECLINED, CONNECTION_LOST, HEARTBEATS_MISSED, WORK_FAILED,
                 INVALID_RESULT, TIMED_OUT, HANDED_BACK, NOT_BEGUN, CANCELLED, EXPIRED]
             - type: "null"
@@ -2956,7 +2956,7 @@ components:
           description: >-
             RUNNING from the first share on. SUCCEEDED if every item has succeeded, FAILED if some have not. A crawl has
             SUCCEEDED if any page has a result.
-          enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+          x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         labels: {type: object, additionalProperties: {type: string}}
         submittedAt: {type: string, format: date-time}
         finishedAt:
@@ -3098,7 +3098,7 @@ components:
             CHOSEN: has the job, or delivered the result. FAILED: was chosen and failed. OUTBID: held a slot, but another
             worker was preferred. NO_SLOT_HELD: had room, but its bid had expired or other jobs had used up its reserved
             slots. BUSY: all its slots were taken. EXCLUDED: had failed lately, was at a rate limit, or may not run this job.
-          enum: [CHOSEN, FAILED, OUTBID, NO_SLOT_HELD, BUSY, EXCLUDED]
+          x-extensible-enum: [CHOSEN, FAILED, OUTBID, NO_SLOT_HELD, BUSY, EXCLUDED]
         freeSlots:
           type: integer
           format: int32
@@ -3113,7 +3113,7 @@ components:
         type:
           type: string
           description: A crawl is a batch.
-          enum: [job.ended, batch.ended]
+          x-extensible-enum: [job.ended, batch.ended]
         timestamp:
           type: string
           format: date-time
@@ -3123,7 +3123,7 @@ components:
           properties:
             id: {type: string, format: uuid}
             type: {type: string, description: Work type., example: echo}
-            status: {type: string, enum: [SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]}
+            status: {type: string, x-extensible-enum: [SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]}
             labels: {type: object, additionalProperties: {type: string}}
             failureCode:
               type: string
@@ -3149,7 +3149,7 @@ components:
           description: >-
             PENDING: the job has not ended, or the receiver has not accepted the callback yet. DELIVERED: it has
             answered with 2xx. GIVEN_UP: it has answered with 410, or 30 attempts have failed.
-          enum: [PENDING, DELIVERED, GIVEN_UP]
+          x-extensible-enum: [PENDING, DELIVERED, GIVEN_UP]
         attempts:
           type: integer
           format: int32
@@ -3272,7 +3272,7 @@ components:
           description: >-
             For programs. With FAILED_RESULT the work was done, and the job or item has a result that reports the
             failure, such as the exit code of a command.
-          enum:
+          x-extensible-enum:
             [NO_WORKERS, ALL_REFUSED, ATTEMPTS_EXHAUSTED, DEADLINE_EXCEEDED, CANCELLED, INPUT_REJECTED, WORK_FAILED,
             UNREACHABLE, POSSIBLY_STARTED, WORKER_STOPPING, INTERNAL, THROTTLED, DEFERRED, FAILED_RESULT]
         detail:
@@ -3307,7 +3307,7 @@ components:
     Finding:
       type: object
       properties:
-        severity: {type: string, enum: [ERROR, WARNING, NOTE, OK]}
+        severity: {type: string, x-extensible-enum: [ERROR, WARNING, NOTE, OK]}
         subject: {type: string}
         message: {type: string}
         advice: {type: [string, "null"]}
@@ -3327,7 +3327,7 @@ components:
         status:
           type: string
           description: It is open until it is over and its files are here. After an error, Grapevine could not run it.
-          enum: [open, succeeded, failed, cancelled, timed-out, error]
+          x-extensible-enum: [open, succeeded, failed, cancelled, timed-out, error]
         exitCode: {type: [integer, "null"], format: int32}
         message:
           type: string
@@ -3407,7 +3407,7 @@ components:
           type: object
           description: Its values by the names of their lists. A list without a name has the empty one.
           additionalProperties: {type: string}
-        status: {type: string, enum: [open, done, failed, out of memory, not run, not lent]}
+        status: {type: string, x-extensible-enum: [open, done, failed, out of memory, not run, not lent]}
         exitCode: {type: [integer, "null"], format: int32}
         seconds: {type: [number, "null"], format: double}
         machine: {type: [string, "null"]}
@@ -3484,7 +3484,7 @@ components:
             level:
               type: [string, "null"]
               description: Null if they cannot run.
-              enum: [isolated, restricted, none, null]
+              x-extensible-enum: [isolated, restricted, none, null]
             summary:
               type: string
               description: One line that says what the level means, or why there is none.
@@ -3537,7 +3537,7 @@ components:
               kind:
                 type: string
                 description: The first four go away by themselves. PASSING is for a machine that is paused, for example.
-                enum: [BUSY, SILENT, OFFLINE, PASSING, NOT_TRUSTED, NOT_LENT, NO_PROGRAM, ONLY_CONTAINERS, OTHER_SYSTEM, TOO_SMALL]
+                x-extensible-enum: [BUSY, SILENT, OFFLINE, PASSING, NOT_TRUSTED, NOT_LENT, NO_PROGRAM, ONLY_CONTAINERS, OTHER_SYSTEM, TOO_SMALL]
             required: [name, state, kind]
       required: [text, remedy, lacksProgram, machines]
 
@@ -3570,7 +3570,7 @@ components:
             SCHEDULED: it waits in the store for its time, the end of a backoff, its concurrency key or another job.
             QUEUED: it waits for a worker. SOLICITING: it is the next of its kind, and an offer is out. DIALING: a
             worker was chosen. RUNNING: a worker has the job. The others are outcomes and final.
-          enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+          x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         labels: {type: object, additionalProperties: {type: string}, example: {team: search}}
         submittedAt: {type: string, format: date-time}
         finishedAt:
@@ -3597,14 +3597,14 @@ components:
           example: PT30S
           pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$
         maxAttempts: {type: [integer, "null"], format: int32}
-        delivery: {anyOf: [{type: string, enum: [AT_LEAST_ONCE, AT_MOST_ONCE, LIVE]}, {type: "null"}]}
+        delivery: {anyOf: [{type: string, x-extensible-enum: [AT_LEAST_ONCE, AT_MOST_ONCE, LIVE]}, {type: "null"}]}
         requirements:
           anyOf: [{$ref: "#/components/schemas/Requirements"}, {type: "null"}]
           description: Requirements on the worker; null for none.
         policy:
-          anyOf: [{type: string, enum: [SOONEST, FAIR]}, {type: "null"}]
+          anyOf: [{type: string, x-extensible-enum: [SOONEST, FAIR]}, {type: "null"}]
           description: How to choose the worker; null for the policy of the requester.
-        priority: {anyOf: [{type: string, enum: [HIGH, NORMAL, LOW]}, {type: "null"}]}
+        priority: {anyOf: [{type: string, x-extensible-enum: [HIGH, NORMAL, LOW]}, {type: "null"}]}
         attemptTimeout:
           type: [string, "null"]
           description: Time for one attempt; null for the time that the job has left.
@@ -3722,7 +3722,7 @@ components:
             what it has. RELEASED: a requester has claimed a job that was SCHEDULED, or that was last with another requester.
             DEFERRED: the job is SCHEDULED again, for a backoff.
             CONCLUDED is always the last event.
-          enum:
+          x-extensible-enum:
             [SUBMITTED, RELEASED, DEFERRED, RESUMED, OFFER_ANNOUNCED, BID_RECEIVED, BID_REFUSED, AWARDED, ATTEMPT_STARTED,
             PAYLOAD_SENT, PROGRESS_REPORTED, STOP_REQUESTED, ATTEMPT_ENDED, FAILED_OVER, RESULT_ACKNOWLEDGED,
             OUTCOME_BROADCAST, CONCLUDED]
@@ -3756,7 +3756,7 @@ components:
           description: Slots that the bid reserved.
         signal:
           type: string
-          enum: [INTERRUPT, QUIT, TERMINATE, KILL]
+          x-extensible-enum: [INTERRUPT, QUIT, TERMINATE, KILL]
           description: Of STOP_REQUESTED, what the worker was sent.
         until:
           type: string
@@ -3783,7 +3783,7 @@ components:
         reason:
           type: string
           description: Of a refusal.
-          enum: [BUSY, NOT_ALLOWED, SHUTTING_DOWN, UNSUITABLE, UNAVAILABLE]
+          x-extensible-enum: [BUSY, NOT_ALLOWED, SHUTTING_DOWN, UNSUITABLE, UNAVAILABLE]
         attempt:
           type: integer
           format: int32
@@ -3794,7 +3794,7 @@ components:
         end:
           type: string
           description: Why the attempt ended. Of a fail-over, why the attempt before it did.
-          enum:
+          x-extensible-enum:
             [SUCCEEDED, FAILED_RESULT, DIAL_FAILED, DECLINED, CONNECTION_LOST, HEARTBEATS_MISSED, WORK_FAILED,
             INVALID_RESULT, TIMED_OUT, HANDED_BACK, NOT_BEGUN, CANCELLED, EXPIRED]
         detail:
@@ -3809,7 +3809,7 @@ components:
         status:
           type: string
           description: The outcome.
-          enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+          x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         failure:
           $ref: "#/components/schemas/Failure"
           description: Why there is no result. Of an attempt, only if no other worker tries.
@@ -3853,7 +3853,7 @@ components:
               status:
                 type: string
                 description: QUEUED or SCHEDULED for a new job; the present status if the call is a repetition.
-                enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+                x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
             required: [id, type, status]
       required: [items]
 
@@ -4111,7 +4111,7 @@ components:
         lastJobStatus:
           anyOf:
             - type: string
-              enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, FAILED, CANCELLED, EXPIRED, REFUSED]
+              x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, FAILED, CANCELLED, EXPIRED, REFUSED]
             - type: "null"
           description: The status of that job.
         paused: {type: boolean}
@@ -4342,7 +4342,7 @@ components:
         status:
           type: string
           description: One of the five outcomes.
-          enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+          x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         requester: {type: string}
         requesterName:
           type: [string, "null"]
@@ -4463,7 +4463,7 @@ components:
         workerName:
           type: [string, "null"]
           description: Name of the worker; null if unknown.
-        reason: {type: string, enum: [BUSY, NOT_ALLOWED, SHUTTING_DOWN, UNSUITABLE, UNAVAILABLE]}
+        reason: {type: string, x-extensible-enum: [BUSY, NOT_ALLOWED, SHUTTING_DOWN, UNSUITABLE, UNAVAILABLE]}
         detail:
           type: string
           description: For people; may be empty.
@@ -4611,7 +4611,7 @@ components:
         path:
           type: string
           description: With slashes. A byte that is not UTF-8 is shown as U+FFFD; the archive has it as it is.
-        type: {type: string, enum: [FILE, FOLDER, LINK]}
+        type: {type: string, x-extensible-enum: [FILE, FOLDER, LINK]}
         mode: {type: string, pattern: "^[0-7]{3}$", description: The permission bits in octal.}
         size: {type: integer, format: int64}
         modifiedAt:
@@ -4840,7 +4840,7 @@ components:
       type: object
       description: How this peer reaches another; of this peer itself, how others reach it.
       properties:
-        way: {type: string, enum: [DIRECT, RELAYED, UNREACHABLE]}
+        way: {type: string, x-extensible-enum: [DIRECT, RELAYED, UNREACHABLE]}
         relay:
           type: [string, "null"]
           description: The peer in between; null unless the way is RELAYED.

@@ -43,7 +43,10 @@ class Submit {
                 null,
                 null,
                 null,
+                null,
                 null);
+    // This throws if the client cannot read the answer of a later release.
+    Job.fromJson(job.toJson().replace("SUCCEEDED", "FROZEN").replaceFirst("\\{", "{\"colour\":1,"));
     System.out.println(job.getStatus() + " " + job.getResult().getJson());
     System.out.println(batch.getStatus() + " " + batch.getSucceeded());
   }

@@ -12,6 +12,7 @@ BEYOND_SCHEMAS = re.compile("|".join([
     r"the grapevine\.jobs\.max-",
     r"names an unknown machine",
     r"is not on this machine",
+    r"which is no stored job or batch",
     # They relate two parameters, or a parameter and the body.
     r"since so many start",
     r"must not differ from the type in the body",
@@ -20,6 +21,7 @@ BEYOND_SCHEMAS = re.compile("|".join([
     r"must be left out if the job has runAt",
     r"since the schedule decides when the job runs",
     r"needs a concurrencyKey",
+    r"or another filter must be in the query",
     # A pattern sets no bound on a duration or a time, and says nothing of the JSON in a parameter.
     r"must be at most ten years ahead",
     r"is required: the first pause",
@@ -27,20 +29,25 @@ BEYOND_SCHEMAS = re.compile("|".join([
     # No pattern says which cron expressions ever come due, or which time zones Java knows.
     r'"pointer":"/(cron|zone)"',
     # Each work type has its own schema for payloads.
-    r'"pointer":"(/job)?/(payload|items/[0-9]+|page)[/"]',
+    r'"pointer":"(/job|/jobs/[0-9]+)?/(payload|items/[0-9]+|page)[/"]',
     # No pattern says which URLs can be parsed, or which addresses callbacks may reach.
     r"must be an absolute http or https URL",
-    r'"(pointer|parameter)":"(/job)?/?callback"',
+    r'"(pointer|parameter)":"(/job|/jobs/[0-9]+)?/?callback"',
     # An empty string of lines is sent as no body at all.
     r"The batch has no items",
+    r"must have at least one URL",
     # The body has the digests of its own bytes.
     r"A line names no block",
 ]))
+# RFC 3339 allows offsets of more than 18 hours, which no place has and Java refuses.
+UNREAL_OFFSET = re.compile(r"[0-9][+-](18|19|2[0-3]):[0-9]{2}")
 
 
 @schemathesis.check
 def valid_requests_are_accepted(context, response, case):
     """The check positive_data_acceptance of Schemathesis, without the refusals above."""
     if response.status_code == 400 and BEYOND_SCHEMAS.search(response.text):
+        return None
+    if "must be an RFC 3339 time" in response.text and UNREAL_OFFSET.search(str((case.query, case.body))):
         return None
     return positive_data_acceptance(context, response, case)

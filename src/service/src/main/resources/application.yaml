@@ -106,5 +106,7 @@ springdoc:
     enabled: true
     display-request-duration: true
     try-it-out-enabled: true
+    # The values of the enums in answers are listed as x-extensible-enum.
+    show-extensions: true
     # Examples run against this peer; nothing is sent to an outside validator.
     validator-url: none

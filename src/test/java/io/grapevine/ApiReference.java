@@ -118,8 +118,9 @@ final class ApiReference {
     if (schema.has("anyOf")) {
       return schema.path("anyOf").valueStream().map(ApiReference::type).collect(joining(" or "));
     }
-    if (schema.has("enum")) {
-      return strings(schema.path("enum")).map("`%s`"::formatted).collect(joining(", "));
+    JsonNode values = schema.path(schema.has("enum") ? "enum" : "x-extensible-enum");
+    if (values.isArray()) {
+      return strings(values).map("`%s`"::formatted).collect(joining(", "));
     }
     if (!schema.has("type")) {
       return "any";

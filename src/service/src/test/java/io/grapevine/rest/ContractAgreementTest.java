@@ -195,7 +195,7 @@ public class ContractAgreementTest extends RestTest {
       compare(place + "/*", type.getGeneric(), schema.path("items"));
     } else if (raw.isEnum()) {
       softly
-          .assertThat(texts(schema.path("enum")))
+          .assertThat(texts(schema.path(schema.has("enum") ? "enum" : "x-extensible-enum")))
           .as(place)
           .containsExactlyInAnyOrderElementsOf(texts(JSON.valueToTree(raw.getEnumConstants())));
     }

@@ -19,9 +19,12 @@ final class ContractSchemas {
    * @param json of the whole contract
    */
   ContractSchemas(String json) {
+    // Only a later release may answer with a value that this contract does not list.
+    String closed = json.replace("\"x-extensible-enum\"", "\"enum\"");
     registry =
         SchemaRegistry.withDefaultDialect(
-            SpecificationVersion.DRAFT_2020_12, builder -> builder.schemas(Map.of(ADDRESS, json)));
+            SpecificationVersion.DRAFT_2020_12,
+            builder -> builder.schemas(Map.of(ADDRESS, closed)));
   }
 
   /** What is wrong with a value; empty if it fits. */

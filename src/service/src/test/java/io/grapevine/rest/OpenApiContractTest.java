@@ -138,6 +138,18 @@ class OpenApiContractTest extends RestTest {
     assertThat(errors("BatchSubmission", "{\"type\":\"echo\",\"items\":[]}")).isNotEmpty();
   }
 
+  /** Generated clients reject a value that a plain enum does not list. */
+  @Test
+  void enumsAreClosedOnlyInRequests() throws Exception {
+    assertThat(
+            contract()
+                .at("/components/schemas")
+                .propertyStream()
+                .filter(schema -> schema.getValue().findValue("enum") != null)
+                .map(Map.Entry::getKey))
+        .containsExactlyInAnyOrder("JobSubmission", "CrawlSubmission", "Requirement");
+  }
+
   /** Generators take members with a default for required. */
   @Test
   void optionalMembersAreOptionalToGenerators() throws Exception {
