@@ -41,6 +41,7 @@ RUN echo 'grapevine:x:10001:10001:Grapevine:/grapevine:/usr/sbin/nologin' >>/etc
  && install -d -o 10001 -g 10001 /grapevine/data /grapevine/network /grapevine/access
 WORKDIR /grapevine
 COPY src/docker/probe ./
+COPY src/docker/grapevine /usr/local/bin/
 COPY --from=trained /grapevine ./
 # data/ has the jobs of the peer and its key, which is its identity. Keep this volume.
 VOLUME /grapevine/data
