@@ -3,6 +3,10 @@
 {{- if and (gt (int $requester.replicas) 1) (not .Values.storage.url) }}
 {{- fail "requester.replicas is above 1, but requesters cannot share SQLite. Set storage.url to a PostgreSQL database, or set requester.replicas=1. To do more jobs at once, add workers instead." }}
 {{- end }}
+{{- $running := dig "spec" "template" dict (lookup "apps/v1" "StatefulSet" .Release.Namespace $requester.name | default dict) }}
+{{- if and (gt (int $requester.replicas) 1) $running (not (contains "GRAPEVINE_STORAGE_URL" (toJson $running))) }}
+{{- fail "The running requester uses SQLite, so clients would reach two different stores during this upgrade. Set storage.url with requester.replicas=1 first, and add replicas in a second upgrade. Jobs, results, schedules and the rules of queues are not copied into PostgreSQL." }}
+{{- end }}
 {{- range $group := prepend (include "grapevine.pools" . | fromYamlArray) $requester }}
 {{- $autoscaled := dig "autoscaling" "enabled" false $group }}
 {{- if and .lendTo (not .commands) }}
