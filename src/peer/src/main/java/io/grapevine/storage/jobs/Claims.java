@@ -13,6 +13,7 @@ import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.scheduler.SchedulerEvent.Claimed.Rest;
 import io.grapevine.scheduler.SchedulerEvent.Recovered;
+import io.grapevine.storage.jobs.LaneCursors.Place;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.WriteBatch;
@@ -39,6 +40,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.core.RowMapper;
 
 /**
  * The jobs that this requester has claimed, and all ways in which a stored job comes into its
@@ -93,11 +95,8 @@ final class Claims implements AutoCloseable {
   /** The rows of one transaction, with the stored cancellations of their jobs. */
   private record Found(List<JobTables.Claimed> rows, Map<JobId, CancelRequested> cancellations) {}
 
-  /**
-   * The jobs that were claimed from one lane, and the {@code due_at} of the next one if there is
-   * any.
-   */
-  private record FromLane(List<JobId> jobs, Optional<Long> next) {}
+  /** The jobs that were claimed from one lane, and the place of the next one if there is any. */
+  private record FromLane(List<JobId> jobs, Optional<Place> next) {}
 
   /**
    * @param endDamaged fails a job that cannot be read or written, and returns what stands in for
@@ -193,7 +192,8 @@ final class Claims implements AutoCloseable {
 
   private void claimLanes(Map<Long, Integer> counts) {
     wanted.keySet().removeAll(counts.keySet());
-    Map<Long, Long> starts = counts.keySet().stream().collect(toMap(lane -> lane, cursors::remove));
+    Map<Long, Place> starts =
+        counts.keySet().stream().collect(toMap(lane -> lane, cursors::remove));
     Map<Long, FromLane> answers = new ConcurrentHashMap<>();
     Map<JobId, Recovered> loaded = new HashMap<>();
     boolean isComplete = false;
@@ -202,7 +202,7 @@ final class Claims implements AutoCloseable {
           true,
           (batch, rows) -> {
             for (var lane : counts.entrySet()) {
-              long from = requireNonNull(starts.get(lane.getKey()));
+              Place from = requireNonNull(starts.get(lane.getKey()));
               answers.put(
                   lane.getKey(), claimLane(batch, lane.getKey(), from, lane.getValue(), rows));
             }
@@ -218,7 +218,7 @@ final class Claims implements AutoCloseable {
             answer.jobs().stream().map(loaded::get).filter(Objects::nonNull).toList();
         Rest rest = Rest.UNKNOWN;
         if (isComplete) {
-          answer.next().ifPresent(dueAt -> cursors.include(lane, dueAt));
+          answer.next().ifPresent(next -> cursors.include(lane, next));
           rest = answer.next().isPresent() ? Rest.MORE : Rest.NONE;
         }
         owner().report(new SchedulerEvent.Claimed(lane, claimed, rest));
@@ -227,24 +227,35 @@ final class Claims implements AutoCloseable {
   }
 
   private FromLane claimLane(
-      WriteBatch batch, long lane, long from, int count, List<JobTables.Claimed> all)
+      WriteBatch batch, long lane, Place from, int count, List<JobTables.Claimed> all)
       throws SQLException {
-    String claim = tables.sql("claim_lane");
     List<JobTables.Claimed> rows =
-        new ArrayList<>(batch.query(claim, tables::claimed, lane, from, count, self.toString()));
-    Optional<Long> next = rows.size() == count ? firstOfLane(batch, lane, from) : Optional.empty();
-    if (next.isEmpty() && from != LaneCursors.START) {
-      // A job at or after the cursor is locked by another requester, or this claim would have it.
-      next = firstOfLane(batch, lane, LaneCursors.START).filter(dueAt -> dueAt < from);
-    }
+        batch.query(
+            tables.sql("claim_lane"),
+            tables::claimed,
+            lane,
+            from.dueAt(),
+            Columns.id(from.id()),
+            count,
+            self.toString());
     all.addAll(rows);
-    rows.sort(
-        Comparator.comparingLong(JobTables.Claimed::dueAt).thenComparing(JobTables.Claimed::id));
-    return new FromLane(rows.stream().map(JobTables.Claimed::id).toList(), next);
+    List<Place> places =
+        rows.stream().map(row -> new Place(row.dueAt(), row.id())).sorted().toList();
+    Optional<Place> next =
+        places.size() == count ? firstOfLane(batch, lane, places.getLast()) : Optional.empty();
+    if (next.isEmpty() && !from.equals(Place.START)) {
+      // A job that this claim has passed over is locked, and asking for it again would be a busy
+      // loop.
+      next = firstOfLane(batch, lane, Place.START).filter(first -> first.compareTo(from) < 0);
+    }
+    return new FromLane(places.stream().map(Place::id).toList(), next);
   }
 
-  private Optional<Long> firstOfLane(WriteBatch batch, long lane, long from) throws SQLException {
-    return batch.query(tables.sql("first_of_lane"), (row, _) -> row.getLong(1), lane, from).stream()
+  private Optional<Place> firstOfLane(WriteBatch batch, long lane, Place from) throws SQLException {
+    RowMapper<Place> place = (row, _) -> new Place(row.getLong(1), Columns.job(row.getBytes(2)));
+    return batch
+        .query(tables.sql("first_of_lane"), place, lane, from.dueAt(), Columns.id(from.id()))
+        .stream()
         .findFirst();
   }
 

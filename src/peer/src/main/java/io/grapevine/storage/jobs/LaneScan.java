@@ -64,7 +64,7 @@ final class LaneScan {
     start = next.map(head -> head.lane() - 1).orElse(-1L);
     List<Count> counts = new ArrayList<>();
     for (Head head : heads) {
-      cursors.include(head.lane(), head.dueAt());
+      cursors.include(head.lane(), new LaneCursors.Place(head.dueAt(), head.id()));
       try {
         JobSpec first =
             UnfinishedJob.fold(HistoryText.read(head.version(), head.history(), 1)).spec();

@@ -619,7 +619,7 @@ public final class SqlJobJournal implements JobJournal {
     } else if (change.pause() != null) {
       claims.remove(id, job);
       if (change.pause().isZero()) {
-        claims.cursors().include(Lanes.of(change.job().spec()), LaneCursors.START);
+        claims.cursors().rewind(Lanes.of(change.job().spec()));
       }
       waits(change.pause().isPositive() || change.job().status() == JobStatus.SCHEDULED);
     }

@@ -81,13 +81,14 @@ payload_type, payload_digest, payload, payload_large, (SELECT size FROM large_co
 -- name: claim_lane
 -- It begins at a cursor, which the class LaneCursors explains.
 WITH next AS MATERIALIZED (
-  SELECT id FROM jobs WHERE waits_for = 'WORKER' AND lane = ? AND due_at >= ? AND ${readable}
+  SELECT id FROM jobs WHERE waits_for = 'WORKER' AND lane = ? AND (due_at, id) >= (?, ?) AND ${readable}
   ORDER BY due_at, id LIMIT ? ${skipLocked})
 UPDATE jobs SET owner = ?, waits_for = NULL WHERE id IN (SELECT id FROM next)
 RETURNING ${claimed_columns}
 
 -- name: first_of_lane
-SELECT due_at FROM jobs WHERE waits_for = 'WORKER' AND lane = ? AND due_at >= ? AND ${readable} ORDER BY due_at LIMIT 1
+SELECT due_at, id FROM jobs WHERE waits_for = 'WORKER' AND lane = ? AND (due_at, id) >= (?, ?) AND ${readable}
+ORDER BY due_at, id LIMIT 1
 
 -- name: claim_jobs
 -- For jobs that have to end, whatever they wait for.

@@ -45,14 +45,13 @@ class PostgresJobJournalTest extends SqlJobJournalContract {
         Database database = Database.open(DatabaseConfig.of(url).inSchema("backed_up"));
         SqlJobJournal journal =
             SqlJobJournal.open(
-                database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system())) {
+                database,
+                StoredJobs.SELF,
+                StoredJobs.CONFIG,
+                InstantSource.fixed(JobSamples.START))) {
       snapshot.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
       IntStream.rangeClosed(1, jobs)
-          .mapToObj(
-              number ->
-                  journal.enqueue(
-                      StoredJobs.submitted(number, "ada", it -> it.timeout(Duration.ofHours(1))),
-                      null))
+          .mapToObj(number -> journal.enqueue(StoredJobs.submitted(number), null))
           .toList()
           .forEach(CompletableFuture::join);
       RecordingOwner owner = new RecordingOwner();

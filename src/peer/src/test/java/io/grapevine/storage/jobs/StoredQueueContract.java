@@ -100,6 +100,23 @@ abstract class StoredQueueContract {
         .containsExactly(job(4), job(2));
   }
 
+  @Test
+  void claimThatReachesTheEndOfItsLaneReportsAJobAheadOfItsCursor() {
+    long lane = Lanes.of(submitted(1).spec());
+    IntStream.rangeClosed(1, 3).forEach(number -> journal.enqueue(submitted(number), null).join());
+    journal.own(owner);
+    journal.claim(lane, 1);
+    Claimed first = owner.await(Claimed.class, _ -> true);
+
+    database
+        .writer()
+        .submit(rows -> rows.execute("UPDATE jobs SET due_at = 0 WHERE id = ?", Columns.id(job(3))))
+        .join();
+    journal.claim(lane, 1);
+
+    assertThat(owner.await(Claimed.class, it -> !it.equals(first)).rest()).isEqualTo(Rest.MORE);
+  }
+
   private static List<JobId> ids(Claimed answer) {
     return answer.jobs().stream().map(job -> job.history().getFirst().job()).toList();
   }
