@@ -3,8 +3,8 @@
 {{- if and (gt (int $requester.replicas) 1) (not .Values.storage.url) }}
 {{- fail "requester.replicas is above 1, but requesters cannot share SQLite. Set storage.url to a PostgreSQL database, or set requester.replicas=1. To do more jobs at once, add workers instead." }}
 {{- end }}
-{{- $running := dig "spec" "template" dict (lookup "apps/v1" "StatefulSet" .Release.Namespace $requester.name | default dict) }}
-{{- if and (gt (int $requester.replicas) 1) $running (not (contains "GRAPEVINE_STORAGE_URL" (toJson $running))) }}
+{{- $running := dig "spec" dict (lookup "apps/v1" "StatefulSet" .Release.Namespace $requester.name | default dict) }}
+{{- if and (gt (int $requester.replicas) 1) $running.replicas (not (contains "GRAPEVINE_STORAGE_URL" (toJson $running))) }}
 {{- fail "The running requester uses SQLite, so clients would reach two different stores during this upgrade. Set storage.url with requester.replicas=1 first, and add replicas in a second upgrade. Jobs, results, schedules and the rules of queues are not copied into PostgreSQL." }}
 {{- end }}
 {{- range $group := prepend (include "grapevine.pools" . | fromYamlArray) $requester }}
