@@ -127,6 +127,10 @@ final class FailureDetector {
             config.lease(),
             isShort,
             isFirst && attempt.isHeld));
+    if (isFirst) {
+      // The dial may wait for the store, and that time must not count as silence of the worker.
+      writeAhead.inOrder(() -> attempt.dueAt = atMostIn(config.dialTimeout()));
+    }
   }
 
   /** The worker has confirmed the award, which starts its lease. */

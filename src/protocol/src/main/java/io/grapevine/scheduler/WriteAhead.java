@@ -76,7 +76,7 @@ final class WriteAhead {
   }
 
   /** Runs an action after all queued ones, or at once if it has nothing to wait for. */
-  private void inOrder(Runnable action) {
+  void inOrder(Runnable action) {
     afterCommit(0, action);
   }
 

@@ -275,6 +275,16 @@ class AttemptRecoveryTest {
   }
 
   @Test
+  void dialThatHasWaitedForTheStoreGetsItsWholeTime() {
+    JobFixture fixture = JobFixture.running().withSlowDisk().whenDue().award(2).whenDue();
+
+    assertThat(fixture.committed().lines())
+        .contains("dial #2 worker 2")
+        .doesNotContain("ended #2 DIAL_FAILED");
+    assertThat(fixture.whenDue().lines()).containsExactly("ended #2 DIAL_FAILED");
+  }
+
+  @Test
   void atMostOnceJobWhosePayloadNeverLeftStartsElsewhere() {
     JobFixture first = JobFixture.of(1, Delivery.AT_MOST_ONCE).award(1).confirmed(1);
     JobFixture fixture = first.resumed(first.history(), OTHER, SOON);
