@@ -53,8 +53,11 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   // Guarded by this.
   private Tally current = new Tally();
 
-  /** The changes since the count in progress began, which it may have missed. */
-  private Tally sinceCount = new Tally();
+  /** The jobs that this requester has stored since the latest count began, by client. */
+  private final Map<String, Size> stored = new HashMap<>();
+
+  /** The jobs that it has ended since then. */
+  private final Map<String, Size> ended = new HashMap<>();
 
   private static final class Tally {
     final Map<String, Size> byClient = new HashMap<>();
@@ -98,7 +101,8 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
     if (job.batch() == null || job.isBatch()) {
       Size size = new Size(sign, sign * job.payload().size());
       current.add(job.client(), size);
-      sinceCount.add(job.client(), size);
+      (sign > 0 ? stored : ended)
+          .merge(job.client(), new Size(1, job.payload().size()), Size::plus);
     }
   }
 
@@ -131,20 +135,40 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
   private Duration recount() {
     long begin = System.nanoTime();
     synchronized (this) {
-      sinceCount = new Tally();
+      stored.clear();
+      ended.clear();
     }
     Tally next = new Tally();
-    for (String query : List.of("count_claimed", "count_waiting")) {
-      reads.sql(tables.sql(query)).query((ResultSet row) -> add(row, next));
-    }
+    // One statement has one snapshot, so a job that is claimed meanwhile is in exactly one part.
+    reads
+        .sql(tables.sql("count_claimed") + " UNION ALL " + tables.sql("count_waiting"))
+        .query((ResultSet row) -> add(row, next));
     reads
         .sql(tables.sql("count_kept_keys"))
         .query((ResultSet row) -> next.add(row.getString(1), new Size(row.getLong(2), 0)));
     synchronized (this) {
-      sinceCount.byClient.forEach(next::add);
+      Stream.concat(stored.keySet().stream(), ended.keySet().stream())
+          .distinct()
+          .forEach(client -> reconcile(client, next));
       current = next;
     }
     return Duration.ofNanos(System.nanoTime() - begin);
+  }
+
+  /**
+   * A count may or may not have seen the jobs that were stored or ended while it ran, so it only
+   * gives a range. The running tally is kept if it lies in that range.
+   */
+  private void reconcile(String client, Tally next) {
+    Size counted = next.byClient.getOrDefault(client, Size.ZERO);
+    Size least = counted.minus(ended.getOrDefault(client, Size.ZERO));
+    Size most = counted.plus(stored.getOrDefault(client, Size.ZERO));
+    Size running = size(client);
+    Size reconciled =
+        new Size(
+            Math.clamp(running.jobs(), least.jobs(), most.jobs()),
+            Math.clamp(running.bytes(), least.bytes(), most.bytes()));
+    next.add(client, reconciled.minus(counted));
   }
 
   private static void add(ResultSet row, Tally tally) throws SQLException {

@@ -365,6 +365,7 @@ abstract class ScheduledJobsContract {
     restartWith(new StoreLimits(new Size(4, 1_000), new Size(3, 1_000), 1_000));
     JobId delayed = requester.submit(at(HOUR));
     requester.submit(key("k", 1));
+    awaitCount(2);
     requester.submit(JobOptions.builder());
     restart();
     awaitCount(3);
@@ -384,6 +385,7 @@ abstract class ScheduledJobsContract {
     long each = content("x").size();
     restartWith(new StoreLimits(new Size(1_000, 3 * each), new Size(1_000, 2 * each), 1_000));
     requester.submit(at(HOUR));
+    awaitCount(1);
     requester.submit(key("k", 1));
     awaitCount(2);
     assertEveryKindIsRefused("ada", Submission.OverQuota.class);
