@@ -95,7 +95,13 @@ class SwaggerUiIT {
         .as(browser.textOf(answer))
         .isIn("200", "201", "202");
     assertThat(browser.textOf(operation + " .curl-command")).contains("Content-Type: " + mediaType);
-    if (!operation.endsWith("putSchedule")) {
+    if (operation.endsWith("submitJobs")) {
+      JsonNode bulk =
+          JsonMapper.shared().readTree(browser.textOf(answer + " .highlight-code code"));
+      assertThat(bulk.path("items"))
+          .isNotEmpty()
+          .allSatisfy(job -> awaitSuccess("/api/v1/jobs/" + job.path("id").asString()));
+    } else if (!operation.matches(".*(putSchedule|changeQueue)")) {
       awaitSuccess(browser.textOf(answer).replaceFirst("(?s).*\\slocation: (\\S+).*", "$1"));
     }
     browser.clickOn(operation + " .btn-clear");
