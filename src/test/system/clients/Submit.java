@@ -45,8 +45,9 @@ class Submit {
                 null,
                 null,
                 null);
+    String answer = jobs.getJobCall(job.getId(), null, null).execute().body().string();
     // This throws if the client cannot read the answer of a later release.
-    Job.fromJson(job.toJson().replace("SUCCEEDED", "FROZEN").replaceFirst("\\{", "{\"colour\":1,"));
+    Job.fromJson(answer.replace("SUCCEEDED", "FROZEN").replaceFirst("\\{", "{\"colour\":1,"));
     System.out.println(job.getStatus() + " " + job.getResult().getJson());
     System.out.println(batch.getStatus() + " " + batch.getSucceeded());
   }

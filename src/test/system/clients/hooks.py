@@ -25,6 +25,7 @@ BEYOND_SCHEMAS = re.compile("|".join([
     # A pattern sets no bound on a duration or a time, and says nothing of the JSON in a parameter.
     r"must be at most ten years ahead",
     r"is required: the first pause",
+    r"must be a duration from 0.1 seconds to 366 days",
     r'"parameter":"(backoff|requirements)',
     # No pattern says which cron expressions ever come due, or which time zones Java knows.
     r'"pointer":"/(cron|zone)"',
@@ -48,6 +49,6 @@ def valid_requests_are_accepted(context, response, case):
     """The check positive_data_acceptance of Schemathesis, without the refusals above."""
     if response.status_code == 400 and BEYOND_SCHEMAS.search(response.text):
         return None
-    if "must be an RFC 3339 time" in response.text and UNREAL_OFFSET.search(str((case.query, case.body))):
+    if b"must be an RFC 3339 time" in response.content and UNREAL_OFFSET.search(str((case.query, case.body))):
         return None
     return positive_data_acceptance(context, response, case)

@@ -13,8 +13,9 @@ async function main() {
     throw new Error(submitted.error.detail);
   }
   const job = await client.GET("/api/v1/jobs/{id}", { params: { path: { id: submitted.data.id } } });
-  // A job can be sent again as it was shown.
-  const again = await client.POST("/api/v1/jobs", { body: { ...submitted.data, payload: 8 } });
+  // A job can be sent again as it was shown. The enums of an answer are open and those of a request are not, so they need a cast.
+  const shown = submitted.data as typeof submitted.data & { delivery: "AT_LEAST_ONCE"; policy: "SOONEST"; priority: "NORMAL" };
+  const again = await client.POST("/api/v1/jobs", { body: { ...shown, payload: 8 } });
   const batch = await client.POST("/api/v1/batches", {
     params: { header: { Prefer: "wait=30" } },
     body: { type: "echo", items: [1, 2] },
