@@ -546,7 +546,8 @@ paths:
           in: path
           required: true
           description: The work type.
-          schema: {type: string, example: report}
+          example: report
+          schema: {$ref: "#/components/schemas/WorkTypeName"}
       requestBody:
         content:
           application/json:
