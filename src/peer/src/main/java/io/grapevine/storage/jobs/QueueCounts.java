@@ -139,10 +139,7 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
       ended.clear();
     }
     Tally next = new Tally();
-    // One statement has one snapshot, so a job that is claimed meanwhile is in exactly one part.
-    reads
-        .sql(tables.sql("count_claimed") + " UNION ALL " + tables.sql("count_waiting"))
-        .query((ResultSet row) -> add(row, next));
+    reads.sql(tables.sql("count_unfinished")).query((ResultSet row) -> add(row, next));
     reads
         .sql(tables.sql("count_kept_keys"))
         .query((ResultSet row) -> next.add(row.getString(1), new Size(row.getLong(2), 0)));

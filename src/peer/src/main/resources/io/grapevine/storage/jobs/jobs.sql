@@ -208,8 +208,10 @@ RETURNING id
 
 -- Counting -------------------------------------------------------------------------------------------------------------
 
--- name: count_waiting
--- It reads the index alone, and one job of each lane for the client and the type.
+-- name: count_unfinished
+-- One statement has one snapshot, so a job that is claimed meanwhile is in exactly one of the two parts.
+-- The first counts the waiting jobs from the index alone, and reads one job of each lane for the client and the type.
+-- The second counts the claimed jobs. It leaves out the shares of a batch, whose requester counts the items that wait.
 SELECT client, type, CASE WHEN sums.waits_for = 'WORKER' THEN 'DUE' ELSE 'SCHEDULED' END,
   sum(sums.job_count), sum(sums.bytes), min(sums.oldest)
 FROM (
@@ -218,9 +220,7 @@ FROM (
 CROSS JOIN jobs
 WHERE id = (SELECT id FROM jobs member WHERE member.waits_for = sums.waits_for AND member.lane = sums.lane ORDER BY due_at LIMIT 1)
 GROUP BY 1, 2, 3
-
--- name: count_claimed
--- The shares of a batch are left out, and its requester counts the items that wait.
+UNION ALL
 SELECT client, type, CASE WHEN batch IS NULL AND status IN ('QUEUED', 'SOLICITING') THEN 'DUE' ELSE 'RUNNING' END,
   count(*), sum(content_size), min(due_at)
 FROM jobs WHERE owner > '' AND outcome IS NULL AND coalesce(batch, id) = id GROUP BY 1, 2, 3

@@ -72,8 +72,8 @@ class QueryPlansTest {
 
       assertThat(statements).hasSizeGreaterThan(40);
       // The first counts all waiting jobs, and the second reads only the first entry of each range.
-      statements.removeAll(List.of(tables.sql("count_waiting"), tables.sql("look")));
-      assertThat(plan(database, tables.sql("count_waiting")))
+      statements.removeAll(List.of(tables.sql("count_unfinished"), tables.sql("look")));
+      assertThat(plan(database, tables.sql("count_unfinished")))
           .contains("SEARCH jobs USING COVERING INDEX jobs_waiting (waits_for>?)")
           .noneMatch(SCAN.asPredicate());
       assertThat(plan(database, tables.sql("look")))
