@@ -32,7 +32,7 @@ final class BenchmarkStore {
   }
 
   /** A file that is not there yet. */
-  static String freshFile() {
+  private static String freshFile() {
     try {
       Files.createDirectories(DIRECTORY);
       return "jdbc:sqlite:" + Files.createTempDirectory(DIRECTORY, "store").resolve("grapevine.db");

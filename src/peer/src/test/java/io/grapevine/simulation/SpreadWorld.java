@@ -440,11 +440,6 @@ final class SpreadWorld {
       return speed;
     }
 
-    /** Work that it can do in a second. */
-    double power() {
-      return cores * speed;
-    }
-
     private boolean does(Offer offer) {
       return config.concurrency().containsKey(offer.type());
     }
