@@ -12,10 +12,19 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Priority;
 import io.grapevine.job.selection.SelectionPolicy;
+import io.grapevine.ledger.WorkRole;
+import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.StoredJobs;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.work.echo.EchoHandler;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -53,13 +62,18 @@ class BatchAuditTest {
 
   @BeforeEach
   void start() throws IOException {
-    requester = TestPeer.requester(Networks.OWN);
-    client = new BatchClient(requester);
     for (int i = 0; i < 3; i++) {
       Collection<Run> own = new CopyOnWriteArrayList<>();
-      TestPeer worker = BatchClient.worker(audited(own, i == 0), SLOTS);
       runs.add(own);
-      workers.add(worker);
+      workers.add(BatchClient.worker(audited(own, i == 0), SLOTS));
+    }
+    use(TestPeer.requester(Networks.OWN));
+  }
+
+  private void use(TestPeer newRequester) throws IOException {
+    requester = newRequester;
+    client = new BatchClient(requester);
+    for (TestPeer worker : workers) {
       requester.connect(worker);
     }
     await()
@@ -114,6 +128,28 @@ class BatchAuditTest {
   }
 
   @Test
+  void eachItemEarnsOneRewardAlthoughSomeRunTwice() throws Exception {
+    requester.close();
+    KeyPair identity = KeyPair.generate(new SecureRandom());
+    try (Database database = Database.open(DatabaseConfig.of("memory"));
+        SqlJobJournal journal =
+            SqlJobJournal.open(
+                database, identity.peerId(), StoredJobs.CONFIG, InstantSource.system())) {
+      journal.queues().setReward(JobSamples.ECHO, 3);
+      try (TestPeer stored = TestPeer.requester(identity, journal)) {
+        use(stored);
+
+        JobId batch = loseAWorkerAmid(Delivery.AT_LEAST_ONCE);
+
+        assertThat(client.finished(batch).status()).isEqualTo(JobStatus.SUCCEEDED);
+        assertThat(all()).hasSizeGreaterThan(400);
+        assertThat(journal.queues().rewards(WorkRole.REQUESTER))
+            .isEqualTo(Map.of(identity.peerId(), 3L * 400));
+      }
+    }
+  }
+
+  @Test
   void atMostOnceItemsRunOnce() throws Exception {
     JobId batch = loseAWorkerAmid(Delivery.AT_MOST_ONCE);
     Job job = client.finished(batch);
@@ -148,7 +184,7 @@ class BatchAuditTest {
   }
 
   @Test
-  void cancelledBatchStopsAllWorkersSoon() throws Exception {
+  void cancelledBatchStopsAllWorkers() throws Exception {
     JobId batch =
         client.submit(400, Delivery.AT_LEAST_ONCE, n -> "{\"n\":" + n + ",\"delay\":\"PT0.05S\"}");
     await().atMost(BatchClient.PATIENCE).until(() -> runs.stream().noneMatch(Collection::isEmpty));

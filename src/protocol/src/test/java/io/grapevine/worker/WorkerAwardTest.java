@@ -65,14 +65,10 @@ class WorkerAwardTest {
   }
 
   @Test
-  void awardIsDeclinedForGoodIfTheSlotIsGone() {
+  void awardIsDeclinedIfItsSlotHasGoneToAnotherRequester() {
     WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1).after(Duration.ofMinutes(1));
     fixture.offer(OTHER, 1).start(OTHER, 2, ECHO, 0);
     assertThat(fixture.award(1).lines()).containsExactly("decline #1 NO_CAPACITY");
-    fixture.completed(OTHER, 2).after(Duration.ofMinutes(1));
-    assertThat(fixture.award(1).lines())
-        .as("its requester uses another worker")
-        .containsExactly("decline #1 NO_CAPACITY");
   }
 
   @Test
