@@ -15,6 +15,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.channels.Channels;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -411,7 +412,7 @@ public final class Spool {
       }
     }
 
-    private FileChannel drain() throws FullException {
+    private FileChannel drain() throws IOException {
       // The store needs room for a copy.
       if (scope.room() < size) {
         throw new FullException(size, null);
@@ -427,6 +428,8 @@ public final class Spool {
         buffer.writeTo(Channels.newOutputStream(file));
         buffer.reset();
         return file;
+      } catch (ClosedByInterruptException _) {
+        throw new InterruptedIOException("interrupted while a large content was written");
       } catch (IOException unwritable) {
         throw new FullException(size, unwritable);
       }

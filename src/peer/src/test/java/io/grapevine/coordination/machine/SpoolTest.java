@@ -8,6 +8,7 @@ import io.grapevine.testing.JobSamples;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -62,6 +63,18 @@ class SpoolTest {
         .isEqualTo(PIECE);
     assertThatThrownBy(() -> full.read(new ByteArrayInputStream(random(PIECE + 1)), Long.MAX_VALUE))
         .isInstanceOf(Spool.FullException.class);
+  }
+
+  @Test
+  void interruptedWriteIsNotBlamedOnTheDisk() {
+    Spool.Writer writer = new Spool(folder).open().writer();
+    Thread.currentThread().interrupt();
+    try {
+      assertThatThrownBy(() -> writer.write(random(2 * PIECE)))
+          .isInstanceOf(InterruptedIOException.class);
+    } finally {
+      Thread.interrupted();
+    }
   }
 
   @Test
