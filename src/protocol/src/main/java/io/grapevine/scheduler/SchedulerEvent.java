@@ -168,7 +168,7 @@ public sealed interface SchedulerEvent {
   /** An effect for this job failed because of a defect. Only this job ends. */
   record EffectFailed(JobId job, String effect, RuntimeException fault) implements SchedulerEvent {}
 
-  /** This process has stood still for so long, as in a long collection of garbage. */
+  /** This process could not hear its workers for so long, because it was frozen or overloaded. */
   record StoodStill(Duration time) implements SchedulerEvent {}
 
   /** The lease of this requester expired, so others may have its jobs. */

@@ -92,9 +92,6 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   /** How long a client waits for its job to be written. The write continues after the timeout. */
   private static final Duration ADMISSION_LIMIT = Duration.ofSeconds(30);
 
-  /** The loop runs at least once a second, so a longer gap shows that this process stood still. */
-  private static final Duration MAX_GAP = Duration.ofSeconds(2);
-
   private final Scheduler scheduler;
   private final SchedulerConfig config;
   private final JobJournal journal;
@@ -106,6 +103,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private final Listeners listeners;
   private final InstantSource clock;
   private final EventLoop loop;
+  private final StallDetector stalls;
 
   /** Submissions of clients that wait for the journal. */
   private final Map<JobId, Pending> submissions = new ConcurrentHashMap<>();
@@ -120,9 +118,6 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
 
   /** Whether events have come since the scheduler last looked at its waiting jobs. */
   private boolean isDispatchDue;
-
-  /** When the loop was last seen running; absent before its start. */
-  private @Nullable Instant awakeAt;
 
   private volatile SchedulerLoad load;
   private volatile boolean isStopping;
@@ -169,6 +164,9 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     this.batches = batches;
     this.listeners = listeners;
     this.loop = loop;
+    this.stalls =
+        new StallDetector(
+            probe -> Thread.startVirtualThread(() -> loop.post(EventPriority.COMMANDS, probe)));
     this.load = scheduler.load();
   }
 
@@ -372,7 +370,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     if (event instanceof SchedulerEvent.BidReceived) {
       listeners.notifyEach(CoordinationListener::bidReceived);
     }
-    noticeGap();
+    noticeStall();
     next.add(event);
     if (running) {
       return;
@@ -395,18 +393,14 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
 
   /** Ends a turn of the loop with one dispatch for all its events. */
   void endTurn() {
-    noticeGap();
+    noticeStall();
     while (isDispatchDue || !next.isEmpty()) {
       handle(new SchedulerEvent.DeadlineReached());
     }
   }
 
-  private void noticeGap() {
-    Instant now = clock.instant();
-    if (awakeAt != null && now.isAfter(awakeAt.plus(MAX_GAP))) {
-      next.add(new SchedulerEvent.StoodStill(Duration.between(awakeAt, now)));
-    }
-    awakeAt = now;
+  private void noticeStall() {
+    stalls.check(clock.instant()).map(SchedulerEvent.StoodStill::new).ifPresent(next::add);
   }
 
   @Override
