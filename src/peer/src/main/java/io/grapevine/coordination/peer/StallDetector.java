@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * thread, so its timers would still fire. Jobs would then fail over from healthy workers, and their
  * new streams would make the run queue longer still.
  *
- * <p>So a probe takes the same way as a message, and whatever it needs beyond 100 ms is a stall.
- * For example, if each probe takes a second, a lease of five seconds lasts for fifty probes, and a
- * worker that has really died is still noticed after them. Confined to the loop thread.
+ * <p>So a probe waits in the same run queue, and whatever it needs beyond 100 ms is a stall. For
+ * example, if each probe takes a second, leases run at a tenth of their speed. A worker that has
+ * really died is then noticed late, but it is noticed. Confined to the loop thread.
  */
 final class StallDetector {
   /** The loop runs at least once a second, so a longer gap shows that this process stood still. */
@@ -29,6 +29,9 @@ final class StallDetector {
 
   /** The time that a probe may take, which is also the least time between two probes. */
   private static final Duration MAX_LAG = Duration.ofMillis(100);
+
+  /** A probe that is this late may have been lost for lack of memory, so another one starts. */
+  private static final Duration LOST_AFTER = Duration.ofSeconds(30);
 
   /** Shorter stalls are added up, because the scheduler visits every active job for a report. */
   private static final Duration MIN_REPORT = Duration.ofMillis(500);
@@ -55,7 +58,9 @@ final class StallDetector {
       stalled = stalled.plus(Duration.between(max(checkedAt, probeDueAt), now));
     }
     checkedAt = now;
-    isProbing &= !hasReturned;
+    if (hasReturned || now.isAfter(probeDueAt.plus(LOST_AFTER))) {
+      isProbing = false;
+    }
     if (!isProbing && !now.isBefore(probeDueAt)) {
       isProbing = true;
       hasReturned = false;

@@ -284,7 +284,8 @@ class PeerCoordinationWorkerTest {
         small.network.events().offerHeard(offer());
       }
       assertThat(dropped).contains(Dropped.GOSSIP);
-      assertThat(small.peer.snapshot().waitingEvents()).isLessThanOrEqualTo(capacity + 1);
+      // Commands have no limit, and the probe of the StallDetector may be one of them.
+      assertThat(small.peer.snapshot().waitingEvents()).isLessThanOrEqualTo(capacity + 2);
       busy.countDown();
     }
   }

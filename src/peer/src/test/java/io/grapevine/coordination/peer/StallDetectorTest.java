@@ -60,6 +60,17 @@ class StallDetectorTest {
   }
 
   @Test
+  void lostProbeIsReplacedAfterHalfAMinute() {
+    check(0);
+    probes.clear();
+    for (int second = 1; second <= 31; second++) {
+      check(second * 1_000L);
+    }
+    probeReturns(31_001);
+    assertThat(check(32_000)).isZero();
+  }
+
+  @Test
   void shortStallsAreAddedUp() {
     check(0);
     assertThat(probeReturns(300)).isZero();
