@@ -49,10 +49,23 @@ def test_pipe_passes_json_and_raw_results_on(client: Client) -> None:
     assert client.submit("reverse", b"\xff\0").pipe("reverse").result(PATIENCE) == b"\xff\0"
 
 
-def test_pipe_fails_with_its_source(client: Client) -> None:
-    source = client.submit("invert", -1)
-    with pytest.raises(JobFailed, match=source.id):
-        source.pipe("mirror").result(PATIENCE)
+def test_pipe_raises_the_error_of_the_job_that_broke_the_chain(client: Client) -> None:
+    broken = client.submit("mirror", 0).pipe("invert", max_attempts=1)
+    with pytest.raises(JobFailed, match="(?s)^ZeroDivisionError.*return 1 / number") as raised:
+        broken.pipe("mirror").pipe("mirror").result(PATIENCE)
+    assert raised.value.job["id"] == broken.id
+
+
+def test_pipe_raises_its_own_error_if_its_source_has_none(client: Client) -> None:
+    source = client.submit("mirror", delay="1h")
+    piped = source.pipe("mirror")
+    piped.cancel()
+    with pytest.raises(JobFailed, match=piped.id):
+        piped.result(PATIENCE)
+    source.cancel()
+    client._send("DELETE", f"jobs/{source.id}")
+    with pytest.raises(JobFailed, match=piped.id):
+        piped.result(PATIENCE)
 
 
 def test_submit_many_keeps_the_order_of_mixed_payloads(client: Client) -> None:

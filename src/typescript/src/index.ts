@@ -46,6 +46,7 @@ export interface JobState {
   id: string;
   type: string;
   status: string;
+  payloadFrom: string | null;
   finishedAt: string | null;
   waitsFor: string | null;
   progress: Progress | null;
@@ -184,7 +185,10 @@ export class Job<Result = unknown> {
     return (await this.#client.request(this.#path)).json();
   }
 
-  /** Submits a job whose payload is the result of this one, without waiting for that. */
+  /**
+   * Submits a job whose payload is the result of this one, without waiting for that. If this job fails, the new one is
+   * cancelled, and its `result` throws the error of this one.
+   */
   async pipe<Next = unknown>(type: string, { idempotencyKey, ...rest }: SubmitOptions = {}): Promise<Job<Next>> {
     const body = JSON.stringify({ type, payloadFrom: this.id, ...rest });
     const response = await this.#client.request('jobs', submission(body, idempotencyKey));
@@ -237,12 +241,20 @@ export class Job<Result = unknown> {
     for (let reported = ''; ; await sleep(50)) {
       const state: JobState = await (await this.#client.request(this.#path, { headers, signal })).json();
       if (state.status === 'SUCCEEDED') return state;
-      if (state.finishedAt) throw new JobFailed(state);
+      if (state.finishedAt) throw new JobFailed(await this.#firstFailure(state));
       if (state.progress && JSON.stringify(state.progress) !== reported) {
         reported = JSON.stringify(state.progress);
         onProgress?.(state.progress);
       }
     }
+  }
+
+  /** Follows a chain of cancelled jobs back to the job that broke it, as far as the peer has them. */
+  async #firstFailure(state: JobState): Promise<JobState> {
+    if (state.status !== 'CANCELLED' || !state.payloadFrom) return state;
+    const source = await this.#client.job(state.payloadFrom).state().catch(() => null);
+    // Of a deleted job, only its public outcome may remain, which has no detail.
+    return source?.failure?.detail ? this.#firstFailure(source) : state;
   }
 }
 

@@ -49,6 +49,22 @@ test('pipe passes the result on', async () => {
   assert.equal(await first.cancel(), false);
 });
 
+test('pipe throws the error of the job that broke the chain', async () => {
+  const broken = await client.submit('invert', 0, { maxAttempts: 1 });
+  const last = await (await broken.pipe('mirror')).pipe('mirror');
+  await assert.rejects(last.result(), error => error.job.id === broken.id && /^ZeroDivisionError/.test(error.message));
+});
+
+test('pipe throws its own error if its source has none', async () => {
+  const source = await client.submit('mirror', 1, { delay: '1h' });
+  const piped = await source.pipe('mirror');
+  await piped.cancel();
+  await assert.rejects(piped.result(), error => error.job.id === piped.id);
+  await source.cancel();
+  await client.request(`jobs/${source.id}`, { method: 'DELETE' });
+  await assert.rejects(piped.result(), error => error.job.id === piped.id);
+});
+
 test('a failure has the remote trace', async () => {
   const job = await client.submit('invert', 0, { maxAttempts: 1 });
   await assert.rejects(job.result(), { name: 'JobFailed', message: /^ZeroDivisionError/, trace: /return 1 \/ number/ });

@@ -197,7 +197,10 @@ class Job:
         return dict(self._client._send("GET", self._path).json())
 
     def pipe(self, type: str, **options: Any) -> Job:
-        """Submits a job whose payload is the result of this one, without waiting for that."""
+        """Submits a job whose payload is the result of this one, without waiting for that.
+
+        If this job fails, the new one is cancelled, and its `result` raises the error of this one.
+        """
         return self._client.submit(type, payload_from=self.id, **options)
 
     def result(
@@ -264,7 +267,7 @@ class Job:
             if state["status"] == "SUCCEEDED":
                 return state
             if state["finishedAt"]:
-                raise JobFailed(state)
+                raise JobFailed(self._first_failure(state))
             if on_progress and state["progress"] not in (None, reported):
                 reported = state["progress"]
                 on_progress(reported["percent"], reported["message"])
@@ -273,6 +276,17 @@ class Job:
                     f"Job {self.id} is still {state['status']}. {state['waitsFor'] or ''}".strip()
                 )
             time.sleep(0.05)
+
+    def _first_failure(self, state: dict[str, Any]) -> dict[str, Any]:
+        """Follows a chain of cancelled jobs back to the job that broke it, as far as the peer has them."""
+        with contextlib.suppress(GrapevineError):
+            while state["status"] == "CANCELLED" and state["payloadFrom"]:
+                source = self._client.job(state["payloadFrom"]).state()
+                # Of a deleted job, only its public outcome may remain, which has no detail.
+                if not (source["failure"] and source["failure"]["detail"]):
+                    break
+                state = source
+        return state
 
 
 def _submission(type: str, payload: Any, options: dict[str, Any]) -> dict[str, Any]:
