@@ -30,6 +30,8 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MatchingTest {
   private static final Instant ALL_ANSWERED = Instant.EPOCH;
@@ -71,15 +73,26 @@ class MatchingTest {
     assertThat(choose(1)).contains(2);
   }
 
-  @Test
-  void leastLoadedOfEquallyUsedWorkersWins() {
+  /** Each worker takes each part once, so that the hash which breaks ties cannot decide. */
+  @ParameterizedTest
+  @CsvSource({"1, 2", "2, 1"})
+  void leastLoadedOfEquallyUsedWorkersWins(int loaded, int idle) {
     registry
-        .worker(peer(1))
-        .received(bid(1, 2, new Load(0, 0, 4, 0.9, 0)), JobSamples.SLOT_ORIGIN, now);
+        .worker(peer(loaded))
+        .received(bid(loaded, 2, new Load(0, 0, 4, 0.9, 0)), JobSamples.SLOT_ORIGIN, now);
     registry
-        .worker(peer(2))
-        .received(bid(2, 2, new Load(0, 0, 4, 0.1, 0)), JobSamples.SLOT_ORIGIN, now);
-    assertThat(choose(1)).contains(2);
+        .worker(peer(idle))
+        .received(bid(idle, 2, new Load(0, 0, 4, 0.1, 0)), JobSamples.SLOT_ORIGIN, now);
+    assertThat(choose(1)).contains(idle);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 2", "2, 1"})
+  void newWorkerGetsItsChanceBesideAnEqualOne(int known, int newcomer) {
+    worker(known, 1, Duration.ofSeconds(1));
+    run(known);
+    worker(newcomer, 1, null);
+    assertThat(choose(1)).contains(newcomer);
   }
 
   @Test
@@ -93,14 +106,17 @@ class MatchingTest {
     assertThat(choose(1)).as("the slot has expired").isEmpty();
   }
 
-  @Test
-  void fairPolicyChoosesTheWorkerThatHasDoneTheLeastWork() {
+  @ParameterizedTest
+  @CsvSource({"1, 2", "2, 1"})
+  void fairPolicyChoosesTheWorkerThatHasDoneTheLeastWork(int fast, int slow) {
     policy = SelectionPolicy.FAIR;
-    worker(1, 1, Duration.ofSeconds(1));
-    worker(2, 1, Duration.ofSeconds(9));
-    workDone.put(1, 100.0);
-    workDone.put(2, 10.0);
-    assertThat(choose(1)).as("although it is slow").contains(2);
+    worker(fast, 1, Duration.ofSeconds(1));
+    worker(slow, 2, Duration.ofSeconds(9));
+    workDone.put(fast, 15.0);
+    workDone.put(slow, 10.0);
+    assertThat(choose(1)).contains(slow);
+    award(slow);
+    assertThat(choose(1)).as("a running job counts as done").contains(fast);
   }
 
   @Test
@@ -148,6 +164,15 @@ class MatchingTest {
     tried.add(1);
     assertThat(choose(1)).as("and the job does not wait for it").contains(2);
     tried.add(2);
+    assertThat(choose(1)).contains(1);
+  }
+
+  @Test
+  void workerAtWhichTheJobFailedGetsItAgainIfNoOtherIsFree() {
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, Duration.ofSeconds(1));
+    award(2);
+    tried.add(1);
     assertThat(choose(1)).contains(1);
   }
 

@@ -6,6 +6,7 @@ import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static io.grapevine.testing.JobSamples.spec;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.type;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
@@ -16,11 +17,14 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.Rejection;
 import io.grapevine.scheduler.queue.JobQueueLimits;
@@ -249,6 +253,55 @@ class SchedulerTest {
     fixture.run(SECOND.multipliedBy(5));
     assertThat(fixture.succeeded()).isEqualTo(1_200);
     assertThat(fixture.awardsByWorker().get(9)).isBetween(3L, 15L);
+  }
+
+  @Test
+  void fasterWorkerThatArrivesIsFoundAlthoughNoJobLacksASlot() {
+    fixture.worker(1, 1, Duration.ofMillis(800));
+    submitOneEachSecond(1, 5);
+    fixture.worker(2, 1, MOMENT);
+    submitOneEachSecond(6, 12);
+    assertThat(fixture.awards).endsWith("10 at 2", "11 at 2", "12 at 2");
+  }
+
+  private void submitOneEachSecond(int first, int last) {
+    for (int number = first; number <= last; number++) {
+      fixture.submit(number);
+      fixture.run(SECOND);
+    }
+  }
+
+  @Test
+  void keptSlotIsNotUsedAfterItsWorkerHasRefused() {
+    fixture.worker(1, 1, MOMENT);
+    submitOneEachSecond(1, 1);
+    fixture.handle(
+        new SchedulerEvent.RefusalReceived(
+            new Refusal(fixture.offers.getLast().id(), peer(1), RefusalReason.SHUTTING_DOWN, "")));
+    fixture.submit(2);
+    assertThat(fixture.awards).containsExactly("1 at 1");
+  }
+
+  @Test
+  void awardRecordsTheChosenWorkerAndThenTheOthersThatArePresent() {
+    fixture.worker(1, 1, SECOND);
+    fixture.worker(2, 1, SECOND);
+    var lost = fixture.worker(3, 1, SECOND);
+    fixture.submit(1);
+    fixture.run(SECOND.multipliedBy(2));
+    fixture.lose(lost);
+    fixture.submit(2);
+    fixture.run(MOMENT);
+
+    assertThat(fixture.journal.get(job(2)))
+        .filteredOn(JobEvent.Awarded.class::isInstance)
+        .singleElement(type(JobEvent.Awarded.class))
+        .satisfies(
+            award ->
+                assertThat(award.bids())
+                    .extracting(ScoredBid::worker)
+                    .startsWith(award.worker())
+                    .containsExactlyInAnyOrder(peer(1), peer(2)));
   }
 
   // Limits
