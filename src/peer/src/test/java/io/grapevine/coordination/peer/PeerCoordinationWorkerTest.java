@@ -185,17 +185,10 @@ class PeerCoordinationWorkerTest {
           bench.close();
           closed.countDown();
         });
-    await()
-        .atMost(Duration.ofSeconds(5))
-        .until(
-            () -> {
-              Submission late = bench.peer.submit(CoordinationSamples.request("x"));
-              if (late instanceof Submission.Accepted early) {
-                // It came before the stop, which would wait for it.
-                bench.peer.cancel(early.job().id(), "");
-              }
-              return late instanceof Submission.NotAccepting;
-            });
+    // A peer that has begun to stop announces no work types.
+    bench.network.sent(Announcement.class, announcement -> announcement.workTypes().isEmpty());
+    assertThat(bench.peer.submit(CoordinationSamples.request("x")))
+        .isInstanceOf(Submission.NotAccepting.class);
     assertThat(closed.getCount()).isEqualTo(1);
     run.complete(content("done"));
     bench.network.sent(WorkerEffect.SendResult.class);
