@@ -241,7 +241,7 @@ export class Job<Result = unknown> {
     for (let reported = ''; ; await sleep(50)) {
       const state: JobState = await (await this.#client.request(this.#path, { headers, signal })).json();
       if (state.status === 'SUCCEEDED') return state;
-      if (state.finishedAt) throw new JobFailed(await this.#firstFailure(state));
+      if (state.finishedAt) throw new JobFailed(await this.#firstFailure(state, signal));
       if (state.progress && JSON.stringify(state.progress) !== reported) {
         reported = JSON.stringify(state.progress);
         onProgress?.(state.progress);
@@ -250,11 +250,12 @@ export class Job<Result = unknown> {
   }
 
   /** Follows a chain of cancelled jobs back to the job that broke it, as far as the peer has them. */
-  async #firstFailure(state: JobState): Promise<JobState> {
+  async #firstFailure(state: JobState, signal?: AbortSignal): Promise<JobState> {
     if (state.status !== 'CANCELLED' || !state.payloadFrom) return state;
-    const source = await this.#client.job(state.payloadFrom).state().catch(() => null);
+    const path = this.#client.job(state.payloadFrom).#path;
+    const source: JobState | null = await this.#client.request(path, { signal }).then(answer => answer.json()).catch(() => null);
     // Of a deleted job, only its public outcome may remain, which has no detail.
-    return source?.failure?.detail ? this.#firstFailure(source) : state;
+    return source?.failure?.detail ? this.#firstFailure(source, signal) : state;
   }
 }
 

@@ -65,6 +65,21 @@ test('pipe throws its own error if its source has none', async () => {
   await assert.rejects(piped.result(), error => error.job.id === piped.id);
 });
 
+test('a signal also ends the search for the job that broke the chain', async t => {
+  const broken = await client.submit('invert', -1);
+  const last = await broken.pipe('mirror');
+  const wait = new AbortController();
+  const realFetch = fetch;
+  let searches = 0;
+  t.mock.method(globalThis, 'fetch', async (url, init) => {
+    if (!String(url).includes(broken.id) || ++searches > 1) return realFetch(url, init);
+    wait.abort();
+    throw new TypeError('the peer is away');
+  });
+  await assert.rejects(last.result({ signal: wait.signal }), error => error.job.id === last.id);
+  assert.equal(searches, 1);
+});
+
 test('a failure has the remote trace', async () => {
   const job = await client.submit('invert', 0, { maxAttempts: 1 });
   await assert.rejects(job.result(), { name: 'JobFailed', message: /^ZeroDivisionError/, trace: /return 1 \/ number/ });
