@@ -2478,7 +2478,22 @@ components:
         number:
           type: integer
           format: int32
-          description: Counts from 1.
+          description: >-
+            What the handler sees, counted from 1. An award that certainly never started, because it was declined or ended as
+            NOT_BEGUN, passes its number on to the next one.
+        award:
+          type: integer
+          format: int32
+          description: Its place among all awards of the job, counted from 1. Receipts name this number.
+        contact:
+          anyOf:
+            - {$ref: "#/components/schemas/Contact"}
+            - type: "null"
+          description: Null before the attempt has started, and after its end.
+        silentSince:
+          type: [string, "null"]
+          format: date-time
+          description: When a worker that is SILENT or LOST was last heard.
         worker: {type: string}
         workerName:
           type: [string, "null"]
@@ -2512,7 +2527,7 @@ components:
         stackTrace:
           type: [string, "null"]
           description: The trace of what the handler has thrown, or null. Beyond 8 000 characters, its middle is left out.
-      required: [awardedAt, detail, end, endedAt, number, progress, stackTrace, startedAt, worker, workerName]
+      required: [award, awardedAt, contact, silentSince, detail, end, endedAt, number, progress, stackTrace, startedAt, worker, workerName]
 
     Batch:
       type: object
@@ -2657,6 +2672,10 @@ components:
           type: integer
           format: int32
           description: The attempt for which it was considered.
+        award:
+          type: integer
+          format: int32
+          description: The award of that attempt.
         worker: {type: string}
         workerName:
           type: [string, "null"]
@@ -2678,7 +2697,15 @@ components:
           format: int32
           description: Slots that the worker reserved for such jobs.
         load: {$ref: "#/components/schemas/Load"}
-      required: [attempt, freeSlots, load, score, verdict, worker, workerName]
+      required: [attempt, award, freeSlots, load, score, verdict, worker, workerName]
+
+    Contact:
+      type: string
+      description: >-
+        How the requester stands with the worker of an open attempt. HEARD: all is well. SILENT: it has not been heard for two
+        leases, and the job still waits for it. LOST: any other worker may have the job now. RESULT_WAITING: it has finished,
+        and keeps the result until the requester's disk has room.
+      x-extensible-enum: [HEARD, SILENT, LOST, RESULT_WAITING]
 
     CallbackMessage:
       type: object
@@ -3025,7 +3052,8 @@ components:
           description: >-
             What a job without a worker waits for, in a sentence: its time, a backoff, its concurrency key, other jobs, a
             worker, or the end of a pause of its work type. Unless the job is SCHEDULED, it is null at a requester that
-            does not run the job, and lists have it only for retrying jobs.
+            does not run the job, and lists have it only for retrying jobs. A RUNNING job has it, and no progress, while the
+            contact of its attempt is not HEARD.
           example: gpu-box is busy until about 14:05 CET. 3 such jobs wait.
         progress:
           anyOf: [{$ref: "#/components/schemas/Progress"}, {type: "null"}]
@@ -3084,10 +3112,11 @@ components:
             neither is confirmed.
             RELEASED: a requester has claimed a job that was SCHEDULED, or that was last with another requester.
             DEFERRED: the job is SCHEDULED again, for a backoff.
+            CONTACT_CHANGED: the worker has fallen silent, was lost, is heard again, or has to keep its result.
             CONCLUDED is always the last event.
           x-extensible-enum:
             [SUBMITTED, RELEASED, DEFERRED, RESUMED, OFFER_ANNOUNCED, BID_RECEIVED, BID_REFUSED, AWARDED, ATTEMPT_STARTED,
-            PAYLOAD_SENT, PROGRESS_REPORTED, ATTEMPT_ENDED, FAILED_OVER, RESULT_ACKNOWLEDGED,
+            PAYLOAD_SENT, PROGRESS_REPORTED, CONTACT_CHANGED, ATTEMPT_ENDED, FAILED_OVER, RESULT_ACKNOWLEDGED,
             OUTCOME_BROADCAST, CONCLUDED]
         step:
           type: integer
@@ -3146,7 +3175,16 @@ components:
         attempt:
           type: integer
           format: int32
-          description: Attempt, counted from 1.
+          description: The number of the attempt.
+        award:
+          type: integer
+          format: int32
+          description: The award of that attempt.
+        contact: {$ref: "#/components/schemas/Contact"}
+        heardAt:
+          type: string
+          format: date-time
+          description: Of CONTACT_CHANGED, when the worker was last heard.
         progress:
           $ref: "#/components/schemas/Progress"
           description: Of the attempt.
@@ -4151,6 +4189,10 @@ components:
           type: array
           description: Work types that it does now; empty for a peer that only submits jobs.
           items: {type: string}
+        obstacles:
+          type: object
+          additionalProperties: {type: string}
+          description: The work types that it is unable to do at the moment, each with the reason, such as a full disk.
         models:
           type: array
           description: Language models that it serves now.
@@ -4193,7 +4235,7 @@ components:
         reach:
           anyOf: [{$ref: "#/components/schemas/Reach"}, {type: "null"}]
           description: Null for a peer that was never dialled from here, and for this peer while it cannot tell.
-      required: [attributes, capabilities, freeGpuMemoryMb, freeMemoryMb, lastSeen, load, modelServer, models, name, peerId, reach, self, version, workTypes]
+      required: [attributes, capabilities, freeGpuMemoryMb, freeMemoryMb, lastSeen, load, modelServer, models, name, obstacles, peerId, reach, self, version, workTypes]
 
     Reach:
       type: object

@@ -43,7 +43,7 @@ export function showAttempts(element, path, signal) {
   }
 
   function readLogs() {
-    job?.attempts.filter(({ number }) => !skipped.has(number) && element.querySelector(`[open][data-number="${number}"]`)).forEach(readLog);
+    (job ? startedAttempts(job) : []).filter(({ number }) => !skipped.has(number) && element.querySelector(`[open][data-number="${number}"]`)).forEach(readLog);
   }
 
   every(LOG_PAUSE, signal, readLogs);

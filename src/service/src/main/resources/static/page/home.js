@@ -178,16 +178,18 @@ function offCard(one) {
  *
  * @param known jobs that run there: a machine announces its load only now and then
  */
-export function load({ peerId, load: of, workTypes }, known = 0) {
+export function load({ peerId, load: of, workTypes, obstacles = {} }, known = 0) {
+  const reasons = [...new Set(Object.values(obstacles))];
   const running = Math.max(of.running, known);
   const pauseEnd = network.pauses.get(peerId);
   const isOnDuty = !pauseEnd && workTypes.length > 0;
   const state = [
-    !isOnDuty && (pauseEnd ? `Paused until ${clock(pauseEnd)}` : 'Off duty'),
+    !isOnDuty && (pauseEnd ? `Paused until ${clock(pauseEnd)}` : reasons.length > 0 ? 'Unable to work' : 'Off duty'),
     running ? `${plural(running, 'job')} running` : isOnDuty && 'Idle',
   ];
   return [
     h('p', null, h('span', { class: 'status', 'data-status': running ? 'RUNNING' : 'QUEUED' }, state.filter(Boolean).join(', '))),
+    reasons.length > 0 && h('p', { class: 'danger' }, `No ${Object.keys(obstacles).join(', ')} jobs: ${reasons.join('; ')}.`),
     h('p', { class: 'meters' }, meter('CPU', of.cpu), meter('Memory', of.memory)),
   ];
 }

@@ -38,8 +38,8 @@ export const jobHeads = () =>
 export function jobRow(job) {
   const { waited, worked } = timesOf(job);
   const due = dueAt(job);
-  const tries = job.attempts.length;
-  const error = job.status !== 'RUNNING' && job.error;
+  const tries = job.attempts.at(-1)?.number;
+  const error = job.status === 'RUNNING' ? job.waitsFor : job.error;
   const labels = Object.entries(job.labels).filter(([name]) => name !== 'name').map(pair => pair.join('='));
   return h('a', { class: 'row job', href: link('jobs/' + job.id) },
     h('span', { class: 'state', title: job.waitsFor }, jobStatus(job), due && [' ', age(due)]),

@@ -29,7 +29,7 @@ const OUTCOMES = { SUCCEEDED: 'succeeded', CANCELLED: 'stopped', HANDED_BACK: 's
  */
 export function attemptBars(job) {
   const bars = (job.attempts ?? []).map(attempt => ({
-    key: `${job.id} ${attempt.number}`,
+    key: `${job.id} ${attempt.award}`,
     job,
     attempt,
     machine: attempt.worker,

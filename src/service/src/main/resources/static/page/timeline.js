@@ -59,7 +59,9 @@ export function steps(job, received) {
     } else if (event.kind === 'FAILED_OVER') {
       shown.push(failOver(job, event));
     } else if (event.kind === 'AWARDED') {
-      shown.push(attempt(job, event, all.some(one => one.kind === 'PAYLOAD_SENT' && one.attempt === event.attempt)));
+      shown.push(attempt(job, event, all.some(one => one.kind === 'PAYLOAD_SENT' && one.award === event.award)));
+    } else if (event.kind === 'CONTACT_CHANGED') {
+      shown.push(step(job, event, [machine(event.worker, event.workerName), ' ', contactText(event.contact, event.heardAt)]));
     } else if (event.kind === 'RESULT_ACKNOWLEDGED') {
       shown.push(step(job, event, ['Result acknowledged to ', machine(event.worker, event.workerName)]));
     } else if (event.kind === 'OUTCOME_BROADCAST') {
@@ -84,7 +86,7 @@ export function protocol(events) {
 
 /** The step of an attempt that is over tells how it has ended, so it has the time of that end. */
 function withShownTime(job, event) {
-  const end = event.kind === 'AWARDED' && job.attempts?.find(one => one.number === event.attempt)?.endedAt;
+  const end = event.kind === 'AWARDED' && job.attempts?.find(one => one.award === event.award)?.endedAt;
   return end ? { ...event, at: end } : event;
 }
 
@@ -153,12 +155,18 @@ function considered(bids) {
 
 export const attemptTone = ({ end }) => (!end ? 'now' : end === 'SUCCEEDED' ? 'good' : 'bad');
 
-export const attemptTitle = ({ worker, workerName, startedAt, end }) =>
-  [machine(worker, workerName), ' ', end ? END_TEXT[end] ?? words(end) : startedAt ? 'works on it' : 'was chosen and is being dialled'];
+const contactText = (contact, since) => ({
+  SILENT: since && `has been silent since ${clock(since)}`,
+  LOST: since && `was lost, and has been silent since ${clock(since)}`,
+  RESULT_WAITING: 'keeps the result until the requester has room for it',
+})[contact] ?? 'works on it';
+
+export const attemptTitle = ({ worker, workerName, startedAt, end, contact, silentSince }) => [machine(worker, workerName), ' ',
+  end ? END_TEXT[end] ?? words(end) : startedAt ? contactText(contact, silentSince) : 'was chosen and is being dialled'];
 
 function attempt(job, event, isSent) {
-  const bids = (job.bids ?? []).filter(bid => bid.attempt === event.attempt);
-  const made = job.attempts?.find(one => one.number === event.attempt);
+  const bids = (job.bids ?? []).filter(bid => bid.award === event.award);
+  const made = job.attempts?.find(one => one.award === event.award);
   const isOver = Boolean(made?.end);
   return step(job, event, attemptTitle(made ?? event), {
     tone: attemptTone(made ?? event),

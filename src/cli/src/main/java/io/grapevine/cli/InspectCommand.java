@@ -115,9 +115,20 @@ abstract class InspectCommand implements Callable<Integer> {
     private void printAttempts(JsonNode attempts) {
       String previous = "";
       for (JsonNode attempt : attempts) {
+        String state =
+            attempt
+                .path("end")
+                .stringValueOpt()
+                .or(
+                    () ->
+                        attempt.path("contact").stringValueOpt().filter(it -> !it.equals("HEARD")))
+                .orElse("RUNNING");
+        boolean isUnstarted =
+            state.equals("NOT_BEGUN")
+                || (state.equals("DECLINED") && !attempt.hasNonNull("startedAt"));
         field(
-            "Attempt " + text(attempt, "number"),
-            attempt.path("end").stringValueOpt().orElse("RUNNING")
+            isUnstarted ? "Not started" : "Attempt " + text(attempt, "number"),
+            state
                 + " on "
                 + text(attempt, attempt.hasNonNull("workerName") ? "workerName" : "worker"));
         String error = text(attempt, attempt.hasNonNull("stackTrace") ? "stackTrace" : "detail");

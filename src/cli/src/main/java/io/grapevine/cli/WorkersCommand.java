@@ -2,7 +2,7 @@ package io.grapevine.cli;
 
 import java.io.IOException;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.StringJoiner;
 import picocli.CommandLine.Command;
 import tools.jackson.databind.JsonNode;
 
@@ -20,14 +20,16 @@ final class WorkersCommand extends ListCommand {
 
   @Override
   List<String> row(JsonNode worker) {
+    StringJoiner types = new StringJoiner(", ");
+    worker.path("workTypes").forEach(type -> types.add(type.asString("")));
+    worker
+        .path("obstacles")
+        .forEachEntry(
+            (type, reason) -> types.add("%s (unable: %s)".formatted(type, reason.asString(""))));
     return List.of(
         text(worker, worker.hasNonNull("name") ? "name" : "peerId"),
         text(worker.path("load"), "running"),
         Terminal.localTime(worker.path("lastSeen")),
-        worker
-            .path("workTypes")
-            .valueStream()
-            .map(type -> type.asString(""))
-            .collect(Collectors.joining(", ")));
+        types.toString());
   }
 }

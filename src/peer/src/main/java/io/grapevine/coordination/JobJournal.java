@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -184,6 +185,16 @@ public interface JobJournal extends JournalReader, AutoCloseable {
 
   /** Whether entries can be stored now. */
   Health health();
+
+  /** The room on the store's disk. It may wait for a moment. */
+  default DiskRoom room() {
+    return DiskRoom.UNKNOWN;
+  }
+
+  /** Whether a write has been waiting for seconds. */
+  default boolean isBehind() {
+    return false;
+  }
 
   /**
    * Whether jobs survive the end of the process, so that unfinished ones can stay in the journal.

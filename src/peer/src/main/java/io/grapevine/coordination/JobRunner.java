@@ -18,9 +18,21 @@ import java.util.Optional;
 
 /** Port: runs the work of a peer. Only {@code pause} and {@code close} wait. */
 public interface JobRunner extends AutoCloseable {
-  /** Whether the handler is ready for a job with these requirements. Never waits. */
+  /**
+   * Whether this worker can do a job with these requirements. Never waits.
+   *
+   * <p>This is the one place that says whether a worker is <em>unable to work</em>, be it for a
+   * full disk or for an endpoint that is down. While the answer is a {@linkplain Readiness#isFault
+   * fault}, the worker does not bid, declines awards, and names the reason in its refusals, its
+   * announcements and its health. It is asked anew each time, so the worker recovers by itself.
+   */
   default Readiness readiness(WorkType type, Requirements wanted) {
     return Readiness.READY;
+  }
+
+  /** The bytes of payloads and results for which the disk has room. Never waits. */
+  default long room() {
+    return Long.MAX_VALUE;
   }
 
   /**

@@ -5,8 +5,11 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** The part of the {@link JobJournal} that clients read. Its methods may wait for the disk. */
 public interface JournalReader {
@@ -15,6 +18,19 @@ public interface JournalReader {
    * not their media type and digest.
    */
   Optional<Job> find(JobId id);
+
+  /** Those of these jobs that are stored, in any order. */
+  default Collection<Job> findAll(List<JobId> ids) {
+    return ids.stream().flatMap(id -> find(id).stream()).toList();
+  }
+
+  /** Those of these jobs that exist and have no outcome yet. */
+  default Set<JobId> unfinishedAmong(List<JobId> ids) {
+    return findAll(ids).stream()
+        .filter(job -> !job.status().isFinal())
+        .map(Job::id)
+        .collect(Collectors.toSet());
+  }
 
   /** The jobs that wait in the store. */
   default StoredQueue queue() {

@@ -66,4 +66,9 @@ public interface NetworkEvents {
 
   /** The first connection with a peer is open, or the last one has ended. */
   void connectionChanged(PeerId peer, boolean isConnected);
+
+  /** Whether the store has room for a result of so many bytes. It may wait for a moment. */
+  default boolean canStore(long bytes) {
+    return true;
+  }
 }

@@ -29,6 +29,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The worker's end of one attempt on one channel: it turns the requester's messages into events for
@@ -50,6 +52,7 @@ import org.jspecify.annotations.Nullable;
  * lease while they work.
  */
 final class IncomingAttempt implements WorkStream.Receiver {
+  private static final Logger LOG = LoggerFactory.getLogger(IncomingAttempt.class);
 
   /**
    * While a large payload or result moves, the lease is renewed this many times per lease period.
@@ -138,7 +141,8 @@ final class IncomingAttempt implements WorkStream.Receiver {
             award.timeLeft(),
             award.lease(),
             award.submitter(),
-            award.mayWait());
+            award.mayWait(),
+            award.attempt().number() - award.unstarted());
     post(
         requester.equals(assignment.requester())
             ? received
@@ -157,7 +161,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
             payload.size() <= ShareFormat.MAX_SIZE
                 || !payload.mediaType().equals(ShareFormat.MEDIA_TYPE),
             "the share is too large");
-        received(payload, channel.readContent(spool()));
+        received(payload, readPayload());
       }
       case WorkMessage.Acknowledgement _ -> {
         isSettled = true;
@@ -184,8 +188,15 @@ final class IncomingAttempt implements WorkStream.Receiver {
     end();
   }
 
-  private Spool.Scope spool() {
-    return context.config().spool().of(assignment.attempt().job());
+  private Bytes readPayload() throws IOException {
+    try {
+      return channel.readContent(context.config().spool().of(assignment.attempt().job()));
+    } catch (Spool.FullException full) {
+      // The requester presents the award again, and so learns that the attempt will never begin.
+      LOG.warn("Attempt {} goes back to its requester. {}", assignment, full.getMessage());
+      report(new WorkerEvent.CancelReceived(assignment));
+      throw full;
+    }
   }
 
   private void received(WorkMessage.Payload payload, Bytes bytes) throws IOException {

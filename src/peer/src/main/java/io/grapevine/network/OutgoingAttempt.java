@@ -179,7 +179,8 @@ final class OutgoingAttempt implements WorkStream.Receiver {
         award.waiting(),
         Client.isName(client) ? client : null,
         award.mayWait(),
-        needsSideStream());
+        needsSideStream(),
+        award.attempt().number() - award.number());
   }
 
   /** Sends the payload after the award, unless the worker has it from an earlier stream. */
@@ -371,6 +372,13 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       require(
           needsSideStream() || result.size() <= WorkStream.MAX_CONTENT,
           "the result is too large for a shared stream");
+      if (!job.isLive() && !hasRoomFor(result.size())) {
+        leaveResultAtWorker(open);
+        return;
+      }
+      if (result.size() > Bytes.MAX_PIECE) {
+        report(new AttemptEvent.ResultAnnounced(award.attempt(), true));
+      }
       Bytes bytes = open.readContent(spool());
       Bytes whole = lines == null ? bytes : lines.finish().followedBy(bytes);
       Content content = Content.of(result.mediaType(), whole, this::heard);
@@ -388,9 +396,28 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       context.observer().streamMalformed(Topics.WORK_PROTOCOL);
       open.abort(new WorkMessage.Reset());
       reportLast(new AttemptEvent.InvalidResultReceived(award.attempt(), describe(malformed)));
+    } catch (Spool.FullException full) {
+      if (job.isLive()) {
+        throw full;
+      }
+      leaveResultAtWorker(open);
     } catch (UncheckedIOException unreadable) {
       throw new IOException(unreadable);
     }
+  }
+
+  /** A large result of another peer passes through the spool, which may be on the store's disk. */
+  private boolean hasRoomFor(long size) {
+    boolean isSpooled = size > Bytes.MAX_PIECE && !award.worker().equals(context.host().peerId());
+    return isSpooled
+        ? size <= context.config().spool().room() && context.events().canStore(2 * size)
+        : context.events().canStore(size);
+  }
+
+  /** A worker keeps the result of a channel that is reset, until the award is presented again. */
+  private void leaveResultAtWorker(WorkStream.Channel open) {
+    open.abort(new WorkMessage.Reset());
+    reportLast(new AttemptEvent.ResultAnnounced(award.attempt(), false));
   }
 
   private Receipt receipt(WorkStream.Channel open) throws MalformedException {

@@ -5,7 +5,10 @@ import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.peer.PeerId;
+import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import tools.jackson.core.JacksonException;
@@ -14,7 +17,10 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** The job that a handler runs. Thread-safe. */
 public interface JobContext {
-  /** The job and the number of this attempt; one worker never begins the same pair twice. */
+  /**
+   * The job and the number of this attempt. The number leaves out awards whose work never began,
+   * such as those that met a rate limit.
+   */
   AttemptId attempt();
 
   /** The peer that awarded the job and gets its result. */
@@ -95,6 +101,24 @@ public interface JobContext {
    * is likely to succeed, and return a short result as a whole.
    */
   OutputStream output(String mediaType);
+
+  /**
+   * Moves the payload into a new file, so that it takes its room on the disk only once. Its bytes
+   * cannot be read from {@link #payload} afterwards.
+   */
+  default void movePayload(Path file) throws IOException {
+    Files.copy(payload().bytes().stream(), file);
+  }
+
+  /**
+   * Makes a file the result, if possible without a copy. The handler may then delete the file, but
+   * must not change it.
+   */
+  default WorkResult resultFrom(Path file, String mediaType)
+      throws IOException, InterruptedException {
+    Files.copy(file, output(mediaType));
+    return WorkResult.WRITTEN;
+  }
 
   /**
    * The payload as a JSON tree. For a large one, this waits until the worker has the memory.

@@ -115,7 +115,8 @@ final class OutgoingFixture implements AutoCloseable {
             PATIENT,
             Duration.ofSeconds(30),
             lease,
-            false));
+            false,
+            1));
   }
 
   /** The next stream that the requester opens. */

@@ -114,7 +114,8 @@ public final class RawPeer implements AutoCloseable {
         0,
         submitter,
         false,
-        false);
+        false,
+        0);
   }
 
   private void bidFor(byte[] message) {

@@ -145,7 +145,8 @@ class ReattachmentTest {
             0,
             null,
             false,
-            false));
+            false,
+            0));
     return stream;
   }
 }

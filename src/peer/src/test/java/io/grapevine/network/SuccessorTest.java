@@ -238,7 +238,8 @@ class SuccessorTest {
               0,
               null,
               false,
-              false));
+              false,
+              0));
       stream.send(new WorkMessage.Cancel("stolen"));
       return stream.read();
     }

@@ -154,7 +154,8 @@ final class MessageSizes {
                   dial.waiting(),
                   submitter,
                   dial.mayWait(),
-                  false));
+                  false,
+                  0));
       case SchedulerEffect.SendPayload _ ->
           frame(new WorkMessage.Payload(Content.JSON, 1_024, null));
       case SchedulerEffect.AcknowledgeResult _ -> frame(new WorkMessage.Acknowledgement());

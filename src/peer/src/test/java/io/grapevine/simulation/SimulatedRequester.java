@@ -66,6 +66,7 @@ final class SimulatedRequester {
         world.random(),
         _ -> 0,
         _ -> network.peers().size(),
+        _ -> true,
         _ -> BatchPlan.FIXED);
   }
 
@@ -263,7 +264,8 @@ final class SimulatedRequester {
             dial.timeLeft(),
             dial.lease(),
             null,
-            dial.mayWait());
+            dial.mayWait(),
+            1);
     WorkStream stream = new WorkStream(award.assignment(), dial.credential(), peer, worker);
     streams.put(dial.attempt(), stream);
     present(stream, award);

@@ -201,6 +201,7 @@ final class SpreadWorld {
               Randomised.ofSeed(0),
               _ -> 0,
               _ -> living,
+              _ -> true,
               _ -> BatchPlan.FIXED);
     }
 
@@ -278,7 +279,8 @@ final class SpreadWorld {
                   dial.timeLeft(),
                   dial.lease(),
                   null,
-                  dial.mayWait()));
+                  dial.mayWait(),
+                  1));
           worker.assignments.put(dial.attempt(), assignment);
         }
         case SchedulerEffect.SendPayload(AttemptId attempt, Content payload) -> {

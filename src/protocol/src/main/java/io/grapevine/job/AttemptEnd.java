@@ -31,4 +31,14 @@ public enum AttemptEnd {
   public boolean hasResult() {
     return this == SUCCEEDED;
   }
+
+  /**
+   * Whether the handler has certainly not run. A failed dial does not prove that, because a small
+   * payload goes with its award.
+   *
+   * @param hasStart whether the history has a start of the attempt
+   */
+  public boolean rulesOutStart(boolean hasStart) {
+    return this == NOT_BEGUN || (this == DECLINED && !hasStart);
+  }
 }

@@ -151,11 +151,14 @@ public record Job(
         List<Refusal> more = plus(refusals, refused.refusal());
         yield new Job(spec, requester, submittedAt, status, more, attempts, outcome, finishedAt);
       }
-      case JobEvent.Awarded awarded -> with(JobStatus.DIALING, plus(attempts, Attempt.of(awarded)));
+      case JobEvent.Awarded awarded ->
+          with(JobStatus.DIALING, plus(attempts, Attempt.of(awarded, nextNumber())));
       case JobEvent.AttemptStarted(var _, Instant at, AttemptId id, var _) ->
           with(JobStatus.RUNNING, change(id, attempt -> attempt.started(at)));
       case JobEvent.ProgressReported(var _, Instant at, AttemptId id, Progress progress) ->
           with(status, change(id, attempt -> attempt.reported(progress, at)));
+      case JobEvent.ContactChanged it ->
+          with(status, change(it.attempt(), attempt -> attempt.with(it)));
       case JobEvent.AttemptEnded ended -> {
         List<Attempt> all = change(ended.attempt(), one -> one.ended(ended));
         boolean waits =
@@ -165,6 +168,10 @@ public record Job(
       case JobEvent.Concluded(var _, Instant at, Outcome end) ->
           new Job(spec, requester, submittedAt, end.status(), refusals, attempts, end, at);
     };
+  }
+
+  private int nextNumber() {
+    return 1 + (int) attempts.stream().filter(Attempt::mayHaveStarted).count();
   }
 
   private static boolean mayBeRetried(JobEvent.AttemptEnded ended) {
@@ -196,6 +203,8 @@ public record Job(
   /**
    * The state of an attempt.
    *
+   * @param number what handlers and people see. Unlike the id, it leaves out the earlier awards
+   *     that certainly never started
    * @param bids the workers that were considered, the chosen one first
    * @param startedAt when the worker confirmed, or was given up although it may have begun; absent
    *     otherwise
@@ -205,9 +214,11 @@ public record Job(
    * @param progress the latest report of the handler, also after the end; absent before the first
    * @param progressAt when that report came
    * @param stackTrace of the handler, if it has failed with one
+   * @param lapse present while the attempt is open and its contact is not {@link Contact#HEARD}
    */
   public record Attempt(
       AttemptId id,
+      int number,
       PeerId worker,
       List<ScoredBid> bids,
       Instant awardedAt,
@@ -217,11 +228,12 @@ public record Job(
       String detail,
       @Nullable Progress progress,
       @Nullable Instant progressAt,
-      @Nullable String stackTrace) {
-
-    private static Attempt of(JobEvent.Awarded awarded) {
+      @Nullable String stackTrace,
+      JobEvent.@Nullable ContactChanged lapse) {
+    private static Attempt of(JobEvent.Awarded awarded, int number) {
       return new Attempt(
           awarded.attempt(),
+          number,
           awarded.worker(),
           awarded.bids(),
           awarded.at(),
@@ -231,23 +243,71 @@ public record Job(
           "",
           null,
           null,
+          null,
           null);
+    }
+
+    /** Whether its handler may have run, or may yet. */
+    public boolean mayHaveStarted() {
+      return end == null || !end.rulesOutStart(startedAt != null);
+    }
+
+    Attempt with(JobEvent.ContactChanged change) {
+      return new Attempt(
+          id,
+          number,
+          worker,
+          bids,
+          awardedAt,
+          startedAt,
+          endedAt,
+          end,
+          detail,
+          progress,
+          progressAt,
+          stackTrace,
+          change.contact() == Contact.HEARD ? null : change);
     }
 
     Attempt started(Instant at) {
       return new Attempt(
-          id, worker, bids, awardedAt, at, endedAt, end, detail, progress, progressAt, stackTrace);
+          id,
+          number,
+          worker,
+          bids,
+          awardedAt,
+          at,
+          endedAt,
+          end,
+          detail,
+          progress,
+          progressAt,
+          stackTrace,
+          lapse);
     }
 
     Attempt reported(Progress next, Instant at) {
       return new Attempt(
-          id, worker, bids, awardedAt, startedAt, endedAt, end, detail, next, at, stackTrace);
+          id,
+          number,
+          worker,
+          bids,
+          awardedAt,
+          startedAt,
+          endedAt,
+          end,
+          detail,
+          next,
+          at,
+          stackTrace,
+          lapse);
     }
 
     Attempt ended(JobEvent.AttemptEnded it) {
       String trace = it.verdict() == null ? null : it.verdict().stackTrace();
       return new Attempt(
           id,
+          number,
           worker,
           bids,
           awardedAt,
@@ -257,7 +317,8 @@ public record Job(
           it.detail(),
           progress,
           progressAt,
-          trace);
+          trace,
+          null);
     }
   }
 }

@@ -26,7 +26,9 @@ public sealed interface JobEvent {
    * journal falls behind.
    */
   default boolean isRepetitive() {
-    return this instanceof BidRefused || this instanceof ProgressReported;
+    return this instanceof BidRefused
+        || this instanceof ProgressReported
+        || this instanceof ContactChanged;
   }
 
   /** The first entry of a history. */
@@ -116,6 +118,14 @@ public sealed interface JobEvent {
 
   /** The handler reported its progress. */
   record ProgressReported(JobId job, Instant at, AttemptId attempt, Progress progress)
+      implements JobEvent {}
+
+  /**
+   * The worker of an open attempt has fallen silent, is heard again, or has to keep its result.
+   *
+   * @param heardAt when the worker was last heard
+   */
+  record ContactChanged(JobId job, Instant at, AttemptId attempt, Contact contact, Instant heardAt)
       implements JobEvent {}
 
   /**

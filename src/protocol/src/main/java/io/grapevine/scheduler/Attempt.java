@@ -5,6 +5,7 @@ import static io.grapevine.limits.Comparables.min;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.AwardToken;
+import io.grapevine.job.Contact;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.Receipt;
@@ -57,6 +58,18 @@ final class Attempt {
 
   /** Whether the worker has been out of reach for so long that another one may have the job. */
   boolean isOverdue;
+
+  /** When the worker was last heard; the far future before it has confirmed the award. */
+  Instant heardAt = Instant.MAX;
+
+  /** What the history says of the worker. */
+  Contact contact = Contact.HEARD;
+
+  /** Whether the worker has announced its result, which ends the {@code attemptTimeout}. */
+  boolean isFinished;
+
+  /** Whether the requester had no room when the result was last announced. */
+  boolean isResultWaiting;
 
   /** When the worker last confirmed the award. */
   Instant confirmedAt = Instant.EPOCH;
@@ -139,8 +152,18 @@ final class Attempt {
     return startedAt == null ? now : min(startedAt, now);
   }
 
+  /** Replays an entry of the history. */
+  void restore(JobEvent.ContactChanged change) {
+    contact = change.contact();
+    heardAt = change.heardAt();
+    isResultWaiting = contact == Contact.RESULT_WAITING;
+    isFinished |= isResultWaiting;
+  }
+
   /** Gives the worker more time to answer. */
   void postpone(Duration time) {
+    heardAt =
+        heardAt.equals(Instant.MAX) || contact != Contact.HEARD ? heardAt : heardAt.plus(time);
     dueAt = phase == Phase.LOST || dueAt.equals(Instant.MAX) ? dueAt : dueAt.plus(time);
     giveUpAt = giveUpAt.equals(Instant.MAX) ? giveUpAt : giveUpAt.plus(time);
   }

@@ -9,15 +9,15 @@ import java.util.function.Predicate;
 
 /**
  * All attempts of one job, and the limit on their number. A client limits how often its job is
- * started. A worker that cannot be reached or declines costs only a dial, and there may be {@value
- * #DIALS_PER_START} of these for each start: a busy worker may have given a slot to another
- * requester meanwhile.
+ * started. An award that a worker declines or does not answer costs no attempt, so a sick worker
+ * makes a job wait and does not end it.
  */
 final class AttemptBudget {
-  static final int DIALS_PER_START = 16;
-
-  /** Up to this many rate-limited attempts and failed dials are exempt from the limit on dials. */
-  static final int MAX_LIMITED = 200;
+  /**
+   * The most awards that cost no attempt, which bounds the history. The pauses of {@link
+   * RetryBackoff} grow, so one worker cannot cause so many within a year.
+   */
+  static final int MAX_UNCHARGED = 500;
 
   private final int maxStarts;
   private final boolean forgivesStops;
@@ -78,12 +78,15 @@ final class AttemptBudget {
   }
 
   boolean isUsedUp() {
-    long free = attempts.stream().filter(AttemptBudget::isFree).limit(MAX_LIMITED).count();
-    return starts() >= maxStarts || attempts.size() - free >= (long) maxStarts * DIALS_PER_START;
+    return starts() >= maxStarts || attempts.size() - starts() >= MAX_UNCHARGED;
   }
 
-  private static boolean isFree(Attempt attempt) {
-    return attempt.end == AttemptEnd.DIAL_FAILED
-        || (attempt.failure != null && attempt.failure.code().isLimit());
+  /** The number that the handler of an attempt sees; see {@link io.grapevine.job.Job.Attempt}. */
+  int numberOf(Attempt attempt) {
+    int number = 1;
+    for (Attempt earlier : attempts.subList(0, attempts.indexOf(attempt))) {
+      number += earlier.end != null && earlier.end.rulesOutStart(earlier.startedAt != null) ? 0 : 1;
+    }
+    return number;
   }
 }

@@ -63,8 +63,8 @@ import org.jspecify.annotations.Nullable;
  * still has unserved jobs gets an offer if one is due (see {@link Offers}).
  *
  * <p>A pass looks only at the kinds that have slots, and at the few whose turn it is to ask for
- * some (see {@link OfferTurns}). Kinds that cannot expect a slot take turns among themselves, so
- * they delay no others.
+ * some (see {@link OfferTurns}). Kinds take these turns among others that are as likely to get a
+ * bid, so thousands of jobs for machines that are off delay no job for a machine that is on.
  *
  * <p>Most waiting jobs are in the store, and a {@link Lane} stands for them in the queue. For a
  * lane, the pass chooses a worker and a count, and at its end one claim carries all these {@link
@@ -106,6 +106,7 @@ final class Dispatcher {
 
   private final PeerId self;
   private final ToIntFunction<WorkType> capable;
+  private final Predicate<Kind> isAnnounced;
   private final JobQueue queue;
   private final FairQueue fairQueue;
 
@@ -127,8 +128,10 @@ final class Dispatcher {
   /** The times of the offers that gossip has not yet reported as published. */
   private final Map<Long, Instant> unreported = new LinkedHashMap<>();
 
-  private final OfferTurns promising = new OfferTurns(MAX_ASKING, TURN);
-  private final OfferTurns unpromising = new OfferTurns(MAX_ASKING / 2, TURN.multipliedBy(4));
+  private final OfferTurns likely = new OfferTurns(MAX_ASKING, TURN);
+  private final OfferTurns possible = new OfferTurns(MAX_ASKING, TURN);
+  private final OfferTurns unlikely = new OfferTurns(MAX_ASKING / 2, TURN.multipliedBy(4));
+  private final List<OfferTurns> allTurns = List.of(likely, possible, unlikely);
 
   /** The kinds that the next pass looks at. */
   private final Set<Kind> watched = new LinkedHashSet<>();
@@ -160,6 +163,7 @@ final class Dispatcher {
   Dispatcher(
       PeerId self,
       ToIntFunction<WorkType> capable,
+      Predicate<Kind> isAnnounced,
       JobQueue queue,
       Backlog backlog,
       Allowances allowances,
@@ -175,6 +179,7 @@ final class Dispatcher {
     this.fairQueue = queue.fairQueue();
     this.self = self;
     this.capable = capable;
+    this.isAnnounced = isAnnounced;
     this.matching = matching;
     this.effects = effects;
     this.jobs = jobs;
@@ -211,7 +216,7 @@ final class Dispatcher {
 
   /** Lets the kinds that wait for a rate limit compete for its new starts. */
   void allowancesChanged() {
-    unpromising.kinds().stream()
+    unlikely.kinds().stream()
         .filter(kind -> allowances.hasRateLimit(kind.type()))
         .forEach(watched::add);
     changed();
@@ -306,7 +311,7 @@ final class Dispatcher {
       caughtUpAt = now;
       unserved.forEach((kind, job) -> ask(kind, Math.max(1, fairQueue.size(kind)), job, now));
       dueAt = asking().map(this::nextOffer).filter(now::isBefore).reduce(dueAt, Comparables::min);
-      dueAt = min(dueAt, min(promising.nextChange(), unpromising.nextChange()));
+      dueAt = allTurns.stream().map(OfferTurns::nextChange).reduce(dueAt, Comparables::min);
     } else {
       dueAt = min(dueAt, now.plus(TURN));
     }
@@ -324,9 +329,9 @@ final class Dispatcher {
 
   private void chooseWatched(boolean mayAsk, Instant now) {
     watched.addAll(fairQueue.takeTouched());
-    if (mayAsk && !now.isBefore(unpromising.nextChange())) {
+    if (mayAsk && !now.isBefore(unlikely.nextChange())) {
       // A worker may have come, or a pause may have ended.
-      watched.addAll(unpromising.kinds());
+      watched.addAll(unlikely.kinds());
     }
     asking()
         .filter(
@@ -335,13 +340,14 @@ final class Dispatcher {
         .forEach(watched::add);
     for (Kind kind : List.copyOf(watched)) {
       WaitingJob first = first(kind);
-      if (first != null && registry(kind).slots(now) == 0) {
-        boolean isPromising = isAllowed(first) && mayGetBids(kind, now);
-        (isPromising ? unpromising : promising).remove(kind);
-        (isPromising ? promising : unpromising).add(kind, first.spec());
-      } else {
-        promising.remove(kind);
-        unpromising.remove(kind);
+      OfferTurns own =
+          first != null && registry(kind).slots(now) == 0 ? turnsFor(kind, first, now) : null;
+      for (OfferTurns turns : allTurns) {
+        if (first != null && turns == own) {
+          turns.add(kind, first.spec());
+        } else {
+          turns.remove(kind);
+        }
       }
       if (first == null) {
         satisfied(kind);
@@ -349,21 +355,31 @@ final class Dispatcher {
       }
     }
     if (mayAsk) {
-      watched.addAll(promising.advance(now));
-      watched.addAll(unpromising.advance(now));
+      allTurns.forEach(turns -> watched.addAll(turns.advance(now)));
     }
-    watched.removeIf(kind -> promising.isWaiting(kind) || unpromising.isWaiting(kind));
+    allTurns.forEach(turns -> watched.removeIf(turns::isWaiting));
+  }
+
+  /**
+   * A kind that no announcement fits may still get a bid, because handlers add attributes of their
+   * own.
+   */
+  private OfferTurns turnsFor(Kind kind, WaitingJob first, Instant now) {
+    if (!isAllowed(first) || !mayGetBids(kind, now)) {
+      return unlikely;
+    }
+    return !registry(kind).workers().isEmpty() || isAnnounced.test(kind) ? likely : possible;
   }
 
   private Stream<Kind> asking() {
-    return Stream.concat(promising.asking().stream(), unpromising.asking().stream());
+    return allTurns.stream().flatMap(turns -> turns.asking().stream());
   }
 
   /** While kinds queue for their turns, offers are not repeated quickly. */
   private Instant nextOffer(Kind kind) {
     Offers own = registry(kind).offers();
     Instant due = own.due(Math.max(1, fairQueue.size(kind)));
-    return promising.isCrowded(kind) || unpromising.isCrowded(kind)
+    return allTurns.stream().anyMatch(turns -> turns.isCrowded(kind))
         ? max(due, own.askedAt().plus(TURN))
         : due;
   }
@@ -678,7 +694,7 @@ final class Dispatcher {
           "this client is not allowed to send work here");
     }
     String detail =
-        "the payload has %s bytes, and grapevine.worker.max-payload-size allows %s"
+        "the payload has %s bytes, and its free disk space or grapevine.worker.max-payload-size allows %s"
             .formatted(job.payload().size(), worker.maxPayloadSize());
     return new Refusal(0, worker.id(), RefusalReason.UNSUITABLE, detail);
   }
@@ -728,7 +744,7 @@ final class Dispatcher {
       cause = Cause.RETRY;
     } else if (!queue.mayStart(id)) {
       cause = Cause.REQUESTER_FULL;
-    } else if (promising.isWaiting(kind)) {
+    } else if (likely.isWaiting(kind) || possible.isWaiting(kind)) {
       cause = Cause.SLOT;
     } else if (able.isEmpty()) {
       cause =

@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AwardCredential;
+import io.grapevine.job.Contact;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
@@ -55,6 +56,9 @@ final class FailureDetector {
 
   /** The number of leases for a worker that is only overloaded. */
   private static final int MAX_LEASES = 4;
+
+  /** A silence of so many leases is told to clients. By then a usual fail-over has happened. */
+  private static final int LEASES_UNTIL_SILENT = 2;
 
   private final JobSpec spec;
   private final SchedulerConfig config;
@@ -126,7 +130,8 @@ final class FailureDetector {
             Duration.between(now(), attempt.dueAt),
             workTime,
             config.lease(),
-            attempt.phase == Phase.DIALING && attempt.isHeld);
+            attempt.phase == Phase.DIALING && attempt.isHeld,
+            attempts.numberOf(attempt));
     if (attempt.phase == Phase.DIALING) {
       writeAhead.send(award);
     } else {
@@ -155,8 +160,57 @@ final class FailureDetector {
 
   /** Extends the lease of a running attempt whose worker was just heard. */
   void renewLease(Attempt attempt) {
+    attempt.heardAt = now();
     heardAt = now();
     attempt.dueAt = now().plus(patience(attempt));
+  }
+
+  /**
+   * The handler is done, so only silence can still end the attempt. A result without room is asked
+   * for again after each lease.
+   */
+  void resultAnnounced(Attempt attempt, boolean hasRoom) {
+    attempt.isFinished = true;
+    attempt.timesOutAt = Instant.MAX;
+    attempt.isResultWaiting = !hasRoom;
+    renewLease(attempt);
+    if (!hasRoom) {
+      attempt.lost(
+          attempt.dueAt.plus(config.lease()),
+          AttemptEnd.CONNECTION_LOST,
+          "its result waited for room at the requester");
+      attempt.phase = Phase.LOST;
+      attempt.dueAt = now().plus(config.lease());
+      attempt.reconnects = 0;
+    }
+  }
+
+  /** Tells clients of a change in the contact with the worker of an open attempt. */
+  void reportContact(Attempt attempt) {
+    Contact contact;
+    if (isPast(silentAt(attempt))) {
+      contact = attempt.isOverdue ? Contact.LOST : Contact.SILENT;
+    } else {
+      contact = attempt.isResultWaiting ? Contact.RESULT_WAITING : Contact.HEARD;
+    }
+    if (contact != attempt.contact) {
+      attempt.contact = contact;
+      writeAhead.recordContact(
+          new JobEvent.ContactChanged(spec.id(), now(), attempt.id, contact, attempt.heardAt));
+    }
+  }
+
+  /** When an open attempt next needs {@link #timeUp} or {@link #reportContact}. */
+  Instant nextLook(Attempt attempt) {
+    return attempt.contact == Contact.HEARD
+        ? min(attempt.timer(), silentAt(attempt))
+        : attempt.timer();
+  }
+
+  private Instant silentAt(Attempt attempt) {
+    return attempt.heardAt.equals(Instant.MAX)
+        ? Instant.MAX
+        : attempt.heardAt.plusNanos(config.lease().toNanos() * LEASES_UNTIL_SILENT);
   }
 
   /** How long the worker may be silent from now on. */
@@ -171,7 +225,7 @@ final class FailureDetector {
 
   private Instant timeoutOf(Attempt attempt) {
     Duration limit = spec.options().attemptTimeout();
-    return limit == null
+    return limit == null || attempt.isFinished
         ? Instant.MAX
         : min(requireNonNullElse(attempt.startedAt, attempt.awardedAt), now()).plus(limit);
   }
@@ -311,6 +365,10 @@ final class FailureDetector {
    * @param cause why the contact was lost, for the history if the worker is not found
    */
   Optional<Loss> search(Attempt attempt, String cause) {
+    if (attempt.contact == Contact.HEARD || attempt.isResultWaiting) {
+      // This requester could not listen until now.
+      attempt.heardAt = now();
+    }
     ReconnectPolicy policy = config.reconnect();
     Duration search =
         isAtMostOnce()

@@ -243,7 +243,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
     Instant timer =
         hasWorker() ? Instant.MAX : min(backoff.end(now()).orElse(Instant.MAX), lastChance);
     for (Attempt attempt : attempts.all()) {
-      timer = attempt.isOpen() ? min(timer, attempt.timer()) : timer;
+      timer = attempt.isOpen() ? min(timer, detector.nextLook(attempt)) : timer;
     }
     return Optional.of(min(timer, min(deadline, writeAhead.shortStartDue())));
   }
@@ -257,6 +257,15 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
     attempts
         .first(each -> each.id.equals(event.attempt()))
         .ifPresent(attempt -> apply(event, attempt));
+    reportContact();
+  }
+
+  private void reportContact() {
+    for (Attempt attempt : attempts.all()) {
+      if (attempt.isOpen() && !isOver()) {
+        detector.reportContact(attempt);
+      }
+    }
   }
 
   private void apply(AttemptEvent event, Attempt attempt) {
@@ -278,6 +287,8 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
           detector.dialFailed(attempt, it.detail()).ifPresent(this::failOver);
       case AttemptEvent.HeartbeatReceived it -> heartbeat(attempt, it.progress());
 
+      case AttemptEvent.ResultAnnounced _ when attempt.phase != Phase.RUNNING -> {}
+      case AttemptEvent.ResultAnnounced it -> detector.resultAnnounced(attempt, it.hasRoom());
       case AttemptEvent.InvalidResultReceived it -> invalidResult(attempt, it.detail());
       case AttemptEvent.WorkFailed it
           when attempt.isLost() || (attempt.phase == Phase.DIALING && it.started()) -> {}
@@ -338,6 +349,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
     attempts.open().stream()
         .filter(each -> isPast(each.timer()))
         .forEach(each -> detector.timeUp(each).ifPresent(this::failOver));
+    reportContact();
   }
 
   /** When a job that has had its last chance is checked again. */
@@ -831,6 +843,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
           attempts.all().add(attempt);
         }
         case JobEvent.AttemptStarted start -> attempts.get(start.attempt()).startedAt = start.at();
+        case JobEvent.ContactChanged change -> attempts.get(change.attempt()).restore(change);
         // No outcome was stored, so the worker still keeps the result and can be asked for it
         // again.
         case JobEvent.AttemptEnded ended when ended.end().hasResult() ->
@@ -868,9 +881,11 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
     Attempt attempt = attempts.get(ended.attempt());
     attempt.ended(ended.end(), ended.detail());
     attempt.failure = ended.verdict();
+    Instant at = min(ended.at(), now());
     if (attempt.failure != null) {
-      Instant at = min(ended.at(), now());
       backoff.failed(attempt.worker, attempt.failure, at, Duration.between(at, deadline));
+    } else if (attempt.startedAt == null) {
+      backoff.declined(attempt.worker, at, Duration.between(at, deadline));
     }
     return attempt;
   }

@@ -47,6 +47,9 @@ final class RetryBackoff {
    */
   private final Set<PeerId> broken = new LinkedHashSet<>();
 
+  /** The sum of the pauses of each worker that has declined. */
+  private final Map<PeerId, Duration> declinedFor = new LinkedHashMap<>();
+
   private final boolean hasOwnBackoff;
   private int failures;
   private int declines;
@@ -83,11 +86,16 @@ final class RetryBackoff {
         worker, now.plus(RetryPause.atLimit(asked, Duration.between(limitedSince, now), timeLeft)));
   }
 
-  /** A worker declined the award, or could not be reached: another one may have a free slot. */
+  /**
+   * A worker declined the award, or could not be reached: another one may have a free slot. If the
+   * same worker keeps doing that, its pause grows to an eighth of the time that it has cost.
+   */
   void declined(PeerId worker, Instant now, Duration timeLeft) {
     Duration pause = DECLINED.multipliedBy(1L << Math.min(declines++, MAX_DOUBLINGS));
-    Duration longest = min(RetryPause.LONGEST, max(DECLINED, timeLeft.dividedBy(2)));
-    ends.merge(worker, now.plus(min(pause, longest)), Comparables::max);
+    Duration cost = declinedFor.getOrDefault(worker, Duration.ZERO);
+    pause = min(max(pause, cost.dividedBy(8)), max(DECLINED, timeLeft.dividedBy(2)));
+    declinedFor.put(worker, cost.plus(pause));
+    ends.merge(worker, now.plus(pause), Comparables::max);
   }
 
   /** Lets every worker try at once, except those that cannot do the job. */

@@ -142,6 +142,8 @@ public final class Scheduler {
    * @param random draws the secret tokens of awards
    * @param workDone seconds of work that each worker has done for any requester
    * @param capable number of peers that announce a work type; 0 if none is known
+   * @param isAnnounced whether a peer announces the type of a kind, and attributes that meet its
+   *     requirements
    * @param plans the plan of each batch
    */
   public Scheduler(
@@ -150,6 +152,7 @@ public final class Scheduler {
       RandomGenerator random,
       ToDoubleFunction<PeerId> workDone,
       ToIntFunction<WorkType> capable,
+      Predicate<Kind> isAnnounced,
       Function<JobSpec, BatchPlan> plans) {
     this.config = config;
     this.ids = ids;
@@ -164,6 +167,7 @@ public final class Scheduler {
         new Dispatcher(
             config.self(),
             capable,
+            isAnnounced,
             queue,
             backlog,
             allowances,

@@ -132,6 +132,7 @@ public sealed interface SchedulerEffect {
    * @param timeLeft for the attempt
    * @param lease how long the worker may be silent
    * @param mayWait whether the worker may hold the job if no slot is free
+   * @param number of the attempt, as its handler sees it
    */
   record Dial(
       JobSpec job,
@@ -143,7 +144,8 @@ public sealed interface SchedulerEffect {
       Duration timeout,
       Duration timeLeft,
       Duration lease,
-      boolean mayWait)
+      boolean mayWait,
+      int number)
       implements AttemptEffect {}
 
   /**

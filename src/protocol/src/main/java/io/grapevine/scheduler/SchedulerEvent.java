@@ -240,6 +240,14 @@ public sealed interface SchedulerEvent {
     record ResultReceived(AttemptId attempt, Content result, Receipt receipt, Duration slotFor)
         implements AttemptEvent {}
 
+    /**
+     * The worker has finished, and its result is large or does not fit.
+     *
+     * @param hasRoom whether the transfer begins. If not, the channel is closed, and the worker
+     *     keeps the result
+     */
+    record ResultAnnounced(AttemptId attempt, boolean hasRoom) implements AttemptEvent {}
+
     /** The worker delivered a result that does not match its receipt. */
     record InvalidResultReceived(AttemptId attempt, String detail) implements AttemptEvent {}
 

@@ -119,6 +119,11 @@ final class WriteAhead {
     }
   }
 
+  /** Writes a change of contact even if the journal is behind, since nothing would repeat it. */
+  void recordContact(JobEvent.ContactChanged change) {
+    write(change, null);
+  }
+
   /** Keeps the start of an attempt back, because its end is expected in a moment. */
   void keepShortStart(JobEvent.AttemptStarted start) {
     shortStart = start;

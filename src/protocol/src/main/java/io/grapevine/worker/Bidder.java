@@ -462,7 +462,7 @@ final class Bidder {
             demand.reserved,
             demand.running,
             Duration.between(context.now(), demand.reservedSince.plus(config.reservation())),
-            config.maxPayloadSize(),
+            context.maxPayloadSize(demand.requester()),
             load(demand),
             runTime(demand),
             attributes(demand.readiness));
@@ -532,6 +532,12 @@ final class Bidder {
   void cameLate(Reservation bid) {
     Optional.ofNullable(demands.get(bid.purpose()))
         .ifPresent(it -> it.awardTime = min(it.awardTime.multipliedBy(2), config.reservation()));
+  }
+
+  /** Whether the worker has become unable to do the jobs of this bid. */
+  boolean isWithdrawn(Reservation bid) {
+    Demand demand = demands.get(bid.purpose());
+    return demand != null && demand.isRefused;
   }
 
   /** Whether jobs of this bid run here, so that one of their slots may go to a held job. */

@@ -43,6 +43,9 @@ final class OpenAttempt {
 
   Instant startedAt = Instant.MAX;
 
+  /** The size of its payload if that is large, and so needs room on the disk; else 0. */
+  long largePayloadSize;
+
   /** The number of items, if it is a share of a batch; else 0. */
   int items;
 

@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * the heap. Their number, age and size on disk are limited; the oldest are removed first. A result
  * whose requester is not connected, or does not acknowledge it at once, is moved to disk, where it
  * survives a restart. A write that fails is repeated as long as the result is kept.
+ *
+ * <p>The peer's own requester may take any time. It is late only if the store is, and a copy would
+ * queue behind the very write that it stands in for.
  */
 final class UnacknowledgedResults {
   /** How long a connected requester has before its result is copied to disk. */
@@ -42,7 +45,7 @@ final class UnacknowledgedResults {
   private final WorkerConfig config;
   private final SequencedMap<Assignment, Kept> results = new LinkedHashMap<>();
 
-  /** Results that may have to be copied to disk, the oldest first. */
+  /** Results that are copied to disk unless they are acknowledged soon, the oldest first. */
   private final SequencedSet<Kept> unwritten = new LinkedHashSet<>();
 
   /** The results whose write to disk failed, with the time of the next try. */
@@ -98,8 +101,7 @@ final class UnacknowledgedResults {
         new StoredResult(assignment, result.digest(), result.size(), done.usage(), context.now());
     Kept kept = new Kept(about, result, isConnected);
     results.put(assignment, kept);
-    long room = config.maxResultsDisk();
-    if (room > 0 && result.size() <= room) {
+    if (fitsOnDisk(kept) && !assignment.requester().equals(context.self)) {
       unwritten.add(kept);
     }
     if (!isConnected) {
@@ -227,12 +229,18 @@ final class UnacknowledgedResults {
 
   /** Copies all results to disk, because this worker stops. */
   void writeAll() {
-    List.copyOf(unwritten).forEach(this::write);
-    List.copyOf(retries.keySet()).forEach(this::write);
+    results.values().forEach(this::write);
+  }
+
+  private boolean fitsOnDisk(Kept kept) {
+    return config.maxResultsDisk() > 0 && kept.about.size() <= config.maxResultsDisk();
   }
 
   private void write(Kept kept) {
-    if ((unwritten.remove(kept) || retries.remove(kept) != null) && kept.content != null) {
+    unwritten.remove(kept);
+    if ((retries.remove(kept) != null || !kept.isCopied)
+        && fitsOnDisk(kept)
+        && kept.content != null) {
       kept.isCopied = true;
       context.emit(new WorkerEffect.StoreResult(kept.about, kept.content));
     }

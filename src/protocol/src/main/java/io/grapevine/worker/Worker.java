@@ -11,6 +11,7 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.batch.ItemResult;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
@@ -192,6 +193,7 @@ public final class Worker {
       case WorkerEvent.ResultLoaded it -> results.loaded(it.assignment(), it.result());
       case WorkerEvent.ResultUnreadable it -> results.unreadable(it.assignment());
       case WorkerEvent.BidsWithdrawn(var types) -> bidder.withdraw(types);
+      case WorkerEvent.RoomMeasured(long bytes) -> context.room = bytes;
       case WorkerEvent.DrainRequested() -> drain();
       case WorkerEvent.StopRequested() -> {
         drain();
@@ -240,14 +242,22 @@ public final class Worker {
     } else if (!context.config.allows(assignment.requester(), event.submitter())) {
       context.decline(
           assignment, DeclineReason.NOT_ALLOWED, "this client is not allowed to send work here");
+    } else if (bidder.isWithdrawn(bid.get())) {
+      declineForGood(assignment, "this worker cannot do such jobs at the moment");
+    } else if (event.payloadSize() > context.maxPayloadSize(assignment.requester())) {
+      declineForGood(assignment, "the disk of this worker has no room for the payload");
     } else if (bidder.award(bid.get(), event.waiting())) {
       confirm(accept(event, bid.get(), context.now()), event);
     } else if (!(event.mayWait() && bidder.isServing(bid.get()) && held.add(event, bid.get()))) {
-      // The attempt must never start later, because the requester now turns to other workers.
-      context.decline(assignment, DeclineReason.NO_CAPACITY, "every slot is taken");
-      context.bids.forbid(assignment);
+      declineForGood(assignment, "every slot is taken");
       bidder.cameLate(bid.get());
     }
+  }
+
+  /** The attempt must never start later, because the requester now turns to other workers. */
+  private void declineForGood(Assignment assignment, String detail) {
+    context.decline(assignment, DeclineReason.NO_CAPACITY, detail);
+    context.bids.forbid(assignment);
   }
 
   /** Continues an attempt that is known here, or delivers its end. Returns false for any other. */
@@ -274,8 +284,7 @@ public final class Worker {
             || (context.bids.isEnded(assignment) && !context.bids.isForbidden(assignment));
     if (!isKnown && context.bids.find(assignment, context.now()).isPresent()) {
       // The successor will award the job anew, so the first requester must not begin it any more.
-      context.bids.forbid(assignment);
-      context.decline(assignment, DeclineReason.NO_CAPACITY, "the attempt had not begun");
+      declineForGood(assignment, "the attempt had not begun");
     } else {
       context.decline(assignment, DeclineReason.NO_BID, "this worker has no such attempt");
     }
@@ -289,6 +298,8 @@ public final class Worker {
     Client submitter = name == null ? null : new Client(name, assignment.requester());
     OpenAttempt attempt = new OpenAttempt(assignment, bid, endsAt, submitter);
     attempt.awaited = award;
+    attempt.largePayloadSize = award.payloadSize() > Bytes.MAX_PIECE ? award.payloadSize() : 0;
+    context.payloadBytes += attempt.largePayloadSize;
     open.put(assignment, attempt);
     return attempt;
   }
@@ -325,7 +336,7 @@ public final class Worker {
     Duration limit = Duration.between(context.now(), attempt.endsAt);
     context.emit(
         new WorkerEffect.StartRun(
-            attempt.assignment, attempt.type(), payload, limit, attempt.submitter));
+            attempt.assignment, attempt.type(), payload, limit, attempt.submitter, award.number()));
   }
 
   // Handler
@@ -474,6 +485,7 @@ public final class Worker {
 
   private Demand remove(OpenAttempt attempt) {
     open.remove(attempt.assignment);
+    context.payloadBytes -= attempt.largePayloadSize;
     if (attempt.isStalled) {
       context.capacity.stalled(attempt.type(), -1);
     }

@@ -1,5 +1,6 @@
 package io.grapevine.worker;
 
+import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
@@ -19,6 +20,12 @@ final class WorkerContext {
   /** Whether the worker accepts no new work. */
   boolean isDraining;
 
+  /** The bytes that the disk had room for when it was last measured. */
+  long room = Long.MAX_VALUE;
+
+  /** The bytes of the large payloads of attempts that have a slot. */
+  long payloadBytes;
+
   private Instant now = Instant.MIN;
   private List<WorkerEffect> effects = new ArrayList<>();
 
@@ -32,6 +39,16 @@ final class WorkerContext {
   void begin(Instant at) {
     now = at;
     effects = new ArrayList<>();
+  }
+
+  /**
+   * The largest payload that the worker takes from a requester now. A large one needs room for
+   * itself and for a result of the same size, beside what the other attempts may still write. The
+   * peer's own payloads stay in its store.
+   */
+  long maxPayloadSize(PeerId requester) {
+    long fitting = requester.equals(self) ? Long.MAX_VALUE : room / 2 - payloadBytes;
+    return Math.min(config.maxPayloadSize(), Math.max(Bytes.MAX_PIECE, fitting));
   }
 
   Instant now() {

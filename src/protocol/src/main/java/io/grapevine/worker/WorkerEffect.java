@@ -39,13 +39,15 @@ public sealed interface WorkerEffect {
    *
    * @param limit longest run time; the handler is interrupted then
    * @param submitter absent if the requester names none
+   * @param number of the attempt, as the handler sees it
    */
   record StartRun(
       Assignment assignment,
       WorkType type,
       Content payload,
       Duration limit,
-      @Nullable Client submitter)
+      @Nullable Client submitter,
+      int number)
       implements WorkerEffect {}
 
   /** Interrupt the handler; its result is ignored. */

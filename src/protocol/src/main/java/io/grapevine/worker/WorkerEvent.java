@@ -42,6 +42,7 @@ public sealed interface WorkerEvent {
    * @param lease how long the requester waits for a sign of life
    * @param submitter name of the client, for which the requester vouches; absent if it names none
    * @param mayWait whether the worker may hold the job until a slot is free
+   * @param number of the attempt, as its handler sees it
    */
   record AwardReceived(
       Assignment assignment,
@@ -52,7 +53,8 @@ public sealed interface WorkerEvent {
       Duration timeLeft,
       Duration lease,
       @Nullable String submitter,
-      boolean mayWait)
+      boolean mayWait,
+      int number)
       implements WorkerEvent {}
 
   /**
@@ -110,6 +112,9 @@ public sealed interface WorkerEvent {
    * requesters, and declines their awards until it has bid again.
    */
   record BidsWithdrawn(Set<WorkType> types) implements WorkerEvent {}
+
+  /** The disk has room for so many more bytes of payloads and results. */
+  record RoomMeasured(long bytes) implements WorkerEvent {}
 
   /** The worker accepts no new work from now on. */
   record DrainRequested() implements WorkerEvent {}

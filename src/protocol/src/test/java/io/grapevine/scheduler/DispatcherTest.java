@@ -140,6 +140,7 @@ class DispatcherTest {
     return new Dispatcher(
         config.self(),
         _ -> 3_200,
+        _ -> true,
         queue,
         new Backlog(queue, effects),
         new Allowances(),

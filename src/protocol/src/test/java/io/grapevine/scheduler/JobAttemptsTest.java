@@ -176,7 +176,7 @@ class JobAttemptsTest {
   @Test
   void jobFailsWhenDialsAreUsedUp() {
     JobFixture fixture = JobFixture.of(1, Delivery.AT_LEAST_ONCE);
-    for (int dial = 1; dial <= AttemptBudget.DIALS_PER_START; dial++) {
+    for (int dial = 1; dial <= AttemptBudget.MAX_UNCHARGED; dial++) {
       fixture.award(dial).declined(dial, DeclineReason.NO_CAPACITY);
     }
     assertThat(fixture.failure().code()).isEqualTo(FailureCode.ATTEMPTS_EXHAUSTED);
@@ -186,7 +186,7 @@ class JobAttemptsTest {
   void awardsWithoutAnAnswerUseUpNeitherAttemptsNorDials() {
     for (Delivery delivery : List.of(Delivery.AT_LEAST_ONCE, Delivery.AT_MOST_ONCE)) {
       JobFixture fixture = JobFixture.of(2, delivery);
-      for (int dial = 1; dial <= 3 * AttemptBudget.DIALS_PER_START; dial++) {
+      for (int dial = 1; dial <= 48; dial++) {
         fixture.award(dial).dialFailed(dial);
       }
       assertThat(fixture.isWaiting()).isTrue();

@@ -77,6 +77,7 @@ final class JobFixture {
     return new Dispatcher(
         config.self(),
         _ -> 0,
+        _ -> true,
         queue,
         new Backlog(queue, effects),
         new Allowances(),

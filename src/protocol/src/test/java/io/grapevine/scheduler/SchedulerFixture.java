@@ -190,6 +190,7 @@ final class SchedulerFixture {
             Randomised.ofSeed(1),
             _ -> 0,
             type -> announced.contains(type) ? 1 : 0,
+            _ -> true,
             _ -> plan);
   }
 

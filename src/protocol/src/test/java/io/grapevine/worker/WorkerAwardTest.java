@@ -99,7 +99,7 @@ class WorkerAwardTest {
     long tooLarge = fixture.config.maxPayloadSize() + 1;
     fixture.send(
         new WorkerEvent.AwardReceived(
-            assignment, ECHO, 0, tooLarge, PAYLOAD.digest(), TIME_LEFT, LEASE, null, false));
+            assignment, ECHO, 0, tooLarge, PAYLOAD.digest(), TIME_LEFT, LEASE, null, false, 1));
     assertThat(fixture.lines()).as("too large").containsExactly("decline #1 INVALID");
     assertThat(fixture.award(1).lines()).containsExactly("confirm #1");
   }
@@ -130,7 +130,8 @@ class WorkerAwardTest {
             TIME_LEFT,
             LEASE,
             client,
-            false));
+            false,
+            1));
   }
 
   // Payload

@@ -185,7 +185,7 @@ final class WorkerFixture {
     Assignment assignment = assign(REQUESTER, job, 1, ECHO);
     return send(
         new WorkerEvent.AwardReceived(
-            assignment, ECHO, 100, payloadSize, PAYLOAD.digest(), timeLeft, LEASE, null, true));
+            assignment, ECHO, 100, payloadSize, PAYLOAD.digest(), timeLeft, LEASE, null, true, 1));
   }
 
   /** The assignment of an attempt on the latest bid. */
@@ -199,7 +199,16 @@ final class WorkerFixture {
   static WorkerEvent.AwardReceived award(
       Assignment assignment, WorkType type, int waiting, Duration timeLeft, Duration lease) {
     return new WorkerEvent.AwardReceived(
-        assignment, type, waiting, PAYLOAD.size(), PAYLOAD.digest(), timeLeft, lease, null, false);
+        assignment,
+        type,
+        waiting,
+        PAYLOAD.size(),
+        PAYLOAD.digest(),
+        timeLeft,
+        lease,
+        null,
+        false,
+        1);
   }
 
   /** The latest reservation; none if the worker did not bid. */

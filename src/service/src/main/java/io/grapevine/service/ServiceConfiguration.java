@@ -66,4 +66,12 @@ public class ServiceConfiguration {
   HealthIndicator storeHealth(Peer peer) {
     return PeerHealth.store(peer);
   }
+
+  /**
+   * This indicator is in no probe, because the peer still serves clients, and recovers by itself.
+   */
+  @Bean("worker")
+  HealthIndicator workerHealth(Peer peer) {
+    return PeerHealth.worker(peer);
+  }
 }

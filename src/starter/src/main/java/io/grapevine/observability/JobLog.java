@@ -77,6 +77,7 @@ public final class JobLog implements CoordinationListener {
           JobEvent.OfferAnnounced _,
           JobEvent.BidRefused _,
           JobEvent.AttemptStarted _,
+          JobEvent.ContactChanged _,
           JobEvent.ProgressReported _ -> {}
     }
   }
@@ -277,7 +278,7 @@ public final class JobLog implements CoordinationListener {
             .addKeyValue("job", award.job())
             .addKeyValue("end", lastEnd.end())
             .log(
-                "job {} fails over from {} ({}{}) to {}, attempt {}",
+                "job {} fails over from {} ({}{}) to {}, award {}",
                 award.job(),
                 worker == null ? "its worker before the restart" : names.label(worker),
                 lastEnd.end(),

@@ -276,6 +276,7 @@ public final class JobMeters implements CoordinationListener {
       case JobEvent.Resumed _,
           JobEvent.Released _,
           JobEvent.OfferAnnounced _,
+          JobEvent.ContactChanged _,
           JobEvent.ProgressReported _ -> {}
     }
   }

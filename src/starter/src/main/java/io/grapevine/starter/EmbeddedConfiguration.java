@@ -228,7 +228,9 @@ class EmbeddedConfiguration {
               "network",
               PeerHealth.network(peer, network),
               "store",
-              PeerHealth.store(peer)));
+              PeerHealth.store(peer),
+              "worker",
+              PeerHealth.worker(peer)));
     }
   }
 }

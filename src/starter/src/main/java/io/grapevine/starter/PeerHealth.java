@@ -34,9 +34,30 @@ public final class PeerHealth {
   public static HealthIndicator store(Peer peer) {
     return () -> {
       JobJournal.Health store = peer.journal().health();
+      if (store.works()
+          && peer.coordination().snapshot().maxActiveJobs() > 0
+          && peer.journal().room().forNewJobs() <= 0) {
+        return Health.outOfService()
+            .withDetail(
+                "advice",
+                "The disk of the store is nearly full, so new jobs are refused. Free some space, or"
+                    + " delete finished jobs.")
+            .build();
+      }
       return store.works()
           ? Health.up().build()
           : Health.outOfService().withDetail("advice", store.detail()).build();
+    };
+  }
+
+  /** Out of service while the worker is unable to do one of its types, with the reason for each. */
+  public static HealthIndicator worker(Peer peer) {
+    return () -> {
+      Health.Builder health = Health.up();
+      peer.coordination()
+          .obstacles()
+          .forEach((type, reason) -> health.outOfService().withDetail(type.name(), reason));
+      return health.build();
     };
   }
 }

@@ -30,12 +30,10 @@ import io.grapevine.coordination.Retries;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
-import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
@@ -62,12 +60,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.dao.DataAccessException;
 import org.springframework.util.Assert;
-import org.springframework.util.function.SingletonSupplier;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -85,13 +81,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   private final Runnable beforeWaiting;
   private final String name;
 
-  /** The jobs whose futures are not complete. */
-  private final Set<Awaited> pending = ConcurrentHashMap.newKeySet();
-
-  private record Awaited(JobId id, Runnable check) {}
-
-  /** No event tells of a rollback, and the notification of another instance may get lost. */
-  private final SingletonSupplier<PeriodicTask> poll = SingletonSupplier.of(this::startPolling);
+  /** The checks of the jobs whose futures are not complete. */
+  private final Set<Runnable> pending = ConcurrentHashMap.newKeySet();
 
   private volatile boolean stopped;
 
@@ -311,50 +302,16 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     CompletableFuture<JobResult> future = new CompletableFuture<>();
     Runnable check = () -> completeIfOver(id, future);
     // The watch begins before the first check, so that no outcome falls between the two.
-    var watch =
-        service()
-            .watch(
-                internal(id),
-                event -> {
-                  if (event instanceof JobEvent.Concluded) {
-                    VIRTUAL.execute(check);
-                  }
-                });
-    Awaited awaited = new Awaited(id, check);
-    pending.add(awaited);
-    var _ = poll.obtain();
+    var watch = service().watchEnd(internal(id), () -> VIRTUAL.execute(check));
+    pending.add(check);
     var _ =
         future.whenComplete(
             (_, _) -> {
               watch.close();
-              pending.remove(awaited);
+              pending.remove(check);
             });
     VIRTUAL.execute(check);
     return future;
-  }
-
-  private PeriodicTask startPolling() {
-    PeriodicTask task =
-        PeriodicTask.every(Duration.ofSeconds(1), "grapevine-results", this::checkPending);
-    task.start();
-    return task;
-  }
-
-  private void checkPending() {
-    for (var page :
-        List.copyOf(pending).stream()
-            .gather(Gatherers.windowFixed(BulkSubmission.MAX_JOBS))
-            .toList()) {
-      var unfinished =
-          parts
-              .get()
-              .peer()
-              .journal()
-              .unfinishedAmong(page.stream().map(it -> internal(it.id())).toList());
-      page.stream()
-          .filter(it -> !unfinished.contains(internal(it.id())))
-          .forEach(it -> VIRTUAL.execute(it.check()));
-    }
   }
 
   private void completeIfOver(JobId id, CompletableFuture<JobResult> future) {
@@ -590,8 +547,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   @Override
   public void stop() {
     stopped = true;
-    poll.obtain().close();
-    pending.forEach(awaited -> awaited.check().run());
+    pending.forEach(Runnable::run);
   }
 
   @Override

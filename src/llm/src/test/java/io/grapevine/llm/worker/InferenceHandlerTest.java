@@ -491,7 +491,8 @@ class InferenceHandlerTest {
               InferenceHandler.TYPE,
               streamed().payload(),
               Duration.ofMinutes(1),
-              null),
+              null,
+              1),
           heard);
       begun.await();
       runner.stop(Runs.assignment(1));

@@ -141,6 +141,7 @@ public final class EventCodec {
             new NamedType(JobEvent.Awarded.class, "AWARDED"),
             new NamedType(JobEvent.AttemptStarted.class, "ATTEMPT_STARTED"),
             new NamedType(JobEvent.ProgressReported.class, "PROGRESS_REPORTED"),
+            new NamedType(JobEvent.ContactChanged.class, "CONTACT_CHANGED"),
             new NamedType(JobEvent.AttemptEnded.class, "ATTEMPT_ENDED"),
             new NamedType(JobEvent.Concluded.class, "CONCLUDED"))
         .changeDefaultVisibility(

@@ -7,6 +7,7 @@ import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.SharedStore;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -18,6 +19,7 @@ import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
@@ -210,6 +212,27 @@ public final class LiveJobJournal implements JobJournal {
   @Override
   public List<JobId> open() {
     return lasting.open();
+  }
+
+  @Override
+  public Collection<Job> findAll(List<JobId> ids) {
+    return lasting.findAll(ids);
+  }
+
+  /** Live jobs are left out, so their waiters look at each poll, which needs no query. */
+  @Override
+  public Set<JobId> unfinishedAmong(List<JobId> ids) {
+    return lasting.unfinishedAmong(ids);
+  }
+
+  @Override
+  public DiskRoom room() {
+    return lasting.room();
+  }
+
+  @Override
+  public boolean isBehind() {
+    return lasting.isBehind();
   }
 
   @Override

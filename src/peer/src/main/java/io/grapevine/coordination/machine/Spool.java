@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.os.OperatingSystem;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,6 +24,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -34,6 +36,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,8 +63,6 @@ import org.slf4j.LoggerFactory;
  * until the reading stops. Reading a deleted file fails with an {@link IOException}.
  */
 public final class Spool {
-  /** The disk space, in bytes, that is reserved for jobs that have already been accepted. */
-  private static final long RESERVE = 128 << 20;
 
   private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(2);
 
@@ -74,7 +75,8 @@ public final class Spool {
   private static final Logger LOG = LoggerFactory.getLogger(Spool.class);
 
   private final Path folder;
-  private final LongSupplier freeBytes;
+  private final Supplier<DiskRoom> disk;
+  private final DiskGauge gauge;
   private final Set<Entry> entries = ConcurrentHashMap.newKeySet();
   private final List<Predicate<JobId>> peers = new CopyOnWriteArrayList<>();
 
@@ -85,7 +87,7 @@ public final class Spool {
 
   /** Signals that the bytes cannot be written to the disk. The message is meant for clients. */
   public static final class FullException extends IOException {
-    FullException(long size, @Nullable IOException cause) {
+    public FullException(long size, @Nullable IOException cause) {
       super(
           "The disk of this peer, or your share of it, has no room for %s bytes or more."
               .formatted(size),
@@ -97,12 +99,24 @@ public final class Spool {
    * @param folder an existing directory, preferably on a disk and not in memory
    */
   public Spool(Path folder) {
-    this(folder, folder.toFile()::getUsableSpace);
+    this(folder, () -> DiskRoom.of(folder));
   }
 
-  Spool(Path folder, LongSupplier freeBytes) {
+  /** A spool whose disk is measured by this probe. */
+  public Spool(Path folder, Supplier<DiskRoom> disk) {
     this.folder = folder;
-    this.freeBytes = freeBytes;
+    this.disk = disk;
+    this.gauge = new DiskGauge(disk);
+  }
+
+  /** The bytes that the files of jobs may still use, which is negative on a full disk. */
+  public long room() {
+    return gauge.current().forFiles();
+  }
+
+  /** Like {@link #room}, but never waits, so the value may date from the call before. */
+  public long latestRoom() {
+    return gauge.latest().forFiles();
   }
 
   /** The folder of the files. Since they have no names, it may hold other files too. */
@@ -216,9 +230,47 @@ public final class Spool {
       }
     }
 
-    /** The free disk space in bytes, minus the reserve and what the client already holds. */
+    /** The bytes that this scope may use. Only accepted work gets the disk's reserve. */
     private long room() {
-      return freeBytes.getAsLong() - RESERVE - (share == null ? 0 : share.usedElsewhere());
+      return share == null
+          ? disk.get().forFiles()
+          : disk.get().forNewJobs() - share.usedElsewhere();
+    }
+
+    /**
+     * Takes a file over without copying it, and removes its name.
+     *
+     * @return empty if the file has another name, by which it could still be changed, or if the
+     *     system cannot tell
+     */
+    public Optional<Bytes> adopt(Path file) throws IOException {
+      if (OperatingSystem.WINDOWS.isCurrent()
+          || Files.isSymbolicLink(file)
+          || !Files.getAttribute(file, "unix:nlink").equals(1)) {
+        return Optional.empty();
+      }
+      try (FileChannel channel = FileChannel.open(file, READ, DELETE_ON_CLOSE)) {
+        long size = channel.size();
+        Mapping mapping = new Mapping();
+        mapping.extend(channel, size);
+        return Optional.of(Bytes.of(add(mapping), size));
+      }
+    }
+
+    /**
+     * Moves bytes into a new file on this disk. A spooled file has no name to change, so it is
+     * copied and then deleted at once, unless it is a client's upload.
+     *
+     * @throws FullException if they do not fit
+     */
+    public void move(Bytes bytes, Path file) throws IOException {
+      if (room() < bytes.size()) {
+        throw new FullException(bytes.size(), null);
+      }
+      Files.copy(bytes.stream(), file);
+      if (bytes.source() instanceof Entry entry && entry.scope.share == null) {
+        entry.delete();
+      }
     }
 
     /**
@@ -248,8 +300,8 @@ public final class Spool {
       return new Writer(this);
     }
 
-    private Entry add(Runnable release) {
-      Entry entry = new Entry(this, release);
+    private Entry add(Mapping mapping) {
+      Entry entry = new Entry(this, mapping);
       hasFiles = true;
       entries.add(entry);
       scheduleSweep();
@@ -306,35 +358,30 @@ public final class Spool {
   }
 
   /** A file in a scope. */
-  private final class Entry {
+  private final class Entry implements Bytes.Source {
     private final Scope scope;
-    private final Runnable release;
+    private final Mapping mapping;
     private final AtomicInteger idleSweeps = new AtomicInteger();
 
-    Entry(Scope scope, Runnable release) {
+    Entry(Scope scope, Mapping mapping) {
       this.scope = scope;
-      this.release = release;
+      this.mapping = mapping;
     }
 
-    /**
-     * Wraps a source so that each read postpones the file's deletion, and fails once it is deleted.
-     */
-    Bytes guard(Bytes.Source source, long size) {
-      return Bytes.of(
-          position -> {
-            takeTurn();
-            idleSweeps.set(0);
-            if (!entries.contains(this)) {
-              throw new IOException(DELETED);
-            }
-            return source.read(position);
-          },
-          size);
+    /** Each read postpones the file's deletion, and fails once it is deleted. */
+    @Override
+    public byte[] read(long position) throws IOException {
+      takeTurn();
+      idleSweeps.set(0);
+      if (!entries.contains(this)) {
+        throw new IOException(DELETED);
+      }
+      return mapping.read(position);
     }
 
     void delete() {
       if (entries.remove(this)) {
-        release.run();
+        mapping.unmap();
       }
     }
   }
@@ -413,8 +460,8 @@ public final class Spool {
     }
 
     private FileChannel drain() throws IOException {
-      // The store needs room for a copy.
-      if (scope.room() < size) {
+      // The store needs room for a copy of an upload.
+      if (scope.room() < (scope.share == null ? buffer.size() : size)) {
         throw new FullException(size, null);
       }
       if (scope.share != null) {
@@ -442,9 +489,9 @@ public final class Spool {
       }
       mapping.extend(drain(), size);
       if (entry == null || !entries.contains(entry)) {
-        entry = scope.add(mapping::unmap);
+        entry = scope.add(mapping);
       }
-      return entry.guard(mapping::read, size);
+      return Bytes.of(entry, size);
     }
 
     /** The bytes that were written. Called once, at the end. */

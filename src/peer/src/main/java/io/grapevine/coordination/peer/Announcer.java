@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.function.Consumer;
@@ -33,6 +34,7 @@ final class Announcer implements DeadlineListener {
   private Instant next;
   private SortedSet<WorkType> workTypes = Collections.emptySortedSet();
   private List<Variant> variants = List.of();
+  private Map<WorkType, String> obstacles = Map.of();
 
   Announcer(Supplier<Announcement> announcement, Consumer<Announcement> audience, Instant start) {
     this.announcement = announcement;
@@ -72,7 +74,9 @@ final class Announcer implements DeadlineListener {
       due = now.plus(pause);
       pause = pause.multipliedBy(2);
       announce(latest);
-    } else if (!latest.workTypes().equals(workTypes) || !latest.variants().equals(variants)) {
+    } else if (!latest.workTypes().equals(workTypes)
+        || !latest.variants().equals(variants)
+        || !latest.obstacles().equals(obstacles)) {
       announce(latest);
     }
     // Align to the full second, like RecentActivity, so that an idle loop wakes only once for both.
@@ -90,6 +94,7 @@ final class Announcer implements DeadlineListener {
   private void announce(Announcement latest) {
     workTypes = latest.workTypes();
     variants = latest.variants();
+    obstacles = latest.obstacles();
     audience.accept(latest);
   }
 }

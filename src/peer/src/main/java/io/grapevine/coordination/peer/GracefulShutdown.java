@@ -85,13 +85,16 @@ final class GracefulShutdown {
     }
   }
 
-  /**
-   * Waits for the latch, but not past the end of the drain. Returns false if the limit came first.
-   */
-  boolean awaitUnlessOver(CountDownLatch latch, Duration limit) throws InterruptedException {
+  /** Whether the drain has ended. */
+  boolean isOver() {
+    return finished.getCount() == 0;
+  }
+
+  /** Waits for the latch, but not past the limit or the end of the drain. */
+  void awaitUnlessOver(CountDownLatch latch, Duration limit) throws InterruptedException {
     waits.add(latch);
     try {
-      return finished.getCount() == 0 || latch.await(limit.toNanos(), TimeUnit.NANOSECONDS);
+      var _ = isOver() || latch.await(limit.toNanos(), TimeUnit.NANOSECONDS);
     } finally {
       waits.remove(latch);
     }

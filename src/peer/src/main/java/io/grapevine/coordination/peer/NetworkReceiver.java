@@ -132,4 +132,9 @@ record NetworkReceiver(
     }
     return taken;
   }
+
+  @Override
+  public boolean canStore(long bytes) {
+    return components.journal().room().fitsResult(bytes);
+  }
 }

@@ -1,5 +1,6 @@
 package io.grapevine.coordination.peer;
 
+import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Cancellation;
 import io.grapevine.coordination.CoordinationService.Watch;
@@ -8,10 +9,10 @@ import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
+import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import java.time.Duration;
 import java.util.List;
@@ -19,13 +20,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.Consumer;
+import java.util.stream.Gatherers;
 
 /** Lets clients wait until the outcome of a job is durable, also after they have cancelled it. */
-final class OutcomeWaits {
+final class OutcomeWaits implements AutoCloseable {
   /**
-   * How often a wait for an outcome reads the journal. If another requester on the same database
-   * ends the job, the notification may get lost.
+   * How often one query looks at all awaited jobs. If another requester on the same database ends
+   * the job, the notification may get lost.
    */
   private static final Duration RECHECK_INTERVAL = Duration.ofMillis(500);
 
@@ -42,6 +43,12 @@ final class OutcomeWaits {
 
   /** Cancellations that wait for the loop thread, so that repeated ones do not pile up. */
   private final Set<CancelRequested> cancelling = ConcurrentHashMap.newKeySet();
+
+  private final Set<Waiter> waiters = ConcurrentHashMap.newKeySet();
+  private final PeriodicTask poll =
+      PeriodicTask.every(RECHECK_INTERVAL, "grapevine-waiters", this::poll);
+
+  private record Waiter(JobId job, Runnable action) {}
 
   OutcomeWaits(
       JobJournal journal,
@@ -130,25 +137,53 @@ final class OutcomeWaits {
 
   /** See {@link CoordinationService#await}. */
   Optional<Job> await(JobId id, Duration limit) throws InterruptedException {
-    CountDownLatch ended = new CountDownLatch(1);
-    Consumer<JobEvent> consumer =
-        event -> {
-          if (event instanceof JobEvent.Concluded) {
-            ended.countDown();
-          }
-        };
-    try (Watch _ = watches.add(id, consumer)) {
-      long deadline = System.nanoTime() + limit.toNanos();
-      boolean mayWait = true;
-      while (true) {
+    long deadline = System.nanoTime() + limit.toNanos();
+    while (true) {
+      CountDownLatch ended = new CountDownLatch(1);
+      // The watch begins before the look, so that no outcome falls between the two.
+      try (Watch _ = watchEnd(id, ended::countDown)) {
         Optional<Job> job = journal.find(id);
         Duration left = Duration.ofNanos(deadline - System.nanoTime());
-        if (job.isEmpty() || isOver(job.get()) || !left.isPositive() || !mayWait) {
+        if (job.isEmpty() || isOver(job.get()) || !left.isPositive() || shutdown.isOver()) {
           return job;
         }
-        // The wait also ends when the peer shuts down.
-        mayWait = !shutdown.awaitUnlessOver(ended, Comparables.min(left, RECHECK_INTERVAL));
+        shutdown.awaitUnlessOver(ended, left);
       }
     }
+  }
+
+  /** See {@link PeerCoordination#watchEnd}. */
+  Watch watchEnd(JobId id, Runnable action) {
+    Watch watch =
+        watches.add(
+            id,
+            event -> {
+              if (event instanceof JobEvent.Concluded) {
+                action.run();
+              }
+            });
+    Waiter waiter = new Waiter(id, action);
+    waiters.add(waiter);
+    return () -> {
+      waiters.remove(waiter);
+      watch.close();
+    };
+  }
+
+  private void poll() {
+    for (List<Waiter> page :
+        waiters.stream().gather(Gatherers.windowFixed(BulkSubmission.MAX_JOBS)).toList()) {
+      Set<JobId> unfinished = journal.unfinishedAmong(page.stream().map(Waiter::job).toList());
+      page.stream().filter(it -> !unfinished.contains(it.job())).forEach(it -> it.action().run());
+    }
+  }
+
+  void start() {
+    poll.start();
+  }
+
+  @Override
+  public void close() {
+    poll.close();
   }
 }

@@ -5,6 +5,7 @@ import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.CoordinationService.Watch;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
@@ -14,6 +15,7 @@ import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
@@ -143,14 +145,16 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             components,
             ids::next,
             peer -> recentWork.of(peer).toNanos() / 1e9,
-            type -> directory.capable(type, clock.instant()),
+            directory,
             watches,
             batches,
             listeners,
             loop);
     this.live = new LiveJobs(this, components.journal());
     this.admission = new RequestAdmission(bounds, components.catalog(), clock.wall());
-    this.quotas = new Quotas(bounds.limits(), components.journal().queue(), clock);
+    this.quotas =
+        new Quotas(
+            bounds.limits(), components.journal().queue(), components.journal()::room, clock);
     this.worker = new WorkerDriver(components, listeners, loop);
     this.announcer = new Announcer(this::announcement, this::announce, clock.instant());
     this.shutdown = new GracefulShutdown(components, loop, scheduler, worker, watches);
@@ -190,6 +194,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     worker.recoverResults();
     components.network().start(ownTypes, events);
     loop.start();
+    outcomes.start();
     worker.recoverRunTimes(components.ledger());
   }
 
@@ -215,6 +220,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         admission
             .check(request)
             .or(() -> recall(request))
+            .or(() -> isLive ? Optional.empty() : overload())
             .or(() -> refusal(request, _ -> false))
             .or(() -> quotas.refusal(List.of(request)))
             .or(() -> isLive ? components.journal().startLive(request.type()) : Optional.empty())
@@ -228,13 +234,26 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     BulkSubmission answer =
         firstRefusal(requests, admission::check)
             .or(() -> recall(requests))
-            .or(() -> firstRefusal(requests, request -> refusal(request, _ -> false)))
+            .or(() -> overload().map(reason -> new BulkSubmission.Refused(0, reason)))
+            .or(() -> refusal(requests))
             .or(() -> quotas.refusal(requests).map(reason -> new BulkSubmission.Refused(0, reason)))
             .orElseGet(() -> submitNew(requests));
     if (answer instanceof BulkSubmission.Refused(var _, Submission reason)) {
       listeners.notifyEach(each -> each.requestAnswered(reason));
     }
     return answer;
+  }
+
+  /** A store that is seconds behind gets no new jobs, so that the accepted ones can finish. */
+  private Optional<Submission> overload() {
+    return components.journal().isBehind()
+        ? Optional.of(SchedulerDriver.unavailable(StoreTrouble.SLOW))
+        : Optional.empty();
+  }
+
+  private Optional<BulkSubmission> refusal(List<JobRequest> requests) {
+    Set<JobId> checked = RequestAdmission.validPredecessors(components.journal(), requests);
+    return firstRefusal(requests, request -> refusal(request, checked::contains));
   }
 
   private static Optional<BulkSubmission> firstRefusal(
@@ -489,6 +508,14 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   /**
+   * Runs an action whenever a job may have ended, or is not in the store. Unlike {@link #watch},
+   * this also covers a notification that is lost. The action must not block.
+   */
+  public Watch watchEnd(JobId id, Runnable action) {
+    return outcomes.watchEnd(id, action);
+  }
+
+  /**
    * Whether this peer may still read a payload or result of the job from the {@link Spool}; true if
    * it is too busy to tell. A requester does so until the outcome is stored, or as long as it
    * remembers a live job. Waits for the loop thread and for the store.
@@ -655,6 +682,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     } catch (InterruptedException now) {
       interrupted = true;
     }
+    outcomes.close();
     names().peers().forEach(names()::store);
     components.network().close();
     try {
@@ -687,7 +715,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         components.worker().attributes(),
         directory.interval(available, clock.instant()),
         components.runner().pausedFor(),
-        Version.CAPABILITIES);
+        Version.CAPABILITIES,
+        obstacles());
   }
 
   private void announce(Announcement announcement) {

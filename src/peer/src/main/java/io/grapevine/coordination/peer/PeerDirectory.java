@@ -2,6 +2,7 @@ package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.Kind;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.libp2p.peer.PeerId;
@@ -129,6 +130,19 @@ final class PeerDirectory {
   synchronized int capable(WorkType type, Instant now) {
     recount(now);
     return (int) Math.round(counts.getOrDefault(type, 0.0));
+  }
+
+  /**
+   * Whether a peer announces the type of these jobs, and attributes that meet their requirements.
+   */
+  synchronized boolean announces(Kind kind, Instant now) {
+    return kind.requirements().isEmpty()
+        ? capable(kind.type(), now) > 0
+        : peers.values().stream()
+            .map(KnownPeer::announcement)
+            .filter(peer -> peer.workTypes().contains(kind.type()))
+            .anyMatch(
+                peer -> kind.requirements().stream().allMatch(it -> it.isMetBy(peer.attributes())));
   }
 
   /** The interval at which this peer should announce itself, if it has these work types. */

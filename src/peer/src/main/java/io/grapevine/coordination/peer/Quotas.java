@@ -2,9 +2,11 @@ package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreLimits;
+import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.job.Delivery;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.RateLimit;
@@ -13,6 +15,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Applies the {@link StoreLimits} to new jobs, so that no client can crowd out the others. It is
@@ -32,12 +35,17 @@ final class Quotas {
 
   private static final Duration FULL_RETRY_AFTER = Duration.ofSeconds(10);
 
+  /** The bytes that the rows of a job take besides its payload, approximately. */
+  private static final int ROW_BYTES = 2 << 10;
+
   private final StoreLimits limits;
+  private final Supplier<DiskRoom> disk;
   private final StoredQueue queue;
   private final InstantSource clock;
   private final BoundedMap<String, RateLimit> rates = new BoundedMap<>(MAX_CLIENTS);
 
-  Quotas(StoreLimits limits, StoredQueue queue, InstantSource clock) {
+  Quotas(StoreLimits limits, StoredQueue queue, Supplier<DiskRoom> disk, InstantSource clock) {
+    this.disk = disk;
     this.limits = limits;
     this.queue = queue;
     this.clock = clock;
@@ -53,7 +61,19 @@ final class Quotas {
         new Size(requests.size(), requests.stream().mapToLong(it -> it.payload().size()).sum());
     // A live job is never stored, so only the rate applies to it.
     boolean isStored = request.options().delivery() != Delivery.LIVE;
-    if (isStored && exceeds(queue.size(request.client()).plus(added), limits.client())) {
+    Size used = queue.size(request.client()).plus(added);
+    long room = isStored ? disk.get().forNewJobs() : Long.MAX_VALUE;
+    if (room <= 0) {
+      return Optional.of(new Submission.StorageUnavailable(StoreTrouble.FULL, FULL_RETRY_AFTER));
+    }
+    if (used.bytes() + used.jobs() * ROW_BYTES > room) {
+      return Optional.of(
+          new Submission.OverQuota(
+              "The unfinished jobs of this client would fill more of this peer's disk than they"
+                  + " leave free. Wait for jobs to end, cancel some, or send less.",
+              FULL_RETRY_AFTER));
+    }
+    if (isStored && exceeds(used, limits.client())) {
       return Optional.of(
           new Submission.OverQuota(
               "This request would exceed its client's quota of %s unfinished jobs or %s bytes of payloads. Wait for jobs to end, cancel some, or send less."

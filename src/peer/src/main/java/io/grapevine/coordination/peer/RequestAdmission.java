@@ -3,6 +3,7 @@ package io.grapevine.coordination.peer;
 import static io.grapevine.limits.Comparables.min;
 import static java.util.Objects.requireNonNullElse;
 
+import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalReader;
@@ -30,8 +31,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -216,6 +219,18 @@ final class RequestAdmission {
       }
     }
     return Optional.empty();
+  }
+
+  /** The predecessors that these requests of one client may name. One query reads a thousand. */
+  static Set<JobId> validPredecessors(JournalReader journal, List<JobRequest> requests) {
+    return requests.stream()
+        .flatMap(request -> request.options().predecessors().stream())
+        .distinct()
+        .gather(Gatherers.windowFixed(BulkSubmission.MAX_JOBS))
+        .flatMap(ids -> journal.findAll(ids).stream())
+        .filter(job -> mayPrecede(job.spec(), requests.getFirst()))
+        .map(Job::id)
+        .collect(Collectors.toSet());
   }
 
   private static boolean mayPrecede(JobSpec job, JobRequest successor) {

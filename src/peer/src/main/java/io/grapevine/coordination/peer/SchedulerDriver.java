@@ -52,7 +52,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
-import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -129,7 +128,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
       PeerComponents components,
       Supplier<JobId> ids,
       ToDoubleFunction<PeerId> workDone,
-      ToIntFunction<WorkType> capable,
+      PeerDirectory directory,
       JobWatches watches,
       BatchRegistry batches,
       Listeners listeners,
@@ -154,7 +153,8 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
             ids,
             components.random(),
             workDone,
-            capable,
+            type -> directory.capable(type, components.clock().instant()),
+            kind -> directory.announces(kind, components.clock().instant()),
             batch -> components.catalog().plan(batch.type(), batch.payload()));
     this.writer =
         new JournalWriter(

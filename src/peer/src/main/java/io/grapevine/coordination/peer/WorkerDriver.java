@@ -78,6 +78,10 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private final Map<Assignment, WorkType> runs = new HashMap<>();
   private Worker worker;
   private boolean draining;
+
+  /** The room on the disk that the worker knows of. */
+  private long room = Long.MAX_VALUE;
+
   private volatile Load latestLoad;
 
   WorkerDriver(PeerComponents components, Listeners listeners, EventLoop loop) {
@@ -164,12 +168,26 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     loop.requireOwnThread();
     draining |= event instanceof WorkerEvent.DrainRequested;
     try {
+      if (event instanceof WorkerEvent.AwardReceived award) {
+        withdrawIfUnable(award.type());
+      }
+      if (runner.room() != room) {
+        room = runner.room();
+        carryOut(worker.handle(new WorkerEvent.RoomMeasured(room), clock.instant()));
+      }
       carryOut(worker.handle(event, clock.instant()));
     } catch (RuntimeException fault) {
       replaceWorker(event, fault);
     }
     LoadProbe.Sample sample = probe.sample();
     latestLoad = worker.load(sample.cpu(), sample.memory());
+  }
+
+  private void withdrawIfUnable(WorkType type) {
+    if (config.concurrency().containsKey(type)
+        && runner.readiness(type, Requirements.NONE).isFault()) {
+      handle(new WorkerEvent.BidsWithdrawn(Set.of(type)));
+    }
   }
 
   /** Whether there is no run, and no result that a requester may still fetch. */
@@ -246,10 +264,8 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
         () -> {
           WorkType type = runs.remove(assignment);
           // Otherwise the slot would pass from job to job of a backlog, although each one fails.
-          if (type != null
-              && event instanceof WorkerEvent.RunFailed
-              && runner.readiness(type, Requirements.NONE).isFault()) {
-            handle(new WorkerEvent.BidsWithdrawn(Set.of(type)));
+          if (type != null && event instanceof WorkerEvent.RunFailed) {
+            withdrawIfUnable(type);
           }
           handle(event);
         });
@@ -338,6 +354,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     LOG.error("the worker failed on {}; its {} runs are stopped", event, runs.size(), fault);
     listeners.invariantBroken("the worker failed: " + fault);
     worker = new Worker(self, config, random);
+    room = Long.MAX_VALUE;
     List<Assignment> orphans = List.copyOf(runs.keySet());
     for (Assignment orphan : orphans) {
       stop(orphan);

@@ -1,6 +1,7 @@
 package io.grapevine.network.wire;
 
 import static io.grapevine.network.wire.WireFields.require;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.grapevine.job.WorkType;
@@ -15,6 +16,8 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -65,7 +68,7 @@ public final class AnnouncementCodec {
     if (peerRecord.length <= MAX_PEER_RECORD_BYTES) {
       message.setPeerRecord(ByteString.copyFrom(peerRecord));
     }
-    // Variants and attributes that would make the message too long are left out.
+    // Variants, attributes and obstacles that would make the message too long are left out.
     int length = message.build().getSerializedSize();
     for (Variant variant : announcement.variants()) {
       var encoded =
@@ -83,6 +86,14 @@ public final class AnnouncementCodec {
       length += attribute.getSerializedSize() + MAX_FIELD_OVERHEAD;
       if (length <= MAX_BYTES) {
         message.addAttributes(attribute);
+      }
+    }
+    for (var obstacle : announcement.obstacles().entrySet()) {
+      String type = obstacle.getKey().name();
+      String reason = WireFields.shortened(obstacle.getValue());
+      length += type.length() + reason.getBytes(UTF_8).length + 3 * MAX_FIELD_OVERHEAD;
+      if (length <= MAX_BYTES && message.getObstaclesCount() < MAX_WORK_TYPES) {
+        message.putObstacles(type, reason);
       }
     }
     return message.build().toByteArray();
@@ -120,8 +131,19 @@ public final class AnnouncementCodec {
             message.getCapabilitiesList().stream()
                 .limit(MAX_CAPABILITIES)
                 .filter(Announcement::isName)
-                .toList()),
+                .toList(),
+            obstacles(message.getObstaclesMap())),
         peerRecord(message.getPeerRecord(), author));
+  }
+
+  private static Map<WorkType, String> obstacles(Map<String, String> sent)
+      throws MalformedException {
+    require(sent.size() <= MAX_WORK_TYPES, "announcement names too many obstacles");
+    Map<WorkType, String> obstacles = new TreeMap<>();
+    for (var obstacle : sent.entrySet()) {
+      obstacles.put(WireFields.workType(obstacle.getKey()), WireFields.detail(obstacle.getValue()));
+    }
+    return obstacles;
   }
 
   private static Attributes attributes(io.grapevine.network.wire.Announcement message)

@@ -131,6 +131,7 @@ public final class WorkCodec {
         .setWaiting(award.waiting())
         .setMayWait(award.mayWait())
         .setSideStream(award.onSideStream())
+        .setUnstarted(award.unstarted())
         .setSubmitter(Objects.requireNonNullElse(award.submitter(), ""))
         .build();
   }
@@ -202,7 +203,8 @@ public final class WorkCodec {
             award.getWaiting(), 0, io.grapevine.job.message.Offer.MAX_JOBS, "waiting"),
         submitter.isEmpty() ? null : submitter,
         award.getMayWait(),
-        award.getSideStream());
+        award.getSideStream(),
+        WireFields.between(award.getUnstarted(), 0, award.getAttempt() - 1, "unstarted"));
   }
 
   private static ByteString token(AwardToken token) {

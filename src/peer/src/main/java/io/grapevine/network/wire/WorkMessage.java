@@ -24,6 +24,7 @@ public sealed interface WorkMessage {
    * @param submitter absent if the requester names none
    * @param mayWait whether the worker may hold the job until a slot is free
    * @param onSideStream whether the attempt has its stream to itself
+   * @param unstarted how many of the job's earlier awards certainly never started
    */
   record Award(
       AttemptId attempt,
@@ -39,7 +40,8 @@ public sealed interface WorkMessage {
       int waiting,
       @Nullable String submitter,
       boolean mayWait,
-      boolean onSideStream)
+      boolean onSideStream,
+      int unstarted)
       implements WorkMessage {}
 
   /** From the worker: it accepts the award, and says whether it has the payload already. */

@@ -46,13 +46,16 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.simple.JdbcClient;
@@ -93,6 +96,7 @@ final class JobTables {
   private final Dialect dialect;
   private final Statements sql;
   private final LargeContents contents;
+  private final WriteBatch.ListWrite<Insertion> insertAll = this::insertAll;
 
   JobTables(PeerId self, Database database, InstantSource clock) {
     this.clock = clock;
@@ -123,43 +127,74 @@ final class JobTables {
       boolean isClaimed,
       boolean hasSecrets) {}
 
+  private record Insertion(NewJob row, Consumer<JobId> answer) {}
+
   /**
-   * Adds a new job with everything that its client sent, unless another job has its unique key.
+   * Adds a new job with everything that its client sent, unless another job has its unique key. All
+   * new jobs of a commit share the round trips for their keys and predecessors.
    *
-   * @return the id of the job that answers the submission
+   * @param answer gets the id of the job that answers the submission, before the commit
    */
-  JobId insert(WriteBatch batch, NewJob row) throws SQLException {
-    JobSpec job = row.job().spec();
-    JobId holder = takeUniqueKey(batch, job);
-    if (row.key() != null) {
-      batch.addRequired(
-          sql("insert_key"), KeyTakenException::new, keyRow(row.job(), row.key(), holder));
+  void insert(WriteBatch batch, NewJob row, Consumer<JobId> answer) {
+    batch.gather(insertAll, new Insertion(row, answer));
+  }
+
+  private void insertAll(WriteBatch batch, List<Insertion> insertions) throws SQLException {
+    Map<JobId, JobId> holders =
+        takeUniqueKeys(batch, insertions.stream().map(it -> it.row().job().spec()).toList());
+    List<JobSpec> inserted = new ArrayList<>();
+    for (Insertion insertion : insertions) {
+      NewJob row = insertion.row();
+      JobSpec job = row.job().spec();
+      JobId holder = holders.getOrDefault(job.id(), job.id());
+      insertion.answer().accept(holder);
+      if (row.key() != null) {
+        batch.addRequired(
+            sql("insert_key"), KeyTakenException::new, keyRow(row.job(), row.key(), holder));
+      }
+      if (holder.equals(job.id())) {
+        Reason first = row.isClaimed() ? null : firstReason(job.options());
+        insertRow(batch, row, first, attach(batch, job.id(), row.payload()));
+        insertDetails(batch, job);
+        inserted.add(job);
+      }
     }
-    if (!holder.equals(job.id())) {
-      return holder;
-    }
-    Reason first = row.isClaimed() ? null : firstReason(job.options());
-    insertRow(batch, row, first, attach(batch, job.id(), row.payload()));
-    insertLinks(batch, job);
-    insertDetails(batch, job);
-    return holder;
+    insertLinks(batch, inserted);
   }
 
   /**
-   * Returns the job that has this job's unique key afterwards, which is this one if it needs none.
+   * Takes the unique keys of these jobs. For each job whose key another one has, it returns that
+   * other one.
    */
-  JobId takeUniqueKey(WriteBatch batch, JobSpec job) throws SQLException {
-    String key = job.options().uniqueKey();
-    // If a commit is repeated, its job may have started meanwhile, and would never free the key.
-    if (key == null || batch.exists(sql("has_started"), (Object) Columns.id(job.id()))) {
-      return job.id();
+  Map<JobId, JobId> takeUniqueKeys(WriteBatch batch, List<JobSpec> jobs) throws SQLException {
+    Map<JobId, Digest> names = new HashMap<>();
+    Map<Digest, JobId> holders = new HashMap<>();
+    List<@Nullable Object[]> rows = new ArrayList<>();
+    for (JobSpec job : jobs) {
+      String key = job.options().uniqueKey();
+      if (key != null) {
+        Digest name =
+            Digest.of(String.join("\n", job.client(), job.type().name(), key).getBytes(UTF_8));
+        names.put(job.id(), name);
+        if (holders.putIfAbsent(name, job.id()) == null) {
+          rows.add(new Object[] {name.toBytes(), Columns.id(job.id())});
+        }
+      }
+    }
+    if (rows.isEmpty()) {
+      return Map.of();
     }
     lockUniqueKeys(batch);
-    Digest name =
-        Digest.of(String.join("\n", job.client(), job.type().name(), key).getBytes(UTF_8));
-    return batch
-        .query(sql("take_unique_key"), JobTables::id, name.toBytes(), Columns.id(job.id()))
-        .getFirst();
+    batch
+        .queryAll(
+            sql("take_unique_keys"),
+            (row, _) -> Map.entry(Digest.ofDigest(row.getBytes(1)), Columns.job(row.getBytes(2))),
+            rows)
+        .forEach(taken -> holders.put(taken.getKey(), taken.getValue()));
+    Map<JobId, JobId> others = new HashMap<>();
+    names.forEach((job, name) -> others.put(job, holders.get(name)));
+    others.keySet().removeAll(Set.copyOf(holders.values()));
+    return others;
   }
 
   /**
@@ -177,27 +212,32 @@ final class JobTables {
         batch, row, first, used(batch, job.id(), contents.insert(batch, job.id(), row.payload())));
     insertDetails(batch, job);
     if (first == Reason.PREDECESSOR) {
-      batch.add(sql("insert_arrival"), arrivalRow(job, key));
+      batch.add(sql("insert_arrival"), arrivalRow(job, key, 0));
     }
   }
 
-  /** The values of the statement {@code insert_arrival}. */
-  static @Nullable Object[] arrivalRow(JobSpec job, JobJournal.@Nullable Key key) {
+  /**
+   * The values of the statement {@code insert_arrival}.
+   *
+   * @param triedAt when a lock has kept the job from going on, or 0. A job that then waits for its
+   *     predecessors does not hold up its concurrency key
+   */
+  static @Nullable Object[] arrivalRow(JobSpec job, JobJournal.@Nullable Key key, long triedAt) {
+    boolean keepsPlace =
+        job.options().runAt() == null && (triedAt == 0 || job.options().predecessors().isEmpty());
     return new @Nullable Object[] {
       Columns.id(job.id()),
       key == null ? null : key.value(),
       key == null ? null : key.fingerprint().toBytes(),
-      job.options().runAt() == null ? concurrencyKey(job) : null
+      keepsPlace ? concurrencyKey(job) : null,
+      triedAt
     };
   }
 
-  private static void insertDetails(WriteBatch batch, JobSpec job) throws SQLException {
+  private void insertDetails(WriteBatch batch, JobSpec job) throws SQLException {
     byte[] id = Columns.id(job.id());
     for (JobId predecessor : job.options().predecessors()) {
-      batch.add(
-          "INSERT INTO job_links (predecessor, job) VALUES (?, ?) ON CONFLICT DO NOTHING",
-          Columns.id(predecessor),
-          id);
+      batch.add(sql("insert_link"), Columns.id(predecessor), id);
     }
     for (Client client : Caller.clientsOf(job)) {
       if (!client.toString().equals(job.client())) {
@@ -306,24 +346,67 @@ final class JobTables {
     return values;
   }
 
-  /** Links a new job to its predecessors, and to the job that it retries. */
-  private void insertLinks(WriteBatch batch, JobSpec job) throws SQLException {
-    byte[] id = Columns.id(job.id());
+  /**
+   * Links new jobs to their predecessors, and to the jobs that they retry. The commit never waits
+   * for the row of a predecessor: if that is locked, the job waits among the arrivals.
+   */
+  private void insertLinks(WriteBatch batch, List<JobSpec> jobs) throws SQLException {
+    Set<JobId> predecessors = predecessorsOf(jobs);
+    Set<JobId> locked = lockedElsewhere(batch, predecessors);
+    predecessors.removeAll(locked);
+    predecessors.removeAll(awaitEnds(batch, predecessors));
+    if (!predecessors.isEmpty()) {
+      throw new JournalException(
+          "job " + predecessors.iterator().next() + " has just been deleted");
+    }
+    for (JobSpec job : jobs) {
+      if (Collections.disjoint(locked, job.options().predecessors())) {
+        for (@Nullable Object[] row : predecessorRows(job)) {
+          batch.add(sql("insert_predecessor"), row);
+        }
+      } else {
+        batch.add(sql("insert_arrival"), arrivalRow(job, null, 0));
+      }
+      JobId repeated = job.options().retryOf();
+      if (repeated != null) {
+        batch.add(
+            "UPDATE jobs SET retried_by = ? WHERE id = ?",
+            Columns.id(job.id()),
+            Columns.id(repeated));
+      }
+    }
+  }
+
+  static Set<JobId> predecessorsOf(List<JobSpec> jobs) {
+    Set<JobId> predecessors = new HashSet<>();
+    jobs.forEach(job -> predecessors.addAll(job.options().predecessors()));
+    return predecessors;
+  }
+
+  /** The rows of the statement {@code insert_predecessor}. */
+  static List<@Nullable Object[]> predecessorRows(JobSpec job) {
+    List<@Nullable Object[]> rows = new ArrayList<>();
     for (JobId predecessor : job.options().predecessors()) {
-      batch.add(
-          sql("insert_predecessor"),
-          Columns.id(predecessor),
-          id,
-          job.options().needsSuccessOf(predecessor) ? 1 : 0);
-      batch.addRequired(
-          sql("await_end"),
-          () -> new JournalException("job " + predecessor + " has just been deleted"),
-          (Object) Columns.id(predecessor));
+      rows.add(
+          new Object[] {
+            Columns.id(predecessor),
+            Columns.id(job.id()),
+            job.options().needsSuccessOf(predecessor) ? 1 : 0
+          });
     }
-    JobId repeated = job.options().retryOf();
-    if (repeated != null) {
-      batch.add("UPDATE jobs SET retried_by = ? WHERE id = ?", id, Columns.id(repeated));
-    }
+    return rows;
+  }
+
+  /** Marks jobs, so that {@link Promotion} notices their ends. Returns those that exist. */
+  Set<JobId> awaitEnds(WriteBatch batch, Collection<JobId> jobs) throws SQLException {
+    return among(batch, "await_ends", jobs);
+  }
+
+  private Set<JobId> among(WriteBatch batch, String statement, Collection<JobId> jobs)
+      throws SQLException {
+    return jobs.isEmpty()
+        ? Set.of()
+        : Set.copyOf(batch.query(sql(statement), JobTables::id, dialect.anyOf(jobs)));
   }
 
   /** Replaces the payload of a finished job, unless the job was deleted meanwhile. */
@@ -442,8 +525,8 @@ final class JobTables {
   }
 
   /** Locks jobs without waiting, and returns those that another transaction has locked. */
-  List<JobId> lockedElsewhere(WriteBatch batch, List<JobId> jobs) throws SQLException {
-    return batch.query(sql("locked_jobs"), JobTables::id, dialect.anyOf(jobs));
+  Set<JobId> lockedElsewhere(WriteBatch batch, Collection<JobId> jobs) throws SQLException {
+    return among(batch, "locked_jobs", jobs);
   }
 
   /** Reads a job's id from the first column. */

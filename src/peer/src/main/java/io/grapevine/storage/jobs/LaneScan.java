@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
@@ -20,21 +21,20 @@ import org.springframework.jdbc.core.simple.JdbcClient;
  * same for a million jobs as for a few thousand.
  *
  * <p>A client can make any number of lanes, for example by giving each job its own requirement. A
- * scan therefore reads only some lanes of each client, and only so many in all. The next scan goes
- * on where it stopped, so such a client delays its own jobs and no others. For one thread only.
+ * scan therefore reads only some lanes of each {@linkplain Lanes group}, and only so many in all.
+ * The next scan goes on where it stopped, so such a client delays only its own jobs with
+ * requirements. For one thread only.
  */
 final class LaneScan {
 
-  private static final int LANES_PER_CLIENT = 200;
+  private static final int LANES_PER_GROUP = 200;
   private static final int MAX_LANES = 2_000;
 
   private final JobTables tables;
   private final JdbcClient reads;
   private final LaneCursors cursors;
 
-  /**
-   * The last lane that was read of each client that has too many, by {@link Lanes#lastOfClient}.
-   */
+  /** The last lane that was read of each group that has too many, by {@link Lanes#lastOfGroup}. */
   private final Map<Long, Long> lastLanes = new BoundedMap<>(MAX_LANES);
 
   /** The lane after which the next scan begins. */
@@ -59,9 +59,27 @@ final class LaneScan {
     List<Head> heads = new ArrayList<>();
     Optional<Head> next = after(start);
     while (next.isPresent() && heads.size() < MAX_LANES) {
-      next = readClient(next.get(), heads);
+      next = readGroup(next.get(), heads);
     }
     start = next.map(head -> head.lane() - 1).orElse(-1L);
+    return counts(heads, damaged);
+  }
+
+  /**
+   * The first jobs of those of these lanes that the next scan may miss, because their groups are
+   * too large.
+   */
+  List<JobSpec> firstJobsOutOfSight(Set<Long> lanes) {
+    List<Head> heads =
+        lanes.stream()
+            .filter(lane -> lastLanes.containsKey(Lanes.lastOfGroup(lane)))
+            .limit(LANES_PER_GROUP)
+            .flatMap(lane -> after(lane - 1).filter(head -> head.lane() == lane).stream())
+            .toList();
+    return counts(heads, _ -> {}).stream().map(Count::first).toList();
+  }
+
+  private List<Count> counts(List<Head> heads, Consumer<JobId> damaged) {
     List<Count> counts = new ArrayList<>();
     for (Head head : heads) {
       cursors.include(head.lane(), new LaneCursors.Place(head.dueAt(), head.id()));
@@ -80,18 +98,22 @@ final class LaneScan {
     return counts;
   }
 
-  /** Adds the lanes of one client, and returns the first lane of the next client. */
-  private Optional<Head> readClient(Head first, List<Head> heads) {
-    long last = Lanes.lastOfClient(first.lane());
+  /** Adds the lanes of one group, and returns the first lane of the next group. */
+  private Optional<Head> readGroup(Head first, List<Head> heads) {
+    long last = Lanes.lastOfGroup(first.lane());
     Long previous = lastLanes.remove(last);
-    Optional<Head> next = previous == null ? Optional.of(first) : after(previous);
+    Optional<Head> next = previous == null || previous < 0 ? Optional.of(first) : after(previous);
     for (int read = 0; next.isPresent() && next.get().lane() <= last; read++) {
-      if (read == LANES_PER_CLIENT) {
+      if (read == LANES_PER_GROUP) {
         lastLanes.put(last, heads.getLast().lane());
         return after(last);
       }
       heads.add(next.get());
       next = after(next.get().lane());
+    }
+    if (previous != null && first.lane() <= previous) {
+      // The next scan begins this group anew, and until then it still counts as large.
+      lastLanes.put(last, -1L);
     }
     return next;
   }

@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -212,7 +213,7 @@ final class Lease implements AutoCloseable {
     renewedAt = System.nanoTime();
     try {
       long current = epoch;
-      write(
+      writeUrgently(
           batch -> {
             owners.renew(batch, current);
             isAlone = !mayBeShared && !owners.hasOthers(batch);
@@ -239,7 +240,7 @@ final class Lease implements AutoCloseable {
    */
   private boolean takeOver(Claims claims) {
     List<Gone> gone = new ArrayList<>();
-    write(
+    writeUrgently(
         batch -> {
           gone.clear();
           gone.addAll(owners.gone(batch));
@@ -256,7 +257,7 @@ final class Lease implements AutoCloseable {
         LOG.info(
             "The lease of requester {} has expired; its unfinished jobs can be taken over",
             other.peer());
-        write(batch -> owners.fence(batch, other));
+        writeUrgently(batch -> owners.fence(batch, other));
       }
       int taken = claims.takeOver(other.peer(), this::renewIfDue);
       if (taken > 0) {
@@ -268,8 +269,19 @@ final class Lease implements AutoCloseable {
   }
 
   private void write(Write write) {
+    await(writer.submit(write));
+  }
+
+  /**
+   * A requester that is only busy must not lose its lease because this task waits behind its jobs.
+   */
+  private void writeUrgently(Write write) {
+    await(writer.submitUrgent(write));
+  }
+
+  private static void await(CompletableFuture<Void> write) {
     try {
-      writer.submit(write).orTimeout(WRITE_LIMIT.toMillis(), TimeUnit.MILLISECONDS).join();
+      write.orTimeout(WRITE_LIMIT.toMillis(), TimeUnit.MILLISECONDS).join();
     } catch (CompletionException failed) {
       throw failed.getCause() instanceof RuntimeException own ? own : failed;
     }

@@ -1,16 +1,12 @@
 package io.grapevine.storage.jobs;
 
-import static java.util.Objects.requireNonNullElse;
+import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.JobJournal;
-import io.grapevine.job.Job;
-import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.job.data.Digest;
 import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Dialect;
@@ -20,13 +16,14 @@ import io.grapevine.storage.sql.WriteBatch;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.RowMapper;
 
@@ -56,12 +53,12 @@ import org.springframework.jdbc.core.RowMapper;
  *
  * <p>A transaction of the application may only insert rows, so it can neither take an idempotency
  * key or a unique key, nor mark a predecessor. Such a job <em>arrives</em> in {@code PREDECESSOR},
- * and the next pass does both for it. If the key is taken or a predecessor is gone, the job is
- * cancelled.
+ * and the next pass does both for it; see {@link Arrivals}.
  *
  * <p>On PostgreSQL an advisory lock lets one pass run at a time, which is what keeps a concurrency
  * limit across requesters. Every step follows from the rows alone, so a pass may be repeated, and
- * needs no lease.
+ * needs no lease. Each statement serves a list, so a pass takes about as many round trips for 500
+ * jobs as for one.
  */
 final class Promotion {
 
@@ -82,25 +79,29 @@ final class Promotion {
   /** The jobs that wait for nothing but a worker now. */
   private final List<JobId> ready = new ArrayList<>();
 
+  /** The jobs whose ends a later pass has to notice again, because this one leaves work undone. */
+  private final Set<JobId> unsettled = new HashSet<>();
+
   private boolean hasMore;
 
   private record Ended(
       JobId id, JobStatus outcome, @Nullable String key, @Nullable String resultType) {}
 
-  private record Arrival(
-      JobId id, JobJournal.@Nullable Key key, int version, @Nullable String history) {}
+  private record Successor(JobId predecessor, JobId id, boolean isLocked) {}
 
-  private record Successor(JobId id, boolean needsSuccess, boolean isLocked) {}
+  private record Link(Ended predecessor, JobId job, boolean needsSuccess, boolean needsResult) {}
+
+  private record Candidate(JobId id, String key, int limit, int holders) {}
 
   private record Chained(JobId id, long payloadSize, int version, String submission) {}
 
   /**
    * What a pass has done.
    *
-   * @param hasFilledLanes whether jobs have begun to wait for a worker
+   * @param filledLanes those in which jobs have begun to wait for a worker
    * @param hasMore whether another pass should follow at once
    */
-  record Result(boolean hasFilledLanes, boolean hasMore) {}
+  record Result(Set<Long> filledLanes, boolean hasMore) {}
 
   private record Due(JobId id, @Nullable String wantedKey) {}
 
@@ -113,18 +114,25 @@ final class Promotion {
 
   Result run() throws SQLException {
     if (!StoreLock.PROMOTION.tryAcquire(batch, dialect)) {
-      return new Result(false, true);
+      return new Result(Set.of(), true);
     }
     admitArrivals();
     noticeEnds();
     passTime();
-    for (String key : keys) {
-      grant(key);
+    for (int most = 2; !keys.isEmpty(); most *= 8) {
+      grantKeys(most);
     }
-    if (!ready.isEmpty()) {
-      batch.execute(tables.sql("await_worker"), now, now, dialect.anyOf(ready));
-    }
-    return new Result(!ready.isEmpty(), hasMore);
+    var _ = tables.awaitEnds(batch, unsettled);
+    List<Long> lanes =
+        ready.isEmpty()
+            ? List.of()
+            : batch.query(
+                tables.sql("await_worker"),
+                (row, _) -> row.getLong(1),
+                now,
+                now,
+                dialect.anyOf(ready));
+    return new Result(Set.copyOf(lanes), hasMore);
   }
 
   private <T> List<T> step(List<T> rows) {
@@ -133,75 +141,11 @@ final class Promotion {
   }
 
   private void admitArrivals() throws SQLException {
-    RowMapper<Arrival> mapper =
-        (row, _) ->
-            new Arrival(
-                Columns.job(row.getBytes(1)),
-                row.getString(2) == null
-                    ? null
-                    : new JobJournal.Key(row.getString(2), Digest.ofDigest(row.getBytes(3))),
-                row.getInt(4),
-                row.getString(5));
-    List<Arrival> arrivals =
-        new ArrayList<>(step(batch.query(tables.sql("take_arrivals"), mapper, MAX_STEP)));
-    arrivals.sort(Comparator.comparing(Arrival::id));
-    for (Arrival arrival : arrivals) {
-      StoreLock.KEYS_AND_RATES.acquire(batch, dialect);
-      Optional<String> obstacle;
-      try {
-        List<JobEvent> history =
-            HistoryText.read(arrival.version(), requireNonNullElse(arrival.history(), ""), 1);
-        obstacle = admit(UnfinishedJob.fold(history), arrival.key());
-      } catch (DamagedJobException _) {
-        obstacle = Optional.of("its history is damaged");
-      }
-      if (obstacle.isPresent()) {
-        batch.execute(tables.sql("cancel_job"), Columns.id(arrival.id()), obstacle.get());
-        hasMore = true;
-      }
-    }
-  }
-
-  /**
-   * Takes the keys of a job and links it to its predecessors, or says why not. If one of their rows
-   * is locked, the job waits for a later pass.
-   */
-  private Optional<String> admit(Job arrived, JobJournal.@Nullable Key key) throws SQLException {
-    JobSpec job = arrived.spec();
-    List<JobId> rows = new ArrayList<>(job.options().predecessors());
-    rows.add(job.id());
-    if (!tables.lockedElsewhere(batch, rows).isEmpty()) {
-      batch.execute(tables.sql("insert_arrival"), JobTables.arrivalRow(job, key));
-      return Optional.empty();
-    }
-    byte[] id = Columns.id(job.id());
-    if (key != null
-        && batch.execute(tables.sql("insert_key"), JobTables.keyRow(arrived, key, job.id())) == 0) {
-      return Optional.of("another job took its idempotency key while its transaction was open");
-    }
-    List<JobId> predecessors = job.options().predecessors();
-    for (JobId predecessor : predecessors) {
-      if (batch.execute(tables.sql("await_end"), (Object) Columns.id(predecessor)) == 0) {
-        return Optional.of("its predecessor %s was rolled back or deleted".formatted(predecessor));
-      }
-    }
-    JobId holder = tables.takeUniqueKey(batch, job);
-    if (!holder.equals(job.id())) {
-      return Optional.of(
-          "job %s has the same unique key, and has not started yet".formatted(holder));
-    }
-    for (JobId predecessor : predecessors) {
-      batch.execute(
-          tables.sql("insert_predecessor"),
-          Columns.id(predecessor),
-          id,
-          job.options().needsSuccessOf(predecessor) ? 1 : 0);
-    }
-    if (predecessors.isEmpty()) {
-      batch.execute(tables.sql("pass_arrival"), (Object) id);
-    }
-    Optional.ofNullable(JobTables.concurrencyKey(job)).ifPresent(keys::add);
-    return Optional.empty();
+    Arrivals.Result arrivals = new Arrivals(batch, tables, dialect).admit(MAX_STEP, now);
+    hasMore |= arrivals.hasMore();
+    arrivals
+        .admitted()
+        .forEach(job -> Optional.ofNullable(JobTables.concurrencyKey(job)).ifPresent(keys::add));
   }
 
   private void noticeEnds() throws SQLException {
@@ -212,67 +156,100 @@ final class Promotion {
                 JobStatus.valueOf(row.getString(2)),
                 row.getString(3),
                 row.getString(4));
-    List<Ended> ends = step(batch.query(tables.sql("notice_ends"), mapper, MAX_STEP));
-    for (Ended job : ends) {
-      updateSuccessors(job, 1 + MAX_STEP / ends.size());
+    Map<JobId, Ended> ends = new HashMap<>();
+    for (Ended job : step(batch.query(tables.sql("notice_ends"), mapper, MAX_STEP))) {
+      ends.put(job.id(), job);
       if (job.key() != null) {
         keys.add(job.key());
         freedBy.put(job.key(), job.id());
       }
     }
+    Set<JobId> successors = ends.isEmpty() ? Set.of() : lockSuccessors(ends.keySet());
+    if (!successors.isEmpty()) {
+      updateSuccessors(ends, dialect.anyOf(successors));
+    }
   }
 
-  /**
-   * Frees or cancels so many successors. If there may be more, the job is marked for the next pass.
-   */
-  private void updateSuccessors(Ended job, int limit) throws SQLException {
-    byte[] id = Columns.id(job.id());
+  /** Locks some successors of each of these jobs, and returns them. */
+  private Set<JobId> lockSuccessors(Set<JobId> ends) throws SQLException {
+    int most = 1 + MAX_STEP / ends.size();
+    List<@Nullable Object[]> rows = new ArrayList<>();
+    ends.forEach(job -> rows.add(new Object[] {Columns.id(job), most}));
     RowMapper<Successor> mapper =
         (row, _) ->
-            new Successor(Columns.job(row.getBytes(1)), row.getInt(2) == 1, row.getInt(3) == 0);
-    List<Successor> found = batch.query(tables.sql("next_successors"), mapper, id, limit);
-    List<Successor> successors = found.stream().filter(it -> !it.isLocked()).toList();
-    if (found.size() == limit || successors.size() < found.size()) {
-      batch.execute(tables.sql("await_end"), (Object) id);
-      hasMore |= !successors.isEmpty();
-    }
-    if (successors.isEmpty()) {
-      return;
-    }
-    String all = dialect.anyOf(successors.stream().map(Successor::id).toList());
-    if (job.outcome() != JobStatus.SUCCEEDED) {
-      String reason = "its predecessor %s ended as %s".formatted(job.id(), job.outcome());
-      List<JobId> doomed =
-          successors.stream().filter(Successor::needsSuccess).map(Successor::id).toList();
-      hasMore |= batch.execute(tables.sql("cancel_successors"), reason, dialect.anyOf(doomed)) > 0;
-    } else if (job.resultType() != null) {
-      passResult(id, job.resultType(), all);
-    }
-    batch.execute(tables.sql("unlink_successors"), id, all);
-    batch.execute(tables.sql("free_successors"), now, all);
+            new Successor(
+                Columns.job(row.getBytes(1)), Columns.job(row.getBytes(2)), row.getInt(3) == 0);
+    Set<JobId> successors = new HashSet<>();
+    batch.queryAll(tables.sql("next_successors"), mapper, rows).stream()
+        .collect(Collectors.groupingBy(Successor::predecessor))
+        .forEach(
+            (job, found) -> {
+              List<JobId> free =
+                  found.stream().filter(it -> !it.isLocked()).map(Successor::id).toList();
+              successors.addAll(free);
+              if (found.size() == most || free.size() < found.size()) {
+                unsettled.add(job);
+                hasMore |= !free.isEmpty();
+              }
+            });
+    return successors;
   }
 
-  /** Makes a result the payload of the jobs that name it in {@code payloadFrom}. */
-  private void passResult(byte[] source, String mediaType, String successors) throws SQLException {
+  /** Removes the links to jobs that have ended, and frees or cancels their successors. */
+  private void updateSuccessors(Map<JobId, Ended> ends, String successors) throws SQLException {
+    RowMapper<Link> mapper =
+        (row, _) ->
+            new Link(
+                requireNonNull(ends.get(Columns.job(row.getBytes(1)))),
+                Columns.job(row.getBytes(2)),
+                row.getInt(3) == 1,
+                row.getBoolean(4));
+    List<@Nullable Object[]> cancellations = new ArrayList<>();
+    Map<JobId, Ended> sources = new HashMap<>();
+    for (Link link :
+        batch.query(
+            tables.sql("unlink_successors"), mapper, dialect.anyOf(ends.keySet()), successors)) {
+      Ended job = link.predecessor();
+      if (job.outcome() != JobStatus.SUCCEEDED && link.needsSuccess()) {
+        cancellations.add(
+            new Object[] {
+              Columns.id(link.job()),
+              "its predecessor %s ended as %s".formatted(job.id(), job.outcome())
+            });
+        hasMore = true;
+      } else if (link.needsResult() && job.resultType() != null) {
+        sources.put(link.job(), job);
+      }
+    }
+    batch.executeAll(tables.sql("cancel_job"), cancellations);
+    if (!sources.isEmpty()) {
+      passResults(sources);
+    }
+    batch.execute(tables.sql("free_successors"), now, successors);
+  }
+
+  /** Gives each of these jobs the result of the job that it names in {@code payloadFrom}. */
+  private void passResults(Map<JobId, Ended> sources) throws SQLException {
     RowMapper<Chained> mapper =
         (row, _) ->
             new Chained(
                 Columns.job(row.getBytes(1)), row.getLong(2), row.getInt(3), row.getString(4));
-    List<Chained> chained = batch.query(tables.sql("resize_chained"), mapper, successors, source);
-    if (chained.isEmpty()) {
-      return;
+    List<@Nullable Object[]> payloads = new ArrayList<>();
+    List<@Nullable Object[]> lanes = new ArrayList<>();
+    for (Chained job :
+        batch.query(tables.sql("resize_chained"), mapper, dialect.anyOf(sources.keySet()))) {
+      Ended source = requireNonNull(sources.get(job.id()));
+      payloads.add(
+          new Object[] {
+            ShareFormat.plainMediaType(requireNonNull(source.resultType())),
+            Columns.id(source.id()),
+            Columns.id(job.id())
+          });
+      laneOf(job).ifPresent(lane -> lanes.add(new Object[] {lane, Columns.id(job.id())}));
     }
-    for (Chained job : chained) {
-      updateLane(job);
-    }
+    batch.executeAll(tables.sql("set_lane"), lanes);
     RowMapper<Object[]> contentAndJob = (row, _) -> new Object[] {row.getBytes(2), row.getBytes(1)};
-    for (Object[] use :
-        batch.query(
-            tables.sql("pass_result"),
-            contentAndJob,
-            ShareFormat.plainMediaType(mediaType),
-            source,
-            dialect.anyOf(chained.stream().map(Chained::id).toList()))) {
+    for (Object[] use : batch.queryAll(tables.sql("pass_result"), contentAndJob, payloads)) {
       if (use[0] != null) {
         batch.add(tables.sql("use_content"), use);
       }
@@ -280,14 +257,15 @@ final class Promotion {
   }
 
   /** A lane depends on the size of the payload, which was not known at the submission. */
-  private void updateLane(Chained job) throws SQLException {
+  private static Optional<Long> laneOf(Chained job) {
     try {
       JobSpec spec =
           UnfinishedJob.fold(HistoryText.read(job.version(), job.submission(), 1)).spec();
-      long lane = Lanes.of(spec.withPayload(spec.payload().from(Bytes.absent(job.payloadSize()))));
-      batch.add(tables.sql("set_lane"), lane, Columns.id(job.id()));
+      return Optional.of(
+          Lanes.of(spec.withPayload(spec.payload().from(Bytes.absent(job.payloadSize())))));
     } catch (DamagedJobException | StoreException _) {
       // A job that this peer cannot read stays in its lane, where a claim or a newer peer finds it.
+      return Optional.empty();
     }
   }
 
@@ -303,23 +281,43 @@ final class Promotion {
     }
   }
 
-  private void grant(String key) throws SQLException {
-    int holders =
-        batch.query(tables.sql("count_key_holders"), (row, _) -> row.getInt(1), key).getFirst();
-    while (true) {
-      List<JobId> next =
-          batch.query(tables.sql("next_of_key"), JobTables::id, holders++, key, key, now, key);
-      if (next.isEmpty()) {
-        return;
+  /**
+   * Grants each key to so many of its first jobs at most. A key stays in {@link #keys} if all of
+   * those got it, since its limit may allow more.
+   */
+  private void grantKeys(int most) throws SQLException {
+    List<@Nullable Object[]> rows = new ArrayList<>();
+    keys.forEach(key -> rows.add(new Object[] {key, now, most}));
+    RowMapper<Candidate> mapper =
+        (row, _) ->
+            new Candidate(
+                Columns.job(row.getBytes(1)), row.getString(2), row.getInt(3), row.getInt(4));
+    Map<String, List<JobId>> allowed = new HashMap<>();
+    for (Candidate job : batch.queryAll(tables.sql("next_of_keys"), mapper, rows)) {
+      List<JobId> ahead = allowed.computeIfAbsent(job.key(), _ -> new ArrayList<>());
+      if (keys.contains(job.key()) && job.holders() + ahead.size() < job.limit()) {
+        ahead.add(job.id());
+      } else {
+        keys.remove(job.key());
       }
-      if (batch.execute(tables.sql("grant_key"), now, Columns.id(next.getFirst())) == 0) {
-        break;
-      }
-      ready.addAll(next);
     }
-    // The next job's row is locked, so a later pass has to notice the end again.
-    if (freedBy.containsKey(key)) {
-      batch.execute(tables.sql("await_end"), (Object) Columns.id(freedBy.get(key)));
+    Set<JobId> locked =
+        tables.lockedElsewhere(batch, allowed.values().stream().flatMap(List::stream).toList());
+    List<JobId> granted = new ArrayList<>();
+    keys.clear();
+    allowed.forEach(
+        (key, jobs) -> {
+          List<JobId> free = jobs.stream().takeWhile(job -> !locked.contains(job)).toList();
+          granted.addAll(free);
+          if (free.size() == most) {
+            keys.add(key);
+          } else if (free.size() < jobs.size()) {
+            Optional.ofNullable(freedBy.get(key)).ifPresent(unsettled::add);
+          }
+        });
+    if (!granted.isEmpty()) {
+      batch.execute(tables.sql("grant_keys"), now, dialect.anyOf(granted));
+      ready.addAll(granted);
     }
   }
 }

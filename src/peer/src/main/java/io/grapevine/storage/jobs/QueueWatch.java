@@ -189,7 +189,10 @@ final class QueueWatch implements AutoCloseable {
     GroupWriter.Call<Promotion.Result> pass =
         batch -> new Promotion(batch, tables, database.dialect(), clock.instant()).run();
     Promotion.Result result = JournalFailures.join(database.writer().call(pass));
-    if (result.hasFilledLanes()) {
+    if (!result.filledLanes().isEmpty()) {
+      lanes
+          .firstJobsOutOfSight(result.filledLanes())
+          .forEach(job -> requireNonNull(ownership).report(new SchedulerEvent.Enqueued(job)));
       wakeOthers();
     }
     return result.hasMore();

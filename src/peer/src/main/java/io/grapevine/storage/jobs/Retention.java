@@ -3,6 +3,7 @@ package io.grapevine.storage.jobs;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.data.Bytes;
@@ -11,18 +12,23 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.Write;
+import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
+import org.springframework.jdbc.core.RowMapper;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
@@ -34,6 +40,9 @@ import org.springframework.jdbc.core.simple.JdbcClient;
  * stream of successes must not push those out. Above a limit, the oldest jobs of the largest
  * <em>account</em> go first, which is one client's jobs with one outcome. So one client cannot push
  * out the results of the others, nor can many cancellations push out a few failures.
+ *
+ * <p>Before any success is deleted for its size, the large payloads of successes are dropped, since
+ * a client comes back for the result. They are also dropped when SQLite's disk nears its reserve.
  *
  * <p>The shares of a batch count as jobs, but are deleted only with their batch, since its results
  * are read from them. A job stays as long as its callback is pending, and until the jobs that wait
@@ -54,21 +63,24 @@ final class Retention implements AutoCloseable {
    */
   private static final Duration MIN_LARGE_KEPT = Duration.ofMinutes(10);
 
-  /** The SQL condition for jobs that are not exempt. The others are neither deleted nor counted. */
-  private static final String NOT_SPARED =
-      "(content_size <= "
-          + Bytes.MAX_ARRAY
-          + " OR finished_at < ?) AND coalesce(batch, id) NOT IN "
-          + SqlCallbackStore.PENDING_JOBS;
+  // A job that fails one of these two conditions is neither deleted nor counted.
+  private static final String SMALL_OR_OLD =
+      "(content_size <= " + Bytes.MAX_ARRAY + " OR finished_at < ?)";
+  private static final String NO_CALLBACK =
+      "coalesce(batch, id) NOT IN " + SqlCallbackStore.PENDING_JOBS;
 
   /** Sums up the accounts from the index alone. A share counts under the outcome of its batch. */
   private static final String ACCOUNTS =
       """
-      SELECT client, CASE WHEN batch IS NULL THEN outcome ELSE (SELECT outcome FROM jobs whole WHERE whole.id = jobs.batch) END,
-        sum(CASE WHEN %s THEN 1 ELSE 0 END), sum(CASE WHEN %<s THEN content_size ELSE 0 END), min(finished_at)
-      FROM jobs WHERE outcome IS NOT NULL GROUP BY 1, 2
+      SELECT client, CASE WHEN batch IS NULL THEN outcome ELSE (SELECT outcome FROM jobs whole WHERE whole.id = sums.batch) END,
+        sum(job_count), sum(bytes), min(oldest)
+      FROM (
+        SELECT client, outcome, batch, count(*) FILTER (WHERE %s) AS job_count, sum(content_size) FILTER (WHERE %<s) AS bytes,
+          min(finished_at) AS oldest
+        FROM jobs WHERE outcome IS NOT NULL AND %s GROUP BY outcome, client, batch) sums
+      GROUP BY 1, 2
       """
-          .formatted(NOT_SPARED);
+          .formatted(SMALL_OR_OLD, NO_CALLBACK);
 
   private static final Duration KEYS_KEPT = Duration.ofHours(24);
 
@@ -80,6 +92,9 @@ final class Retention implements AutoCloseable {
 
   /** Jobs that are deleted in one transaction. */
   private static final int JOBS_PER_WRITE = 250;
+
+  /** SQLite overwrites what it deletes, so these bytes pass through its write-ahead log. */
+  private static final long BYTES_PER_WRITE = 8 << 20;
 
   /** The number of free pages that the SQLite file keeps for new jobs instead of shrinking. */
   private static final int FREE_PAGES_KEPT = 2_500;
@@ -127,7 +142,10 @@ final class Retention implements AutoCloseable {
   void apply() {
     List<Account> accounts = accounts();
     accounts.forEach(this::deleteOld);
-    deleteSurplus(accounts.stream().filter(account -> !account.outcome.isDead()).toList());
+    List<Account> successes =
+        accounts.stream().filter(account -> !account.outcome.isDead()).toList();
+    dropPayloads(successes);
+    deleteSurplus(successes);
     deleteSurplus(accounts.stream().filter(account -> account.outcome.isDead()).toList());
     counts.countKeys().forEach(this::deleteOldKeys);
     database.contents().deleteUnused(() -> !task.isClosed());
@@ -161,6 +179,47 @@ final class Retention implements AutoCloseable {
     while (mayHaveMore && !task.isClosed()) {
       mayHaveMore = deleteOldest(account, Long.MAX_VALUE, before, EVERYTHING).jobs() > 0;
     }
+  }
+
+  private void dropPayloads(List<Account> successes) {
+    DiskRoom disk = database.room();
+    long shortage = disk.reserve() - disk.forNewJobs();
+    long surplus =
+        successes.stream().mapToLong(it -> it.size.bytes()).sum() - config.maxKeptBytes();
+    long sparedSince = shortage > 0 ? Long.MAX_VALUE : sparedSince();
+    Map<String, Long> freed = new HashMap<>();
+    long left = successes.isEmpty() ? 0 : Math.max(shortage, surplus);
+    while (left > 0 && !task.isClosed()) {
+      long portion = Math.min(left, BYTES_PER_WRITE);
+      List<Payload> dropped =
+          JournalFailures.await(
+              database.writer().call(batch -> dropOldest(batch, portion, sparedSince)),
+              WRITE_LIMIT);
+      dropped.forEach(it -> freed.merge(it.client(), it.bytes(), Long::sum));
+      left = dropped.isEmpty() ? 0 : left - dropped.stream().mapToLong(Payload::bytes).sum();
+    }
+    successes.forEach(
+        it -> it.size = it.size.minus(new Size(0, freed.getOrDefault(it.client, 0L))));
+  }
+
+  /** Drops the oldest payloads that make up so many bytes, and returns them. */
+  private List<Payload> dropOldest(WriteBatch batch, long bytes, long sparedSince)
+      throws SQLException {
+    List<Payload> oldest =
+        batch.query(
+            tables.sql("next_payloads"),
+            (row, _) -> new Payload(Columns.job(row.getBytes(1)), row.getString(2), row.getLong(3)),
+            Bytes.MAX_ARRAY,
+            sparedSince,
+            JOBS_PER_WRITE);
+    int count = 0;
+    for (long sum = 0; sum < bytes && count < oldest.size(); count++) {
+      sum += oldest.get(count).bytes();
+    }
+    String ids = database.dialect().anyOf(oldest.stream().limit(count).map(Payload::job).toList());
+    batch.execute(tables.sql("drop_payloads"), new byte[0], ids);
+    batch.execute(tables.sql("discount_payloads"), ids);
+    return oldest.subList(0, count);
   }
 
   private void deleteSurplus(List<Account> group) {
@@ -248,7 +307,9 @@ final class Retention implements AutoCloseable {
         finished(
             "outcome = ? AND client = ? AND finished_at >= ? AND finished_at < ? AND awaited IS"
                 + " NULL AND coalesce(batch, id) = id AND "
-                + NOT_SPARED
+                + SMALL_OR_OLD
+                + " AND "
+                + NO_CALLBACK
                 + " ORDER BY finished_at LIMIT ?",
             account.outcome.name(),
             account.client,
@@ -306,20 +367,23 @@ final class Retention implements AutoCloseable {
     return deleted.plus(delete(bare));
   }
 
+  /**
+   * Only the planner settings of the writer keep PostgreSQL from sorting a whole account for each
+   * portion.
+   */
   private List<Finished> finished(String condition, Object... values) {
-    return reads
-        .sql(
-            "SELECT id, content_size, batch, finished_at FROM jobs WHERE outcome IS NOT NULL AND "
-                + condition)
-        .params(values)
-        .query(
-            (row, number) ->
-                new Finished(
-                    Columns.job(row.getBytes(1)),
-                    row.getLong(2),
-                    row.getBytes(3) != null,
-                    row.getLong(4)))
-        .list();
+    String sql =
+        "SELECT id, content_size, batch, finished_at FROM jobs WHERE outcome IS NOT NULL AND "
+            + condition;
+    RowMapper<Finished> mapper =
+        (row, _) ->
+            new Finished(
+                Columns.job(row.getBytes(1)),
+                row.getLong(2),
+                row.getBytes(3) != null,
+                row.getLong(4));
+    return JournalFailures.await(
+        database.writer().call(batch -> batch.query(sql, mapper, values)), WRITE_LIMIT);
   }
 
   /** Deletes jobs, except those whose rows are locked. */
@@ -381,6 +445,8 @@ final class Retention implements AutoCloseable {
    * @param isBatch whether it is a batch or a share of one
    */
   private record Finished(JobId id, long bytes, boolean isBatch, long at) {}
+
+  private record Payload(JobId job, String client, long bytes) {}
 
   /** The finished jobs of one client with one outcome. */
   private static final class Account {

@@ -18,6 +18,7 @@ import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -50,6 +51,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -225,7 +227,7 @@ public final class SqlJobJournal implements JobJournal {
         batch -> {
           ids.clear();
           for (NewJob row : rows) {
-            ids.add(tables.insert(batch, row));
+            tables.insert(batch, row, ids::add);
           }
         };
     return writer
@@ -405,11 +407,12 @@ public final class SqlJobJournal implements JobJournal {
         .thenCompose(
             payload ->
                 writer.submitNew(
-                    batch ->
-                        answer.set(
-                            condition.holds(batch)
-                                ? tables.insert(batch, row.apply(payload))
-                                : null),
+                    batch -> {
+                      answer.set(null);
+                      if (condition.holds(batch)) {
+                        tables.insert(batch, row.apply(payload), answer::set);
+                      }
+                    },
                     payload.bytes().heapSize()))
         .handle(
             (_, failure) -> {
@@ -717,7 +720,12 @@ public final class SqlJobJournal implements JobJournal {
     return counts;
   }
 
-  /** Those of the given jobs that are in the store and have no outcome yet, by one query. */
+  @Override
+  public Collection<Job> findAll(List<JobId> ids) {
+    return read(() -> tables.findAll(ids)).values();
+  }
+
+  @Override
   public Set<JobId> unfinishedAmong(List<JobId> ids) {
     return read(
         () ->
@@ -887,6 +895,16 @@ public final class SqlJobJournal implements JobJournal {
             "this requester has lost its lease: it was silent for too long, or another process"
                 + " runs with its key")
         : health;
+  }
+
+  @Override
+  public DiskRoom room() {
+    return database.room();
+  }
+
+  @Override
+  public boolean isBehind() {
+    return writer.isBehind();
   }
 
   @Override

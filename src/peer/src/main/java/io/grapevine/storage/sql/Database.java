@@ -2,7 +2,10 @@ package io.grapevine.storage.sql;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import io.grapevine.coordination.machine.DiskGauge;
+import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.storage.sql.GroupWriter.ConnectionFactory;
+import java.io.File;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -42,6 +45,7 @@ public final class Database implements AutoCloseable {
   private final Notifications notifications;
   private final InstantSource clock;
   private final LargeContents contents = new LargeContents(this);
+  private final DiskGauge gauge = new DiskGauge(this::measure);
 
   /** The lock on the SQLite file, or the connection that keeps an in-memory database alive. */
   private final AutoCloseable resource;
@@ -253,6 +257,29 @@ public final class Database implements AutoCloseable {
   /** Whether the data survives this process. */
   public boolean isDurable() {
     return !(resource instanceof Connection);
+  }
+
+  /** The room on the disk of an SQLite file. It may wait for a moment. */
+  public DiskRoom room() {
+    return dialect == Dialect.SQLITE && isDurable() ? gauge.current() : DiskRoom.UNKNOWN;
+  }
+
+  /**
+   * SQLite reuses its free pages and its write-ahead log, so only the pages with data count as
+   * used.
+   */
+  private DiskRoom measure() {
+    long used =
+        reads
+            .sql(
+                "SELECT (page_count - freelist_count) * page_size FROM pragma_page_count,"
+                    + " pragma_freelist_count, pragma_page_size")
+            .query((row, _) -> row.getLong(1))
+            .single();
+    DiskRoom disk = DiskRoom.of(Path.of(name));
+    return new DiskRoom(
+        disk.free() + new File(name).length() + new File(name + "-wal").length() - used,
+        disk.total());
   }
 
   /** The one clock of all peers on this database, which is that of its server if it has one. */

@@ -5,8 +5,10 @@ import io.grapevine.job.JobId;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.regex.Pattern;
 import org.sqlite.SQLiteErrorCode;
 
 /** The differences between the two databases. */
@@ -170,6 +172,20 @@ public enum Dialect {
         : "unnest(%s) AS given (%s)"
             .formatted(
                 columns.replaceAll(column, "CAST(? AS $2[])"), columns.replaceAll(column, "$1"));
+  }
+
+  /**
+   * A query that runs for each of the {@link #rows}, and names their values as {@code given.id}.
+   * Unlike a join, it can have a LIMIT for each row.
+   */
+  String forEach(String columns, String query) {
+    if (this == POSTGRESQL) {
+      return "SELECT found.* FROM %s CROSS JOIN LATERAL (%s) found".formatted(rows(columns), query);
+    }
+    List<String> names = List.of(columns.replaceAll("(\\w+) \\w+", "$1").split(", "));
+    return Pattern.compile("given\\.(\\w+)")
+        .matcher(query)
+        .replaceAll(it -> "?" + (names.indexOf(it.group(1)) + 1));
   }
 
   /**

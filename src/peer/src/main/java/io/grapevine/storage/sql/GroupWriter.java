@@ -49,8 +49,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The queue is bounded, and a write that does not fit fails at once. {@linkplain #submitNew New
  * jobs} may fill only half of it, so an overloaded store refuses submissions while it can still
- * record the outcomes of running jobs. Futures are completed on the writer's thread in the order of
- * submission, so their callbacks must return quickly. Safe for use by many threads.
+ * record the outcomes of running jobs. Those bounds protect the heap. Long before they are reached,
+ * a slow store is {@linkplain #isBehind behind}, and the peer admits no jobs. Futures are completed
+ * on the writer's thread in the order of submission, so their callbacks must return quickly. Safe
+ * for use by many threads.
  */
 public final class GroupWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupWriter.class);
@@ -172,6 +174,22 @@ public final class GroupWriter implements AutoCloseable {
         .thenApply(_ -> requireNonNull(value.get()));
   }
 
+  /**
+   * Submits a small write that waits only for the transaction in progress, such as the renewal of a
+   * lease. The caller must have few of them at a time.
+   */
+  public CompletableFuture<Void> submitUrgent(Write write) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    return queue.offerUrgent(new Waiting(write, 0, Duration.ZERO, done))
+        ? done
+        : CompletableFuture.failedFuture(new StoreException("the store is closed"));
+  }
+
+  /** Whether a write has been waiting or running for five seconds. */
+  public boolean isBehind() {
+    return queue.lag().compareTo(SLOW_COMMIT) >= 0 || health().trouble() == StoreTrouble.SLOW;
+  }
+
   /** Submits a write that starts new work. It may fill only part of the queue. */
   public CompletableFuture<Void> submitNew(Write write, long bytes) {
     return submit(write, bytes, SHARE_OF_NEW_WORK, Duration.ZERO);
@@ -275,6 +293,9 @@ public final class GroupWriter implements AutoCloseable {
       writingSince = null;
       if (group.size() > 1 && isOfSingleWrite(failure)) {
         for (Waiting waiting : group) {
+          for (Waiting urgent : queue.takeUrgent()) {
+            write(List.of(urgent));
+          }
           write(List.of(waiting));
         }
       } else {

@@ -1,5 +1,6 @@
 package io.grapevine.storage.sql;
 
+import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
@@ -117,22 +118,37 @@ public final class LargeContents {
     }
     return CompletableFuture.supplyAsync(
         () -> {
+          byte[] id = new byte[16];
+          RANDOM.nextBytes(id);
           try {
-            return content.from(copy(content.bytes(), content.digest(), isWanted));
+            return content.from(copy(id, content.bytes(), content.digest(), isWanted));
           } catch (IOException failed) {
-            throw new StoreException("a content cannot be stored: " + failed.getMessage(), failed);
+            // No row will name the parts so far, so they need not be kept for the grace period.
+            var _ =
+                database
+                    .writer()
+                    .submit(
+                        batch ->
+                            batch.add(
+                                "UPDATE large_contents SET kept_until = -1 WHERE id = ?",
+                                (Object) id));
+            throw new StoreException(
+                failed instanceof Spool.FullException
+                    ? StoreTrouble.FULL
+                    : StoreTrouble.UNAVAILABLE,
+                "a content cannot be stored: " + failed.getMessage(),
+                failed);
           }
         },
         Thread::startVirtualThread);
   }
 
-  private Bytes copy(Bytes bytes, Digest digest, BooleanSupplier isWanted) throws IOException {
+  private Bytes copy(byte[] id, Bytes bytes, Digest digest, BooleanSupplier isWanted)
+      throws IOException {
     if (!bytes.isLarge()) {
       // Copy a small slice to the heap, because the journal's cache outlives the spool file.
       return Bytes.wrap(bytes.stream().readAllBytes());
     }
-    byte[] id = new byte[16];
-    RANDOM.nextBytes(id);
     Parts parts = new Parts(this, hex(id), bytes.size(), digest);
     boolean isInFile = !database.isDurable() && bytes.source() != null;
     long count = !isInFile ? Math.ceilDiv(bytes.size(), PART_SIZE) : 0;
@@ -143,6 +159,9 @@ public final class LargeContents {
       try {
         if (!isWanted.getAsBoolean()) {
           throw new IOException("it is not needed any more");
+        }
+        if (!database.room().fitsResult(bytes.size() - first * PART_SIZE)) {
+          throw new Spool.FullException(bytes.size(), null);
         }
         List<Object[]> rows = new ArrayList<>();
         for (long place = first; place < Math.min(count, first + PARTS_PER_WRITE); place++) {

@@ -18,13 +18,16 @@ import java.util.stream.Stream;
  * other lines that begin with {@code --} are comments. <code>${name}</code> stands for one of the
  * {@linkplain Dialect#placeholders dialect's placeholders}, or for an earlier statement. <code>
  * ${rows ...}</code>, <code>${in ...}</code> and <code>${equals ...}</code> stand for {@link
- * Dialect#rows}, {@link Dialect#in} and {@link Dialect#equalTo}.
+ * Dialect#rows}, {@link Dialect#in} and {@link Dialect#equalTo}. A query that begins with <code>
+ * ${forEach ...}</code> is passed to {@link Dialect#forEach}.
  */
 public final class Statements {
 
   private static final String NAME = "-- name: ";
   private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{(\\w+)}");
   private static final Pattern CALL = Pattern.compile("\\$\\{(rows|equals|in)\\s+([^}]+)}");
+
+  private static final Pattern FOR_EACH = Pattern.compile("(?s)\\$\\{forEach ([^}]+)}\\s*(.*)");
 
   private final Map<String, String> texts;
 
@@ -45,16 +48,19 @@ public final class Statements {
                                 case "in" -> dialect.in(call.group(2));
                                 default -> dialect.equalTo(call.group(2));
                               }))
-          .forEach(this::add);
+          .forEach(section -> add(section, dialect));
     } catch (IOException unreadable) {
       throw new UncheckedIOException(unreadable);
     }
   }
 
-  private void add(String section) {
+  private void add(String section, Dialect dialect) {
     List<String> lines = section.lines().filter(line -> !line.startsWith("--")).toList();
     String text = String.join("\n", lines.subList(1, lines.size())).strip();
-    texts.put(lines.getFirst(), resolve(text, texts));
+    Matcher loop = FOR_EACH.matcher(text);
+    texts.put(
+        lines.getFirst(),
+        resolve(loop.matches() ? dialect.forEach(loop.group(1), loop.group(2)) : text, texts));
   }
 
   /** Fills in the placeholders of a text. */

@@ -32,6 +32,20 @@ public final class WriteBatch {
 
   private final Set<Write> afterRows = new LinkedHashSet<>();
 
+  private final Map<ListWrite<?>, Gathered<?>> gathered = new LinkedHashMap<>();
+
+  /** A change that needs as few round trips for a list of items as for one. */
+  @FunctionalInterface
+  public interface ListWrite<T> {
+    void addTo(WriteBatch batch, List<T> items) throws SQLException;
+  }
+
+  private record Gathered<T>(ListWrite<T> write, List<T> items) {
+    void addTo(WriteBatch batch) throws SQLException {
+      write.addTo(batch, items);
+    }
+  }
+
   WriteBatch(Connection connection) {
     this.connection = connection;
   }
@@ -82,12 +96,59 @@ public final class WriteBatch {
     return prepare(sql, values).executeUpdate();
   }
 
-  private PreparedStatement prepare(String sql, @Nullable Object... values) throws SQLException {
+  /**
+   * Like {@link #query}, for a statement with {@link Dialect#rows} or {@link Dialect#forEach}. All
+   * rows take one round trip to PostgreSQL.
+   */
+  public <T> List<T> queryAll(String sql, RowMapper<T> mapper, List<@Nullable Object[]> rows)
+      throws SQLException {
+    if (takesColumns(sql) && !rows.isEmpty()) {
+      bindColumns(statement(sql), rows);
+      try (ResultSet found = statement(sql).executeQuery()) {
+        return new RowMapperResultSetExtractor<>(mapper).extractData(found);
+      }
+    }
+    List<T> found = new ArrayList<>();
+    for (@Nullable Object[] row : rows) {
+      found.addAll(query(sql, mapper, row));
+    }
+    return found;
+  }
+
+  /** Like {@link #queryAll}, for a change that returns nothing. */
+  public void executeAll(String sql, List<@Nullable Object[]> rows) throws SQLException {
+    if (takesColumns(sql) && !rows.isEmpty()) {
+      bindColumns(statement(sql), rows);
+      statement(sql).executeUpdate();
+      return;
+    }
+    for (@Nullable Object[] row : rows) {
+      execute(sql, row);
+    }
+  }
+
+  /**
+   * Collects the items of all writes of this group, and passes them on together before the rows are
+   * sent.
+   */
+  @SuppressWarnings("unchecked") // each entry has the type of its key
+  public <T> void gather(ListWrite<T> write, T item) {
+    ((Gathered<T>) gathered.computeIfAbsent(write, _ -> new Gathered<>(write, new ArrayList<>())))
+        .items()
+        .add(item);
+  }
+
+  private PreparedStatement statement(String sql) throws SQLException {
     PreparedStatement statement = queries.get(sql);
     if (statement == null) {
       statement = connection.prepareStatement(sql);
       queries.put(sql, statement);
     }
+    return statement;
+  }
+
+  private PreparedStatement prepare(String sql, @Nullable Object... values) throws SQLException {
+    PreparedStatement statement = statement(sql);
     if (takesColumns(sql)) {
       bindColumns(statement, List.<@Nullable Object[]>of(values));
     } else {
@@ -108,6 +169,9 @@ public final class WriteBatch {
 
   /** Sends all INSERTs, then all UPDATEs, then all DELETEs. */
   void send() throws SQLException {
+    for (Gathered<?> list : gathered.values()) {
+      list.addTo(this);
+    }
     for (String verb : List.of("INSERT", "UPDATE", "DELETE")) {
       for (String sql : used) {
         if (sql.startsWith(verb)) {
@@ -138,6 +202,7 @@ public final class WriteBatch {
     used.clear();
     confirmed.clear();
     afterRows.clear();
+    gathered.clear();
   }
 
   private Batch batch(String sql) throws SQLException {

@@ -32,6 +32,7 @@ final class WriteQueue {
   private final Condition filled = lock.newCondition();
   private final Condition gathered = lock.newCondition();
   private final Queue<Waiting> queue = new ArrayDeque<>();
+  private final List<Waiting> urgent = new ArrayList<>();
   private long bytes;
 
   /** The earliest time by {@link System#nanoTime} at which the delay of a waiting write ends. */
@@ -77,6 +78,33 @@ final class WriteQueue {
   }
 
   /**
+   * Adds a write that overtakes all others, even if the queue is full. Returns false if it is
+   * closed.
+   */
+  boolean offerUrgent(Waiting waiting) {
+    lock.lock();
+    try {
+      filled.signal();
+      gathered.signal();
+      return !closed && urgent.add(waiting);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Removes the urgent writes, without waiting for any. */
+  List<Waiting> takeUrgent() {
+    lock.lock();
+    try {
+      List<Waiting> taken = List.copyOf(urgent);
+      urgent.clear();
+      return taken;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
    * Waits for the next group. It is returned as soon as the delay of one of its writes is over.
    * Empty when the queue is closed and empty.
    *
@@ -85,17 +113,20 @@ final class WriteQueue {
   List<Waiting> next(boolean underLoad) throws InterruptedException {
     lock.lockInterruptibly();
     try {
-      while (queue.isEmpty() && !closed) {
+      while (queue.isEmpty() && urgent.isEmpty() && !closed) {
         filled.await();
       }
       long earliest = System.nanoTime() + (underLoad ? GATHER_NANOS : 0);
-      while (queue.size() < MAX_GROUP && !closed) {
+      while (queue.size() < MAX_GROUP && urgent.isEmpty() && !closed) {
         long now = System.nanoTime();
         long left = Math.max(earliest - now, dueAt - now);
         if (left <= 0) {
           break;
         }
         var _ = gathered.awaitNanos(left);
+      }
+      if (!urgent.isEmpty()) {
+        return takeUrgent();
       }
       List<Waiting> group = new ArrayList<>();
       long taken = 0;
@@ -106,6 +137,16 @@ final class WriteQueue {
         group.add(waiting);
       }
       return group;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** How long the oldest write has waited beyond its delay; zero if there is none. */
+  Duration lag() {
+    lock.lock();
+    try {
+      return queue.isEmpty() ? Duration.ZERO : queue.element().lag();
     } finally {
       lock.unlock();
     }
@@ -141,6 +182,15 @@ final class WriteQueue {
    *
    * @param delay how long it may wait for other writes to share its commit
    * @param done completed when it is durable
+   * @param since when it was submitted, by {@link System#nanoTime}
    */
-  record Waiting(Write write, long size, Duration delay, CompletableFuture<Void> done) {}
+  record Waiting(Write write, long size, Duration delay, CompletableFuture<Void> done, long since) {
+    Waiting(Write write, long size, Duration delay, CompletableFuture<Void> done) {
+      this(write, size, delay, done, System.nanoTime());
+    }
+
+    Duration lag() {
+      return Duration.ofNanos(System.nanoTime() - since).minus(delay);
+    }
+  }
 }

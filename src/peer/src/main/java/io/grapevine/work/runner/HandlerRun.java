@@ -33,6 +33,7 @@ final class HandlerRun {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerRun.class);
 
   private final Assignment assignment;
+  private final int number;
   private final WorkType type;
   private final Content payload;
   private final @Nullable Client submitter;
@@ -57,6 +58,7 @@ final class HandlerRun {
   HandlerRun(
       StartRun start, RunListener listener, ScheduledExecutorService timer, RunnerConfig config) {
     this.assignment = start.assignment();
+    this.number = start.number();
     this.type = start.type();
     this.payload = start.payload();
     this.submitter = start.submitter();
@@ -68,6 +70,11 @@ final class HandlerRun {
 
   Assignment assignment() {
     return assignment;
+  }
+
+  /** The number of the attempt, as its handler sees it. */
+  int number() {
+    return number;
   }
 
   WorkType type() {

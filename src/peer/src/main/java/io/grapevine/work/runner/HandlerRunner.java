@@ -44,8 +44,7 @@ import org.slf4j.event.Level;
  * once.
  *
  * <p>Java cannot end a handler that ignores its interrupt: the run is reported as failed and its
- * thread is abandoned. While too many abandoned threads are alive, new runs fail immediately, so
- * that other workers get them.
+ * thread is abandoned. While too many abandoned threads are alive, the worker is unable to work.
  */
 public final class HandlerRunner implements JobRunner {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerRunner.class);
@@ -108,12 +107,29 @@ public final class HandlerRunner implements JobRunner {
   public Readiness readiness(WorkType type, Requirements wanted) {
     return offDuty()
         .map(Readiness::unequipped)
+        .or(() -> fault().map(Readiness::unavailable))
         .or(
             () ->
                 catalog
                     .handler(type, ReadinessReporter.class)
                     .map(handler -> handler.readiness(wanted)))
         .orElse(Readiness.READY);
+  }
+
+  /** Why no type can be done at the moment. */
+  private Optional<String> fault() {
+    if (room() < 0) {
+      return Optional.of("the disk of this worker is full");
+    }
+    int stuck = abandoned.get();
+    return stuck < config.maxAbandoned()
+        ? Optional.empty()
+        : Optional.of("this worker has %s handlers that ignore their interrupts".formatted(stuck));
+  }
+
+  @Override
+  public long room() {
+    return config.spool().latestRoom();
   }
 
   @Override
@@ -201,7 +217,8 @@ public final class HandlerRunner implements JobRunner {
     try {
       Optional<String> refusal = refusal(run.type());
       if (refusal.isPresent()) {
-        ending = failed(refusal.get());
+        ending =
+            new RunResult.Failed(Failure.transientFailure(FailureCode.DEFERRED, refusal.get()));
       } else if (run.enter()) {
         ending = traced(run);
       }
@@ -232,13 +249,7 @@ public final class HandlerRunner implements JobRunner {
     if (closed) {
       return Optional.of(SHUTTING_DOWN.detail());
     }
-    if (!enabled.contains(type)) {
-      return Optional.of(type + " is not done by this worker");
-    }
-    int stuck = abandoned.get();
-    return stuck < config.maxAbandoned()
-        ? Optional.empty()
-        : Optional.of("this worker has %s handlers that ignore their interrupts".formatted(stuck));
+    return enabled.contains(type) ? fault() : Optional.of(type + " is not done by this worker");
   }
 
   private RunResult work(HandlerRun run, WorkHandler handler) {

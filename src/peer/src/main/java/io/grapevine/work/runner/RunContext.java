@@ -12,8 +12,11 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkResult;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Queue;
@@ -56,7 +59,7 @@ final class RunContext implements JobContext, AutoCloseable {
   /** An item has a job id of its own, which follows from the share and the item's number. */
   @Override
   public AttemptId attempt() {
-    AttemptId attempt = run.assignment().attempt();
+    AttemptId attempt = new AttemptId(run.assignment().attempt().job(), run.number());
     if (item == null) {
       return attempt;
     }
@@ -142,6 +145,21 @@ final class RunContext implements JobContext, AutoCloseable {
     }
     output = new Output(mediaType);
     return output;
+  }
+
+  @Override
+  public void movePayload(Path file) throws IOException {
+    spool.move(payload().bytes(), file);
+  }
+
+  @Override
+  public WorkResult resultFrom(Path file, String mediaType)
+      throws IOException, InterruptedException {
+    Optional<Bytes> adopted =
+        Files.size(file) > Bytes.MAX_PIECE && !run.isLive() ? spool.adopt(file) : Optional.empty();
+    return adopted.isPresent()
+        ? new WorkResult(digested(mediaType, adopted.get()))
+        : JobContext.super.resultFrom(file, mediaType);
   }
 
   /** Parses the payload. A large one is charged to the heap budget until the run ends. */

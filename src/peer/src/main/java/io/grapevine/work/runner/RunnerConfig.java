@@ -12,7 +12,8 @@ import java.time.Duration;
  * @param stopGrace how long an interrupted handler may take to return before its thread is
  *     abandoned
  * @param progressInterval shortest time between two reports of progress of one run
- * @param maxAbandoned limit of abandoned threads; while they are alive, new runs fail
+ * @param maxAbandoned limit of abandoned threads; while they are alive, the worker is unable to
+ *     work
  */
 public record RunnerConfig(
     Spool spool,

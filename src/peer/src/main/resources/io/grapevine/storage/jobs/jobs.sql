@@ -1,7 +1,8 @@
 -- The statements of the queue, for SQLite and PostgreSQL. The class Statements reads this file, and Dialect fills in the
 -- placeholders: ${anyOf} compares with a list of ids in one parameter, and ${skipLocked} passes over rows that another
 -- requester is changing. ${rows ...} is a table named "given" with the rows of all writes of one commit, so that one
--- statement serves them all. The tables are described in storage/migration.
+-- statement serves them all. After ${forEach ...}, a query runs for each such row, all in one round trip.
+-- The tables are described in storage/migration.
 --
 -- A statement touches a bounded number of rows, however long the queue is. Only the periodic counts read a whole index.
 --
@@ -41,27 +42,35 @@ INSERT INTO job_keys (name, fingerprint, job, client, submitted_at)
 SELECT * FROM ${rows name text, fingerprint bytea, job bytea, client text, submitted_at bigint} WHERE TRUE ORDER BY name
 ON CONFLICT (name) DO UPDATE SET job = excluded.job WHERE job_keys.job = excluded.job AND job_keys.outcome IS NULL
 
--- name: insert_predecessor
-INSERT INTO job_predecessors (predecessor, job, vital) VALUES (?, ?, ?) ON CONFLICT DO NOTHING
+-- name: take_keys
+${insert_key} RETURNING job
 
--- name: take_unique_key
+-- name: insert_predecessor
+INSERT INTO job_predecessors (predecessor, job, vital)
+SELECT * FROM ${rows predecessor bytea, job bytea, vital integer} WHERE TRUE ON CONFLICT DO NOTHING
+
+-- name: insert_link
+INSERT INTO job_links (predecessor, job) SELECT * FROM ${rows predecessor bytea, job bytea} WHERE TRUE ON CONFLICT DO NOTHING
+
+-- name: take_unique_keys
 -- It returns the job that has the key, and locks the row, so that job's award cannot commit before this submission.
 -- A job that is about to be cancelled passes the key on.
-INSERT INTO unique_jobs AS taken (name, job) VALUES (?, ?) ON CONFLICT (name) DO UPDATE
+-- If a commit is repeated, its job may have started meanwhile. That one takes no key, since it would never free it.
+INSERT INTO unique_jobs AS taken (name, job) SELECT * FROM ${rows name bytea, job bytea}
+WHERE (SELECT coalesce(outcome, worker) FROM jobs WHERE id = given.job) IS NULL
+ON CONFLICT (name) DO UPDATE
 SET job = CASE WHEN (SELECT cancellation FROM jobs WHERE id = taken.job) IS NOT NULL THEN excluded.job ELSE taken.job END
-RETURNING job
-
--- name: has_started
-SELECT 1 FROM jobs WHERE id = ? AND coalesce(outcome, worker) IS NOT NULL
+RETURNING name, job
 
 -- name: free_unique_key
 DELETE FROM unique_jobs WHERE job = ?
 
--- name: await_end
-UPDATE jobs SET awaited = 1 WHERE id = ?
+-- name: await_ends
+UPDATE jobs SET awaited = 1 WHERE id ${anyOf} RETURNING id
 
 -- name: insert_arrival
-INSERT INTO job_arrivals (job, key_name, fingerprint, concurrency_key) VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING
+INSERT INTO job_arrivals (job, key_name, fingerprint, concurrency_key, tried_at)
+SELECT * FROM ${rows job bytea, key_name text, fingerprint bytea, concurrency_key text, tried_at bigint} WHERE TRUE ON CONFLICT DO NOTHING
 
 -- name: key_use
 -- A key counts from the commit of its job, even if that is still among the arrivals.
@@ -77,7 +86,7 @@ FROM ${rows starts integer, status text, worker text, version integer, history t
 WHERE jobs.id ${equals given.id} AND jobs.owner = given.owner AND (given.starts = 0 OR cancellation IS NULL)
 
 -- name: finish_job
-UPDATE jobs SET outcome = given.status, finished_at = given.finished_at,
+UPDATE jobs SET outcome = given.status, finished_at = given.finished_at, payload_size = coalesce(payload_size, content_size),
   content_size = given.size + (SELECT coalesce(sum(length(piece)), 0) FROM job_logs WHERE job = jobs.id),
   result_type = given.result_type, result_digest = given.result_digest, result = given.result, result_large = given.result_large,
   status = given.status, worker = given.worker, version = given.version, history = given.history
@@ -205,13 +214,13 @@ ORDER BY submitted_at LIMIT ?
 
 -- name: take_arrivals
 WITH next AS MATERIALIZED (
-  SELECT job FROM job_arrivals WHERE coalesce((SELECT ${readable} FROM jobs WHERE id = job), TRUE) ORDER BY job LIMIT ?)
+  SELECT job FROM job_arrivals WHERE coalesce((SELECT ${readable} FROM jobs WHERE id = job), TRUE) ORDER BY tried_at, job LIMIT ?)
 DELETE FROM job_arrivals WHERE job ${in SELECT job FROM next}
 RETURNING job, key_name, fingerprint, (SELECT version FROM jobs WHERE id = job),
-  (SELECT submission FROM submissions WHERE submissions.job = job_arrivals.job)
+  (SELECT submission FROM submissions WHERE submissions.job = job_arrivals.job), tried_at
 
--- name: pass_arrival
-UPDATE jobs SET waits_for = 'TIME' WHERE id = ? AND coalesce(waits_for, '') = 'PREDECESSOR'
+-- name: pass_arrivals
+UPDATE jobs SET waits_for = 'TIME' WHERE id ${anyOf} AND coalesce(waits_for, '') = 'PREDECESSOR'
 
 -- name: notice_ends
 WITH ended AS MATERIALIZED (SELECT id FROM jobs WHERE awaited = 1 AND outcome IS NOT NULL LIMIT ? ${skipLocked})
@@ -220,27 +229,30 @@ RETURNING id, outcome, concurrency_key, result_type
 
 -- name: next_successors
 -- The last column is null for a job that another transaction has locked.
-SELECT job, vital, (SELECT 1 FROM jobs WHERE id = job ${skipLocked}) FROM job_predecessors WHERE predecessor = ? ORDER BY job LIMIT ?
+${forEach id bytea, most integer}
+SELECT predecessor, job, (SELECT 1 FROM jobs WHERE id = job ${skipLocked}) FROM job_predecessors
+WHERE predecessor = given.id ORDER BY job LIMIT given.most
 
 -- name: unlink_successors
 -- With coalesce, the planner finds the rows by their jobs, and not among all successors.
-DELETE FROM job_predecessors WHERE coalesce(predecessor, job) = ? AND job ${anyOf}
+DELETE FROM job_predecessors WHERE coalesce(predecessor, job) ${anyOf} AND job ${anyOf}
+RETURNING predecessor, job, vital, (SELECT payload_from FROM jobs WHERE id = job) = predecessor
 
 -- name: resize_chained
 UPDATE jobs SET content_size = (
   SELECT coalesce((SELECT size FROM large_contents WHERE large_contents.id = source.result_large), length(result))
   FROM jobs source WHERE source.id = jobs.payload_from)
-WHERE id ${anyOf} AND coalesce(payload_from, id) = ? AND coalesce(waits_for, '') = 'PREDECESSOR'
+WHERE id ${anyOf} AND coalesce(waits_for, '') = 'PREDECESSOR'
 RETURNING id, content_size, version, coalesce((SELECT submission FROM submissions WHERE job = id), '')
 
 -- name: set_lane
-UPDATE jobs SET lane = ? WHERE id = ?
+UPDATE jobs SET lane = given.lane FROM ${rows lane bigint, id bytea} WHERE jobs.id ${equals given.id}
 
 -- name: pass_result
 -- The successors share a large result with its job, and keep it if that job is deleted.
-UPDATE submissions SET payload_type = ?,
-  (payload_digest, payload, payload_large) = (SELECT result_digest, result, result_large FROM jobs WHERE id = ?)
-WHERE job ${anyOf}
+UPDATE submissions SET payload_type = given.media_type,
+  (payload_digest, payload, payload_large) = (SELECT result_digest, result, result_large FROM jobs WHERE id = given.source)
+FROM ${rows media_type text, source bytea, successor bytea} WHERE job ${equals given.successor}
 RETURNING job, payload_large
 
 -- name: use_content
@@ -255,9 +267,6 @@ WHERE id ${anyOf} AND coalesce(waits_for, '') = 'PREDECESSOR' AND cancellation I
 -- name: cancel_job
 UPDATE jobs SET cancellation = given.reason FROM ${rows id bytea, reason text}
 WHERE jobs.id ${equals given.id} AND coalesce(outcome, cancellation) IS NULL
-
--- name: cancel_successors
-UPDATE jobs SET cancellation = ? WHERE id ${anyOf} AND coalesce(outcome, cancellation) IS NULL
 
 -- name: make_due
 UPDATE jobs SET wake_at = ?, due_at = ? WHERE id = ? AND coalesce(waits_for, '') IN ('PREDECESSOR', 'TIME') AND wake_at > ?
@@ -275,24 +284,26 @@ UPDATE jobs SET waits_for = 'KEY', wake_at = 0 WHERE id ${anyOf} AND coalesce(wa
 UPDATE jobs SET waits_for = 'WORKER', status = CASE WHEN status = 'SCHEDULED' THEN 'QUEUED' ELSE status END,
   ready_at = ${greatest}(due_at, wake_at), expires_at = coalesce(expires_at, ? + timeout), wake_at = coalesce(expires_at, ? + timeout)
 WHERE id ${anyOf} AND coalesce(waits_for, '') IN ('TIME', 'KEY')
+RETURNING lane
 
--- name: count_key_holders
-SELECT count(*) FROM jobs WHERE concurrency_key = ? AND holds_key = 1 AND outcome IS NULL
+-- name: next_of_keys
+-- The first jobs that wait for a key, each with its limit and the number of the key's holders. Due jobs that are still in
+-- TIME, and the first arrival, are among them, so that a later job cannot overtake those. An arrival has the limit 0.
+${forEach name text, due bigint, most integer}
+SELECT id, concurrency_key, CASE WHEN waits_for IN ('TIME', 'KEY') THEN concurrency_limit ELSE 0 END,
+  (SELECT count(*) FROM jobs WHERE concurrency_key = given.name AND holds_key = 1 AND outcome IS NULL)
+FROM jobs WHERE id ${in
+  SELECT id FROM (
+    SELECT id FROM jobs WHERE concurrency_key = given.name AND holds_key = 0 AND outcome IS NULL AND coalesce(waits_for, '') = 'KEY'
+    ORDER BY wake_at, position, id LIMIT given.most) waiting
+  UNION ALL SELECT id FROM (
+    SELECT id FROM jobs WHERE concurrency_key = given.name AND holds_key = 0 AND outcome IS NULL AND coalesce(waits_for, '') = 'TIME'
+      AND wake_at <= given.due ORDER BY wake_at, position, id LIMIT given.most) timed
+  UNION ALL SELECT job FROM (SELECT job FROM job_arrivals WHERE concurrency_key = given.name ORDER BY job LIMIT 1) arrived}
+ORDER BY position, id LIMIT given.most
 
--- name: next_of_key
--- The first due job that is still in TIME, and the first arrival, are candidates too, so that a later job cannot overtake them.
-SELECT id FROM jobs
-WHERE concurrency_limit > ? AND coalesce(waits_for, '') IN ('TIME', 'KEY') AND id = (
-  SELECT id FROM jobs WHERE id IN (
-    (SELECT id FROM jobs WHERE concurrency_key = ? AND holds_key = 0 AND outcome IS NULL AND coalesce(waits_for, '') = 'KEY'
-      ORDER BY wake_at, position, id LIMIT 1),
-    (SELECT id FROM jobs WHERE concurrency_key = ? AND holds_key = 0 AND outcome IS NULL AND coalesce(waits_for, '') = 'TIME' AND wake_at <= ?
-      ORDER BY wake_at, position, id LIMIT 1),
-    (SELECT job FROM job_arrivals WHERE concurrency_key = ? ORDER BY job LIMIT 1))
-  ORDER BY position, id LIMIT 1)
-
--- name: grant_key
-UPDATE jobs SET holds_key = 1, due_at = ? WHERE id = (SELECT id FROM jobs WHERE id = ? ${skipLocked})
+-- name: grant_keys
+UPDATE jobs SET holds_key = 1, due_at = ? WHERE id ${anyOf}
 
 -- name: locked_jobs
 -- The jobs that another transaction has locked. This one locks the others.
@@ -333,6 +344,17 @@ SELECT client, count(*) FROM job_keys GROUP BY client
 -- name: deletable_jobs
 SELECT id FROM jobs WHERE id ${anyOf} AND finished_at IS NOT NULL AND batch IS NULL
   AND (SELECT 1 FROM jobs successor WHERE successor.payload_from = jobs.id AND successor.outcome IS NULL LIMIT 1) IS NULL
+
+-- name: next_payloads
+-- The oldest successes that still have a large payload. The condition is that of the index jobs_with_payload.
+SELECT id, client, payload_size FROM jobs WHERE outcome = 'SUCCEEDED' AND payload_size > 4096 AND batch IS NULL
+  AND (content_size <= ? OR finished_at < ?) AND coalesce(secrets, '') <> 'STORED' ORDER BY finished_at LIMIT ? ${skipLocked}
+
+-- name: drop_payloads
+UPDATE submissions SET payload_type = NULL, payload_large = NULL, payload = ? WHERE job ${anyOf}
+
+-- name: discount_payloads
+UPDATE jobs SET content_size = content_size - payload_size, payload_size = 0 WHERE id ${anyOf}
 
 -- name: keep_keys
 WITH next AS MATERIALIZED (SELECT name FROM job_keys WHERE job ${anyOf} AND outcome IS NULL LIMIT ?)

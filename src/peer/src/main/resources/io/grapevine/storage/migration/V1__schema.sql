@@ -41,6 +41,7 @@ CREATE TABLE jobs (
   submitted_at BIGINT   NOT NULL,
   finished_at  BIGINT,
   content_size BIGINT   NOT NULL, -- bytes of payload and result
+  payload_size BIGINT,            -- the payload's part of that once the job is over, until retention drops the payload
   secrets      TEXT,              -- STORED while the payload may have secrets, ERASED if it had some
   progress     TEXT,              -- of an unfinished batch, as JSON, for the other requesters
   retried_by   ${bytes},          -- the job that repeats this one
@@ -74,7 +75,7 @@ CREATE TABLE jobs (
 CREATE TABLE submissions (
   job            ${bytes} NOT NULL PRIMARY KEY,
   submission     TEXT     NOT NULL, -- the first line of the history, with the job's options
-  payload_type   TEXT     NOT NULL,
+  payload_type   TEXT,              -- null once retention has dropped the payload
   payload_digest ${bytes} NOT NULL,
   payload_large  ${bytes},          -- its id in large_contents
   payload        ${bytes} NOT NULL  -- empty if it is large
@@ -87,7 +88,8 @@ CREATE INDEX jobs_by_time ON jobs (waits_for, wake_at) WHERE waits_for = 'TIME' 
 CREATE INDEX jobs_claimed ON jobs (owner, id) WHERE outcome IS NULL AND owner IS NOT NULL;
 CREATE INDEX jobs_finished ON jobs (outcome, client, finished_at, content_size, batch, id, type) WHERE outcome IS NOT NULL;
 
--- A plain job that succeeds is in none of these.
+-- A plain job with a small payload that succeeds is in none of these.
+CREATE INDEX jobs_with_payload ON jobs (finished_at) WHERE outcome = 'SUCCEEDED' AND payload_size > 4096 AND batch IS NULL;
 CREATE INDEX jobs_dead ON jobs (outcome, id, type, batch, retried_by) WHERE outcome <> 'SUCCEEDED';
 CREATE INDEX jobs_by_batch ON jobs (batch, id) WHERE batch IS NOT NULL;
 CREATE INDEX jobs_by_key ON jobs (concurrency_key, holds_key, coalesce(waits_for, ''), wake_at, position, id)
@@ -214,13 +216,16 @@ CREATE TABLE job_keys (
 CREATE INDEX job_keys_by_job ON job_keys (job, outcome, client);
 CREATE INDEX job_keys_kept ON job_keys (client, submitted_at) WHERE outcome IS NOT NULL;
 
--- Jobs from transactions of an application, whose idempotency keys and predecessors have yet to be looked at.
+-- Jobs whose keys and predecessors have yet to be looked at, because they come from a transaction of an application, or
+-- because a predecessor's row was locked.
 CREATE TABLE job_arrivals (
   job             ${bytes} NOT NULL PRIMARY KEY,
   key_name        TEXT,
   fingerprint     ${bytes},
-  concurrency_key TEXT      -- as in jobs, unless the job is delayed
+  concurrency_key TEXT,             -- as in jobs, unless the job is delayed
+  tried_at        BIGINT   NOT NULL -- when a lock last kept it here; 0 if none has
 ) ${clustered};
+CREATE INDEX job_arrivals_in_turn ON job_arrivals (tried_at, job);
 CREATE INDEX job_arrivals_by_key ON job_arrivals (key_name);
 CREATE INDEX job_arrivals_in_order ON job_arrivals (concurrency_key, job) WHERE concurrency_key IS NOT NULL;
 

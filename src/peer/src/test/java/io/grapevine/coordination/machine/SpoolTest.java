@@ -57,7 +57,7 @@ class SpoolTest {
 
   @Test
   void fullDiskRefusesLargeBytesOnly() throws IOException {
-    Spool.Scope full = new Spool(folder, () -> 1 << 20).open();
+    Spool.Scope full = new Spool(folder, () -> new DiskRoom(1 << 20, 1 << 30)).open();
 
     assertThat(full.read(new ByteArrayInputStream(random(PIECE)), Long.MAX_VALUE).size())
         .isEqualTo(PIECE);
@@ -79,7 +79,7 @@ class SpoolTest {
 
   @Test
   void clientGetsNoMoreOfTheDiskThanStaysFreeForTheOthers() throws IOException {
-    Spool spool = new Spool(folder, () -> (128L << 20) + 5L * PIECE);
+    Spool spool = new Spool(folder, () -> new DiskRoom((128L << 20) + 5L * PIECE, 1 << 30));
     assertThatThrownBy(() -> spool.openFor("mallory", () -> 2L * PIECE).requireRoom(2 * PIECE))
         .isInstanceOf(Spool.FullException.class);
 

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -89,7 +90,8 @@ class AnnouncerTest {
                     Attributes.NONE,
                     intervalAt.apply(second[0]),
                     Duration.ZERO,
-                    List.of()),
+                    List.of(),
+                    Map.of()),
             _ -> seconds.add(second[0]),
             CoordinationSamples.T0);
     for (; seconds.size() < 2; second[0]++) {

@@ -320,6 +320,7 @@ class PeerCoordinationWorkerTest {
         Duration.ofSeconds(30),
         Duration.ofSeconds(5),
         null,
-        false);
+        false,
+        1);
   }
 }

@@ -15,6 +15,7 @@ import io.grapevine.testing.NoArchive;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -125,7 +126,8 @@ class PeerDirectoryTest {
         Attributes.NONE,
         interval,
         Duration.ZERO,
-        List.of());
+        List.of(),
+        Map.of());
   }
 
   private static PeerDirectory directory(int maxSize, Duration timeToLive) {

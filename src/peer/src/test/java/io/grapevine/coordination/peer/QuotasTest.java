@@ -8,6 +8,7 @@ import io.grapevine.coordination.StoreLimits;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.machine.DiskRoom;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -44,7 +45,11 @@ class QuotasTest {
             return keys;
           }
         };
-    return new Quotas(new StoreLimits(store, quota, 100), queue, InstantSource.system())
+    return new Quotas(
+            new StoreLimits(store, quota, 100),
+            queue,
+            () -> DiskRoom.UNKNOWN,
+            InstantSource.system())
         .refusal(List.of(jobs));
   }
 }

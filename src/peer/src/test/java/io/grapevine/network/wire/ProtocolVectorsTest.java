@@ -174,7 +174,8 @@ class ProtocolVectorsTest {
             0,
             "alice",
             false,
-            false);
+            false,
+            0);
     byte[] content = PAYLOAD.bytes().array();
     work("award", award, new byte[0]);
     work("confirmation", new WorkMessage.Confirmation(false), new byte[0]);

@@ -36,6 +36,7 @@ import io.grapevine.testing.Randomised;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -260,7 +261,8 @@ public final class RandomValues {
         attributes(),
         Duration.ofSeconds(random.nextInt(10, 1_800)),
         Duration.ofHours(types.isEmpty() ? 2 : 0),
-        types.isEmpty() ? List.of() : List.of("groups", "not-invented-yet"));
+        types.isEmpty() ? List.of() : List.of("groups", "not-invented-yet"),
+        Map.of());
   }
 
   WorkMessage.Award award() {
@@ -278,7 +280,8 @@ public final class RandomValues {
         random.nextInt(Offer.MAX_JOBS + 1),
         random.nextBoolean() ? null : ascii(1, 128),
         random.nextBoolean(),
-        random.nextBoolean());
+        random.nextBoolean(),
+        0);
   }
 
   private TraceParent trace() {

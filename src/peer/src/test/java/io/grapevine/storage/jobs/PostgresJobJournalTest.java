@@ -100,18 +100,18 @@ class PostgresJobJournalTest extends SqlJobJournalContract {
       Write forwards =
           batch -> {
             runs.incrementAndGet();
-            tables.takeUniqueKey(batch, withUniqueKey(1, "a"));
+            tables.takeUniqueKeys(batch, List.of(withUniqueKey(1, "a")));
             if (hasFirstKey.complete(null)) {
               await().until(() -> waiters.single() > 0);
             }
-            tables.takeUniqueKey(batch, withUniqueKey(2, "b"));
+            tables.takeUniqueKeys(batch, List.of(withUniqueKey(2, "b")));
           };
       GroupWriter.Call<List<JobId>> backwards =
           batch -> {
             runs.incrementAndGet();
             return List.of(
                 tables.takeUniqueKey(batch, withUniqueKey(3, "b")),
-                tables.takeUniqueKey(batch, withUniqueKey(4, "a")));
+                tables.takeUniqueKeys(batch, List.of(withUniqueKey(4, "a"))));
           };
       var holders = hasFirstKey.thenCompose(_ -> other.writer().call(backwards));
       one.writer().submit(forwards).join();

@@ -87,7 +87,8 @@ class HandlerRunnerTest {
   }
 
   private void start(HandlerRunner runner, Assignment assignment, Duration limit) {
-    runner.start(new StartRun(assignment, TestHandler.TYPE, Runs.json("{}"), limit, null), heard);
+    runner.start(
+        new StartRun(assignment, TestHandler.TYPE, Runs.json("{}"), limit, null, 1), heard);
   }
 
   private Failure failureOf(TestHandler.Work work) throws InterruptedException {
@@ -129,7 +130,7 @@ class HandlerRunnerTest {
   @Test
   void resultIsReportedWithItsUsage() throws Exception {
     HandlerRunner runner = runner(job -> ofSize(3));
-    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("[12]"), LONG, null), heard);
+    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("[12]"), LONG, null, 1), heard);
     Runs.Done done = heard.awaitDone();
     assertThat(done.assignment()).isEqualTo(FIRST);
     assertThat(done.result().mediaType()).isEqualTo("text/plain");
@@ -149,7 +150,7 @@ class HandlerRunnerTest {
               write(output, 3);
               return WorkResult.WRITTEN;
             });
-    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null), heard);
+    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1), heard);
     Runs.Done done = heard.awaitDone();
     assertThat(done.result()).isEqualTo(Content.of("text/plain", new byte[5]));
     assertThat(done.usage().resultSize()).isEqualTo(5);
@@ -165,7 +166,7 @@ class HandlerRunnerTest {
               write(job.output("text/plain"), 3);
               return WorkResult.WRITTEN;
             });
-    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null), heard);
+    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1), heard);
     assertThat(heard.awaitDone().result().size()).isEqualTo(3);
   }
 
@@ -206,7 +207,8 @@ class HandlerRunnerTest {
               assertThat(job.payloadAs(Numbered.class)).isEqualTo(new Numbered(7));
               return ofSize(1);
             });
-    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{\"n\":7}"), LONG, null), heard);
+    runner.start(
+        new StartRun(FIRST, TestHandler.TYPE, Runs.json("{\"n\":7}"), LONG, null, 1), heard);
     heard.awaitDone();
     assertThat(context.get().attempt()).isEqualTo(FIRST.attempt());
     assertThat(context.get().isCancelled()).isTrue();
@@ -356,7 +358,7 @@ class HandlerRunnerTest {
             });
     HandlerRunner runner = runner(handler, GRACE);
     for (String payload : List.of("{\"n\": \"x\"}", "{", "", "\u0000")) {
-      runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json(payload), LONG, null), heard);
+      runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json(payload), LONG, null, 1), heard);
       Failure failure = heard.awaitFailure();
       assertThat(failure.code()).isEqualTo(FailureCode.INPUT_REJECTED);
       assertThat(failure.retryable()).isFalse();
@@ -462,7 +464,7 @@ class HandlerRunnerTest {
   @Test
   void disabledTypeFails() throws Exception {
     runner(job -> ofSize(1))
-        .start(new StartRun(FIRST, new WorkType("other"), Runs.json("1"), LONG, null), heard);
+        .start(new StartRun(FIRST, new WorkType("other"), Runs.json("1"), LONG, null, 1), heard);
     assertThat(heard.awaitFailure().detail()).contains("other is not done by this worker");
   }
 
@@ -527,7 +529,7 @@ class HandlerRunnerTest {
   @Test
   void exceptionOfTheListenerIsHarmless() throws Exception {
     HandlerRunner runner = runner(job -> ofSize(1));
-    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null), new Deaf());
+    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1), new Deaf());
     await().until(() -> runner.running() == 0);
     start(runner, FIRST, LONG);
     heard.awaitDone();

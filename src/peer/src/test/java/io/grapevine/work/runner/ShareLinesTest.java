@@ -29,7 +29,7 @@ class ShareLinesTest implements RunListener {
   void linesAreSentAgainOnANewStream() throws Exception {
     var start =
         new StartRun(
-            Runs.assignment(1), TestHandler.TYPE, Runs.json("7"), Duration.ofHours(1), null);
+            Runs.assignment(1), TestHandler.TYPE, Runs.json("7"), Duration.ofHours(1), null, 1);
     var first = new Piece(0, "{\"item\":1,\"result\":7}\n");
     try (var timer = Executors.newSingleThreadScheduledExecutor();
         var spool = PeerSettings.spool().open()) {

@@ -81,7 +81,8 @@ class ShareRunnerTest {
             TestHandler.TYPE,
             payload,
             Duration.ofMinutes(1),
-            new Client("ada", share.requester())),
+            new Client("ada", share.requester()),
+            1),
         heard);
     return runner;
   }

@@ -7,7 +7,9 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param interval the mean time between its announcements, see {@link #intervalAmong}
  * @param pausedFor the rest of the time for which its owner has paused it; zero if it is not paused
  * @param capabilities the optional parts of the protocol that the peer has, among them unknown ones
+ * @param obstacles the types that a fault keeps the peer from doing, each with the reason
  */
 public record Announcement(
     PeerId peer,
@@ -36,7 +39,8 @@ public record Announcement(
     Attributes attributes,
     Duration interval,
     Duration pausedFor,
-    List<String> capabilities) {
+    List<String> capabilities,
+    Map<WorkType, String> obstacles) {
   /** The maximum length of a peer's name. */
   public static final int MAX_NAME_LENGTH = 63;
 
@@ -56,6 +60,7 @@ public record Announcement(
   public Announcement {
     workTypes = Collections.unmodifiableSortedSet(new TreeSet<>(workTypes));
     variants = List.copyOf(variants);
+    obstacles = Collections.unmodifiableMap(new TreeMap<>(obstacles));
     capabilities = List.copyOf(capabilities);
     interval = inRange(interval.toMillis());
   }
@@ -79,7 +84,8 @@ public record Announcement(
         attributes,
         MIN_INTERVAL,
         Duration.ZERO,
-        List.of());
+        List.of(),
+        Map.of());
   }
 
   /**

@@ -13,12 +13,14 @@ import java.util.Set;
  * If the first job of a lane cannot start, none behind it can, so a requester needs to know only
  * the first job and the length of each lane.
  *
- * <p>The number is a hash of 63 bits. Its upper bits depend on the client alone, so the lanes of
- * one client are neighbours in an index, and a reader can skip the rest of them.
+ * <p>The number is a hash of 63 bits. Its upper bits name a <em>group</em>, whose lanes are
+ * neighbours in an index, so a reader can skip the rest of them. Each client has two groups: one
+ * for the jobs that any worker of their type may run, and one for the others, which can have any
+ * number of lanes.
  */
 public final class Lanes {
 
-  private static final long WITHIN_CLIENT = (1L << 40) - 1;
+  private static final long WITHIN_GROUP = (1L << 40) - 1;
 
   private Lanes() {}
 
@@ -26,7 +28,8 @@ public final class Lanes {
   public static long of(JobSpec job) {
     KindQueue queue = KindQueue.of(job, Set.of());
     String alike = job.options().priority() + " " + job.isBatch() + " " + queue;
-    return ((hash(job.client()) & ~WITHIN_CLIENT) | (hash(alike) & WITHIN_CLIENT))
+    boolean isForAny = queue.kind().requirements().isEmpty() && queue.workers().isEmpty();
+    return ((hash(isForAny + " " + job.client()) & ~WITHIN_GROUP) | (hash(alike) & WITHIN_GROUP))
         & (Long.MAX_VALUE - 1);
   }
 
@@ -38,9 +41,9 @@ public final class Lanes {
     return lane | 1;
   }
 
-  /** The highest lane that the client of this lane can have. */
-  public static long lastOfClient(long lane) {
-    return lane | WITHIN_CLIENT;
+  /** The highest lane that the group of this lane can have. */
+  public static long lastOfGroup(long lane) {
+    return lane | WITHIN_GROUP;
   }
 
   private static long hash(String text) {

@@ -237,7 +237,12 @@ class WebScrapeHandlerTest extends ScrapeFixture {
         Runners.of(new HandlerCatalog(List.of(handler())), Map.of(TYPE, 1))) {
       runner.start(
           new StartRun(
-              Runs.assignment(1), TYPE, Runs.json(payload(server.url("/"))), FETCH_TIMEOUT, null),
+              Runs.assignment(1),
+              TYPE,
+              Runs.json(payload(server.url("/"))),
+              FETCH_TIMEOUT,
+              null,
+              1),
           heard);
       asked.await();
       runner.stop(Runs.assignment(1));

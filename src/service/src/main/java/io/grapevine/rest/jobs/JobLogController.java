@@ -16,6 +16,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -27,6 +29,9 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class JobLogController {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(400);
+
+  /** A job that waits is read again after so many polls, in case a notification was lost. */
+  private static final int POLLS_WHILE_WAITING = 40;
 
   private final CoordinationService service;
   private final JournalReader journal;
@@ -50,18 +55,26 @@ final class JobLogController {
       throws IOException, InterruptedException {
     Job job = journal.find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
     boolean follows = follow && !method.equals(HttpMethod.HEAD);
-    try (var _ = follows ? streams.reserve(client) : null) {
+    // The first permit covers a change between the read above and the start of the watch.
+    Semaphore changes = new Semaphore(1);
+    try (var _ = follows ? streams.reserve(client) : null;
+        var _ = follows ? service.watch(id, _ -> changes.release()) : null) {
       response.setContentType("text/plain;charset=UTF-8");
       ResponseHeaders.sandbox(response);
       ResponseHeaders.disableBuffering(response);
       Cursor cursor = new Cursor(attempt, response.getOutputStream());
       while (job != null && cursor.sendNews(job) && follows) {
         response.flushBuffer();
-        if (connection.isClosed() || !streams.isRunning()) {
-          connection.abort();
-          return;
-        }
-        job = service.await(id, POLL_INTERVAL).orElse(null);
+        int polls = job.openAttempt().isPresent() ? 1 : POLLS_WHILE_WAITING;
+        do {
+          if (connection.isClosed() || !streams.isRunning()) {
+            connection.abort();
+            return;
+          }
+        } while (!changes.tryAcquire(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
+            && --polls > 0);
+        changes.drainPermits();
+        job = journal.find(id).orElse(null);
       }
     }
   }
@@ -82,8 +95,8 @@ final class JobLogController {
     /** Sends what is new, and returns whether more may follow. */
     boolean sendNews(Job job) throws IOException {
       for (Job.Attempt each : job.attempts()) {
-        int number = each.id().number();
-        if (number >= attempt && (only == null || only == number)) {
+        int number = each.number();
+        if (each.mayHaveStarted() && number >= attempt && (only == null || only == number)) {
           Optional<LogPiece> piece =
               journal.logs().read(each.id(), number == attempt ? position : 0);
           if (piece.isPresent()) {

@@ -70,7 +70,17 @@ final class JobResultController {
       @RequestHeader(HttpHeaders.RANGE) @Nullable String range,
       ApiClient client,
       HttpServletResponse response) {
-    Content content = service.payload(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
+    Content content =
+        service
+            .payload(id)
+            .orElseThrow(
+                () ->
+                    journal.find(id).isEmpty()
+                        ? Parameters.jobNotFound(id.toString())
+                        : ProblemException.of(
+                            ProblemType.NOT_FOUND,
+                            "The job has succeeded, and its payload was dropped to make room. Its"
+                                + " result is still there."));
     return send(id, content, range, client, response);
   }
 

@@ -33,6 +33,7 @@ public record JobEventView(
     ATTEMPT_STARTED(3),
     PAYLOAD_SENT(4),
     PROGRESS_REPORTED(null),
+    CONTACT_CHANGED(null),
     ATTEMPT_ENDED(null),
     FAILED_OVER(5),
     RESULT_ACKNOWLEDGED(6),

@@ -3,6 +3,7 @@ package io.grapevine.rest.model;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.RefusalReason;
@@ -21,6 +22,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +46,7 @@ public final class JobTimeline {
   private final List<JobEventView> events = new ArrayList<>();
   private final Set<Long> shownOffers = new HashSet<>();
   private final Set<WorkerAnswer> shownAnswers = new HashSet<>();
-  private final Map<AttemptId, PeerId> workers = new HashMap<>();
+  private final Map<AttemptId, Job.Attempt> attempts = new HashMap<>();
   private final Map<AttemptId, AttemptEnd> ends = new HashMap<>();
   private JobEvent.@Nullable Awarded latestAward;
 
@@ -65,6 +67,7 @@ public final class JobTimeline {
       return List.of();
     }
     JobTimeline timeline = new JobTimeline(JobEvent.submission(history), names);
+    Job.of(history).attempts().forEach(it -> timeline.attempts.put(it.id(), it));
     history.forEach(timeline::expand);
     return timeline.events;
   }
@@ -90,6 +93,11 @@ public final class JobTimeline {
               .put(
                   "progress",
                   new ProgressView(it.progress().percent(), it.progress().message(), at));
+      case JobEvent.ContactChanged it ->
+          add(EventKind.CONTACT_CHANGED, at)
+              .attempt(it.attempt())
+              .put("contact", it.contact())
+              .put("heardAt", it.heardAt());
       case JobEvent.AttemptEnded it -> {
         ends.put(it.attempt(), it.end());
         add(EventKind.ATTEMPT_ENDED, at)
@@ -115,7 +123,7 @@ public final class JobTimeline {
     SlotOrigin slot = award.slot();
     offer(slot.bid().offer(), slot.offeredAt(), slot.recipients());
     answers(award.bids()).stream().filter(shownAnswers::add).forEach(this::answer);
-    workers.put(award.attempt(), award.worker());
+
     if (latestAward != null) {
       add(EventKind.FAILED_OVER, award.at())
           .attempt(award.attempt())
@@ -202,7 +210,10 @@ public final class JobTimeline {
     }
 
     Members attempt(AttemptId attempt) {
-      return put("attempt", attempt.number()).peer("worker", workers.get(attempt));
+      Job.Attempt known = Objects.requireNonNull(attempts.get(attempt));
+      return put("attempt", known.number())
+          .put("award", attempt.number())
+          .peer("worker", known.worker());
     }
   }
 }

@@ -4,9 +4,11 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.CallbackStatus;
+import io.grapevine.job.Contact;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
@@ -109,13 +111,13 @@ public record JobView(
         Views.name(names, job.worker()),
         OptionsView.of(spec.options()),
         Views.text(waited(job)),
-        now.waitsFor(),
+        job.openAttempt().flatMap(it -> WaitText.of(it, names)).orElse(now.waitsFor()),
         job.isRetrying(),
         job.error().orElse(null),
         now.nextAttemptAt(),
         Views.text(spec.options().retryOf()),
         Views.text(now.retriedBy()),
-        job.openAttempt().map(ProgressView::of).orElse(null),
+        job.openAttempt().filter(it -> it.lapse() == null).map(ProgressView::of).orElse(null),
         job.attempts().stream().map(attempt -> AttemptView.of(attempt, names)).toList(),
         job.attempts().stream().flatMap(attempt -> BidView.of(attempt, names)).toList(),
         now.refusals().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
@@ -172,6 +174,7 @@ public record JobView(
 
   public record AttemptView(
       int number,
+      int award,
       String worker,
       @Nullable String workerName,
       Instant awardedAt,
@@ -180,9 +183,14 @@ public record JobView(
       @Nullable AttemptEnd end,
       String detail,
       @Nullable String stackTrace,
-      @Nullable ProgressView progress) {
+      @Nullable ProgressView progress,
+      @Nullable Contact contact,
+      @Nullable Instant silentSince) {
     static AttemptView of(Job.Attempt attempt, PeerNames names) {
+      JobEvent.ContactChanged lapse = attempt.lapse();
+      Contact contact = lapse == null ? Contact.HEARD : lapse.contact();
       return new AttemptView(
+          attempt.number(),
           attempt.id().number(),
           attempt.worker().toString(),
           Views.name(names, attempt.worker()),
@@ -192,12 +200,15 @@ public record JobView(
           attempt.end(),
           attempt.detail(),
           attempt.stackTrace(),
-          ProgressView.of(attempt));
+          ProgressView.of(attempt),
+          attempt.end() == null && (attempt.startedAt() != null || lapse != null) ? contact : null,
+          lapse == null || contact == Contact.RESULT_WAITING ? null : lapse.heardAt());
     }
   }
 
   public record BidView(
       int attempt,
+      int award,
       String worker,
       @Nullable String workerName,
       double score,
@@ -210,6 +221,7 @@ public record JobView(
           .map(
               bid ->
                   new BidView(
+                      attempt.number(),
                       attempt.id().number(),
                       bid.worker().toString(),
                       Views.name(names, bid.worker()),

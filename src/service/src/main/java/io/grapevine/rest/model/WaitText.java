@@ -21,6 +21,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 
 /** Says in a sentence what a job waits for. */
 public final class WaitText {
@@ -73,6 +74,26 @@ public final class WaitText {
     };
   }
 
+  /** The sentence for an open attempt; empty while its worker is heard and at work. */
+  static Optional<String> of(Job.Attempt attempt, PeerNames names) {
+    return Optional.ofNullable(attempt.lapse())
+        .map(
+            lapse -> {
+              String worker = names.label(attempt.worker());
+              Instant since = lapse.heardAt().truncatedTo(ChronoUnit.SECONDS);
+              return switch (lapse.contact()) {
+                case HEARD -> null;
+                case SILENT -> "The worker %s has been silent since %s.".formatted(worker, since);
+                case LOST ->
+                    "The worker %s was lost: it has been silent since %s. The job continues when that worker returns, or when another one is free."
+                        .formatted(worker, since);
+                case RESULT_WAITING ->
+                    "The result waits at %s, because the disk of the requester has no room for it. Free some space there."
+                        .formatted(worker);
+              };
+            });
+  }
+
   String sentence(JobSpec job, WaitReason reason) {
     return switch (reason.cause()) {
       case NO_WORKER -> reason.refusals().isEmpty() ? unanswered(job) : refused(job, reason);
@@ -85,7 +106,7 @@ public final class WaitText {
                   busy(reason));
       case TURN -> "A machine is free. The job waits for its turn.";
       case SLOT -> "It waits for a free slot.";
-      case RETRY -> "The work failed. It is tried again after a pause.";
+      case RETRY -> "The work failed, or could not begin. It is tried again after a pause.";
       case THROTTLED ->
           reason.pausedFor() == null || reason.pausedFor().compareTo(LONG_PAUSE) < 0
               ? "A limit slows the work down. " + details(reason)
@@ -103,6 +124,18 @@ public final class WaitText {
   }
 
   private String unanswered(JobSpec job) {
+    List<String> unable =
+        peers.stream()
+            .map(KnownPeer::announcement)
+            .filter(
+                peer ->
+                    peer.obstacles().containsKey(job.type()) && job.options().accepts(peer.peer()))
+            .limit(MAX_NAMED)
+            .map(peer -> names.label(peer.peer()) + ": " + peer.obstacles().get(job.type()))
+            .toList();
+    if (!unable.isEmpty()) {
+      return "No machine can do it now. " + String.join("; ", unable) + ".";
+    }
     List<String> types =
         peers.stream()
             .flatMap(peer -> peer.announcement().workTypes().stream())

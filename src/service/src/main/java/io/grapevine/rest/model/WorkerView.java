@@ -11,6 +11,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,7 @@ public record WorkerView(
     String peerId,
     @Nullable String name,
     List<String> workTypes,
+    Map<String, String> obstacles,
     List<String> models,
     @Nullable String modelServer,
     @Nullable Long freeMemoryMb,
@@ -60,11 +62,14 @@ public record WorkerView(
 
   public static WorkerView of(KnownPeer known, NetworkSnapshot network, PeerNames names) {
     Announcement said = known.announcement();
+    Map<String, String> obstacles = new TreeMap<>();
+    said.obstacles().forEach((type, reason) -> obstacles.put(type.name(), reason));
     NetworkSnapshot.Reach reach = network.reach().get(said.peer());
     return new WorkerView(
         said.peer().toString(),
         Views.name(names, said.peer()),
         said.workTypes().stream().map(WorkType::name).toList(),
+        obstacles,
         loadable(said),
         details(said, "server").findFirst().orElse(null),
         free(said, "free-memory-mb"),

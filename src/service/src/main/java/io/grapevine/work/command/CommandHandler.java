@@ -2,12 +2,15 @@ package io.grapevine.work.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.Failure;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.os.TaskEnvironment;
 import io.grapevine.work.JobContext;
+import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkException;
-import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.io.File;
 import java.io.IOException;
@@ -34,7 +37,10 @@ import org.springframework.util.FileSystemUtils;
  *
  * <p>There is no shell, and nothing that a submitter sends becomes an argument or a file name.
  */
-public final class CommandHandler implements WorkHandler {
+public final class CommandHandler implements ReadinessReporter {
+  /** After a command could not be started, the worker takes no such job for this time. */
+  private static final Duration FAULT_PAUSE = Duration.ofSeconds(5);
+
   /**
    * The time between SIGTERM and SIGKILL, which must be shorter than the grace of an interrupted
    * handler.
@@ -56,6 +62,10 @@ public final class CommandHandler implements WorkHandler {
   private final List<String> arguments;
   private final int concurrency;
   private final Path folder;
+  private volatile Fault fault = new Fault("", System.nanoTime());
+
+  /** Why the command could not be started, and when to try again, by {@link System#nanoTime}. */
+  private record Fault(String reason, long until) {}
 
   /**
    * @param folder for the files of running jobs. Those that a crash has left there are deleted
@@ -108,24 +118,43 @@ public final class CommandHandler implements WorkHandler {
   }
 
   @Override
+  public Readiness readiness(Requirements wanted) {
+    Fault latest = fault;
+    return System.nanoTime() - latest.until() < 0
+        ? Readiness.unavailable(latest.reason())
+        : Readiness.READY;
+  }
+
+  @Override
   public WorkResult run(JobContext job) throws InterruptedException {
+    Path files;
     try {
-      Path files = Files.createTempDirectory(Files.createDirectories(folder), "job-");
-      try {
-        return runIn(files, job);
-      } finally {
-        FileSystemUtils.deleteRecursively(files.toFile());
-      }
+      files = Files.createTempDirectory(Files.createDirectories(folder), "job-");
     } catch (IOException failed) {
-      throw WorkException.retryable("The worker cannot run the command: " + failed.getMessage())
+      throw notStarted(failed, job);
+    }
+    Path output = files.resolve(fileName("output").orElse("output"));
+    try {
+      await(start(files, output, job), job);
+      if (!Files.isRegularFile(output)) {
+        throw WorkException.retryable(
+            "The command exited with code 0, but wrote no file to {output}.");
+      }
+      MediaType mediaType =
+          MediaTypeFactory.getMediaType(output.toString())
+              .orElse(MediaType.APPLICATION_OCTET_STREAM);
+      return job.resultFrom(output, mediaType.toString());
+    } catch (IOException failed) {
+      throw WorkException.retryable(
+              "The worker cannot keep the command's result: " + failed.getMessage())
           .causedBy(failed);
+    } finally {
+      FileSystemUtils.deleteRecursively(files.toFile());
     }
   }
 
-  private WorkResult runIn(Path files, JobContext job) throws IOException, InterruptedException {
+  private Process start(Path files, Path output, JobContext job) {
     Path input = files.resolve(fileName("input").orElse("input"));
-    Path output = files.resolve(fileName("output").orElse("output"));
-    Files.copy(job.payload().bytes().stream(), input);
     ProcessBuilder command = command(files, job);
     if (fileName("input").isEmpty()) {
       command.redirectInput(input.toFile());
@@ -135,15 +164,25 @@ public final class CommandHandler implements WorkHandler {
     } else {
       command.redirectErrorStream(true);
     }
-    execute(command, job);
-    if (!Files.isRegularFile(output)) {
-      throw WorkException.retryable(
-          "The command exited with code 0, but wrote no file to {output}.");
+    try {
+      if (!isProgram(arguments.getFirst())) {
+        throw new IOException("its program was not found");
+      }
+
+      job.movePayload(input);
+      return command.start();
+    } catch (IOException failed) {
+      throw notStarted(failed, job);
     }
-    MediaType mediaType =
-        MediaTypeFactory.getMediaType(output.toString()).orElse(MediaType.APPLICATION_OCTET_STREAM);
-    Files.copy(output, job.output(mediaType.toString()));
-    return WorkResult.WRITTEN;
+  }
+
+  /** This costs the job no attempt. A payload that does not fit says nothing about other jobs. */
+  private WorkException notStarted(IOException cause, JobContext job) {
+    String reason = "the command cannot be started: " + cause.getMessage();
+    if (!(cause instanceof Spool.FullException) && !job.isCancelled()) {
+      fault = new Fault(reason, System.nanoTime() + FAULT_PAUSE.toNanos());
+    }
+    return WorkException.deferred(reason).causedBy(cause);
   }
 
   /**
@@ -172,13 +211,11 @@ public final class CommandHandler implements WorkHandler {
     return command;
   }
 
-  private static void execute(ProcessBuilder command, JobContext job)
-      throws IOException, InterruptedException {
-    Process process = command.start();
+  private void await(Process process, JobContext job) throws IOException, InterruptedException {
     try {
       process.getOutputStream().close();
       Reader log =
-          command.redirectErrorStream() ? process.inputReader(UTF_8) : process.errorReader(UTF_8);
+          fileName("output").isPresent() ? process.inputReader(UTF_8) : process.errorReader(UTF_8);
       AtomicReference<String> lastOutput = new AtomicReference<>("");
       Thread reader =
           Thread.ofPlatform()

@@ -232,7 +232,7 @@ class HttpForwardHandlerTest {
       try (HandlerRunner runner =
           Runners.of(new HandlerCatalog(List.of(handler)), Map.of(TYPE, 1))) {
         runner.start(
-            new StartRun(Runs.assignment(1), TYPE, Runs.json("1"), Duration.ofMinutes(1), null),
+            new StartRun(Runs.assignment(1), TYPE, Runs.json("1"), Duration.ofMinutes(1), null, 1),
             heard);
         asked.await();
         runner.stop(Runs.assignment(1));

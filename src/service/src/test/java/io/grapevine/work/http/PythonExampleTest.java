@@ -85,7 +85,7 @@ class PythonExampleTest {
     Runs heard = new Runs();
     runner.start(
         new StartRun(
-            Runs.assignment(number), type, Runs.json(payload), Duration.ofMinutes(1), null),
+            Runs.assignment(number), type, Runs.json(payload), Duration.ofMinutes(1), null, 1),
         heard);
     return heard;
   }

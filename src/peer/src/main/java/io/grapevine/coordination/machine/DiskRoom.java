@@ -1,0 +1,55 @@
+package io.grapevine.coordination.machine;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * The space on a disk, and who may use it. The last 128 MiB, or half of a smaller disk, are a
+ * reserve for work that was accepted already:
+ *
+ * <pre>
+ * below 128 MiB  no new job is accepted
+ * below  64 MiB  results wait at their workers, and the rest is for SQLite's write-ahead log
+ * below  16 MiB  the worker is unable to work
+ * </pre>
+ *
+ * @param free in bytes
+ * @param total the size of the disk in bytes
+ */
+public record DiskRoom(long free, long total) {
+  /** For a disk that this peer cannot measure, such as that of PostgreSQL. */
+  public static final DiskRoom UNKNOWN = new DiskRoom(Long.MAX_VALUE / 4, Long.MAX_VALUE / 4);
+
+  private static final long MAX_RESERVE = 128 << 20;
+
+  /** A result of this size takes hardly more room than the note that it has to wait. */
+  private static final int NEGLIGIBLE = 1 << 10;
+
+  /** Measures the disk of a folder, which blocks while that disk hangs. */
+  public static DiskRoom of(Path folder) {
+    long total = folder.toFile().getTotalSpace();
+    return total == 0 || !Files.isWritable(folder)
+        ? UNKNOWN
+        : new DiskRoom(folder.toFile().getUsableSpace(), total);
+  }
+
+  /** The bytes that new jobs must leave free. */
+  public long reserve() {
+    return Math.min(MAX_RESERVE, total / 2);
+  }
+
+  /** The bytes that new jobs may use; negative within the reserve. */
+  public long forNewJobs() {
+    return free - reserve();
+  }
+
+  /** The bytes that the temporary files of accepted jobs may use; negative if the disk is full. */
+  public long forFiles() {
+    return free - reserve() / 8;
+  }
+
+  /** Whether a store on this disk can take a result of so many bytes. */
+  public boolean fitsResult(long bytes) {
+    return bytes <= NEGLIGIBLE || bytes <= free - reserve() / 2;
+  }
+}

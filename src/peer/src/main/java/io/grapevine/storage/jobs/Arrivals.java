@@ -1,0 +1,174 @@
+package io.grapevine.storage.jobs;
+
+import io.grapevine.coordination.JobJournal;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.data.Digest;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Dialect;
+import io.grapevine.storage.sql.StoreLock;
+import io.grapevine.storage.sql.WriteBatch;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The step of a {@link Promotion} that does for the jobs in {@code job_arrivals} what their own
+ * transactions could not: it takes their keys, and links them to their predecessors. A job whose
+ * key is taken, or whose predecessor is gone, is cancelled.
+ *
+ * <p>A job that meets a locked row goes to the back of the arrivals, so it holds up no other. Each
+ * statement serves the whole list.
+ */
+final class Arrivals {
+  private final WriteBatch batch;
+  private final JobTables tables;
+  private final Dialect dialect;
+
+  /** The jobs that have passed all checks so far, the oldest first. */
+  private final SortedMap<JobId, Arrival> left = new TreeMap<>();
+
+  private final List<@Nullable Object[]> cancellations = new ArrayList<>();
+
+  private record Row(
+      JobId id, JobJournal.@Nullable Key key, int version, String history, boolean isNew) {}
+
+  private record Arrival(Job job, JobJournal.@Nullable Key key) {}
+
+  /**
+   * What the step has done.
+   *
+   * @param hasMore whether another pass should follow at once
+   */
+  record Result(List<JobSpec> admitted, boolean hasMore) {}
+
+  Arrivals(WriteBatch batch, JobTables tables, Dialect dialect) {
+    this.batch = batch;
+    this.tables = tables;
+    this.dialect = dialect;
+  }
+
+  Result admit(int limit, long now) throws SQLException {
+    List<Row> rows = batch.query(tables.sql("take_arrivals"), Arrivals::row, limit);
+    if (rows.isEmpty()) {
+      return new Result(List.of(), false);
+    }
+    rows.forEach(this::decode);
+    StoreLock.KEYS_AND_RATES.acquire(batch, dialect);
+    postponeLocked(now);
+    takeIdempotencyKeys();
+    markPredecessors();
+    tables
+        .takeUniqueKeys(batch, jobs())
+        .forEach(
+            (job, holder) ->
+                cancel(
+                    job,
+                    "job %s has the same unique key, and has not started yet".formatted(holder)));
+    link();
+    batch.executeAll(tables.sql("cancel_job"), cancellations);
+    boolean hasAdvanced = !left.isEmpty() || rows.stream().anyMatch(Row::isNew);
+    return new Result(jobs(), (rows.size() == limit && hasAdvanced) || !cancellations.isEmpty());
+  }
+
+  private static Row row(ResultSet row, int number) throws SQLException {
+    String key = row.getString(2);
+    return new Row(
+        Columns.job(row.getBytes(1)),
+        key == null ? null : new JobJournal.Key(key, Digest.ofDigest(row.getBytes(3))),
+        row.getInt(4),
+        Objects.requireNonNullElse(row.getString(5), ""),
+        row.getLong(6) == 0);
+  }
+
+  private void decode(Row row) {
+    try {
+      left.put(
+          row.id(),
+          new Arrival(
+              UnfinishedJob.fold(HistoryText.read(row.version(), row.history(), 1)), row.key()));
+    } catch (DamagedJobException _) {
+      cancel(row.id(), "its history is damaged");
+    }
+  }
+
+  private List<JobSpec> jobs() {
+    return left.values().stream().map(it -> it.job().spec()).toList();
+  }
+
+  private void cancel(JobId job, String reason) {
+    left.remove(job);
+    cancellations.add(new Object[] {Columns.id(job), reason});
+  }
+
+  private void postponeLocked(long now) throws SQLException {
+    Set<JobId> needed = JobTables.predecessorsOf(jobs());
+    needed.addAll(left.keySet());
+    Set<JobId> locked = tables.lockedElsewhere(batch, needed);
+    List<@Nullable Object[]> rows = new ArrayList<>();
+    for (Arrival arrival : List.copyOf(left.values())) {
+      JobSpec job = arrival.job().spec();
+      if (locked.contains(job.id())
+          || !Collections.disjoint(locked, job.options().predecessors())) {
+        rows.add(JobTables.arrivalRow(job, arrival.key(), now));
+        left.remove(job.id());
+      }
+    }
+    batch.executeAll(tables.sql("insert_arrival"), rows);
+  }
+
+  private void takeIdempotencyKeys() throws SQLException {
+    Set<JobId> keyless = new HashSet<>();
+    Map<String, @Nullable Object[]> rows = new HashMap<>();
+    left.forEach(
+        (id, arrival) -> {
+          if (arrival.key() != null) {
+            keyless.add(id);
+            rows.putIfAbsent(
+                arrival.key().value(), JobTables.keyRow(arrival.job(), arrival.key(), id));
+          }
+        });
+    batch
+        .queryAll(tables.sql("take_keys"), JobTables::id, new ArrayList<>(rows.values()))
+        .forEach(keyless::remove);
+    keyless.forEach(
+        id -> cancel(id, "another job took its idempotency key while its transaction was open"));
+  }
+
+  private void markPredecessors() throws SQLException {
+    Set<JobId> found = tables.awaitEnds(batch, JobTables.predecessorsOf(jobs()));
+    for (JobSpec job : jobs()) {
+      job.options().predecessors().stream()
+          .filter(it -> !found.contains(it))
+          .findFirst()
+          .ifPresent(
+              gone ->
+                  cancel(
+                      job.id(), "its predecessor %s was rolled back or deleted".formatted(gone)));
+    }
+  }
+
+  private void link() throws SQLException {
+    List<@Nullable Object[]> links = new ArrayList<>();
+    jobs().forEach(job -> links.addAll(JobTables.predecessorRows(job)));
+    batch.executeAll(tables.sql("insert_predecessor"), links);
+    batch.execute(
+        tables.sql("pass_arrivals"),
+        dialect.anyOf(
+            jobs().stream()
+                .filter(job -> job.options().predecessors().isEmpty())
+                .map(JobSpec::id)
+                .toList()));
+  }
+}
