@@ -89,7 +89,7 @@ CREATE INDEX jobs_claimed ON jobs (owner, id) WHERE outcome IS NULL AND owner IS
 CREATE INDEX jobs_finished ON jobs (outcome, client, finished_at, content_size, batch, id, type) WHERE outcome IS NOT NULL;
 
 -- A plain job with a small payload that succeeds is in none of these.
-CREATE INDEX jobs_with_payload ON jobs (finished_at) WHERE outcome = 'SUCCEEDED' AND payload_size > 4096 AND batch IS NULL;
+CREATE INDEX jobs_with_payload ON jobs (outcome, finished_at) WHERE outcome = 'SUCCEEDED' AND payload_size > 4096 AND batch IS NULL;
 CREATE INDEX jobs_dead ON jobs (outcome, id, type, batch, retried_by) WHERE outcome <> 'SUCCEEDED';
 CREATE INDEX jobs_by_batch ON jobs (batch, id) WHERE batch IS NOT NULL;
 CREATE INDEX jobs_by_key ON jobs (concurrency_key, holds_key, coalesce(waits_for, ''), wake_at, position, id)
