@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreLimits;
+import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.machine.DiskRoom;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -34,6 +36,38 @@ class QuotasTest {
     assertThat(refusal(PLENTY, PLENTY, 9_999_999, KEYED, KEYED))
         .containsInstanceOf(Submission.OverQuota.class);
     assertThat(refusal(PLENTY, PLENTY, 10_000_000, JOB)).isEmpty();
+  }
+
+  @Test
+  void clientMayFillOnlyAsMuchDiskAsItLeavesFreeAboveTheReserve() {
+    Size tenMebibytes = new Size(1, 10 << 20);
+    assertThat(refusalOnDisk(128 + 11, tenMebibytes)).isEmpty();
+    assertThat(refusalOnDisk(128 + 10, tenMebibytes))
+        .containsInstanceOf(Submission.OverQuota.class);
+    assertThat(refusalOnDisk(128 + 10, new Size(10_000, 0)))
+        .as("rows count too")
+        .containsInstanceOf(Submission.OverQuota.class);
+  }
+
+  @Test
+  void reserveOfTheDiskTakesNoNewJob() {
+    assertThat(refusalOnDisk(129, Size.ZERO)).isEmpty();
+    assertThat(refusalOnDisk(128, Size.ZERO))
+        .contains(new Submission.StorageUnavailable(StoreTrouble.FULL, Duration.ofSeconds(10)));
+  }
+
+  private static Optional<Submission> refusalOnDisk(long freeMebibytes, Size waiting) {
+    StoredQueue queue =
+        new StoredQueue() {
+          @Override
+          public Size size(String client) {
+            return waiting;
+          }
+        };
+    Size limit = new Size(1 << 30, 1 << 30);
+    DiskRoom disk = new DiskRoom(freeMebibytes << 20, 1 << 30);
+    return new Quotas(new StoreLimits(limit, limit, 100), queue, () -> disk, InstantSource.system())
+        .refusal(List.of(JOB));
   }
 
   private static Optional<Submission> refusal(

@@ -15,6 +15,7 @@ import io.grapevine.job.AwardCredential;
 import io.grapevine.job.AwardToken;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Concurrency;
+import io.grapevine.job.Contact;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
@@ -176,6 +177,8 @@ class EventCodecTest {
     all.add(new JobEvent.Submitted(job(7), START, scheduledSpec(), peer(1)));
     all.add(new JobEvent.Released(job(7), START, peer(2), START));
     all.add(new JobEvent.Deferred(job(7), START, START.plusSeconds(30)));
+    all.add(
+        new JobEvent.ContactChanged(job(7), START.plusSeconds(30), ATTEMPT, Contact.SILENT, START));
     return all;
   }
 

@@ -75,7 +75,7 @@ class PostgresBacklogTest {
   private static final String PLAIN =
       "id=id(n), client='ada', type='echo', status='QUEUED', submitted_at=n, content_size=1,"
           + " waits_for='WORKER', lane=1, due_at=n, timeout=1e18, wake_at=1e18+n, version=1,"
-          + " history=''";
+          + " history='', payload_size=1";
 
   private static final String PREDECESSOR =
       "waits_for=NULL, outcome='SUCCEEDED', finished_at=1, awaited=1, result_type='text/plain',"
@@ -92,11 +92,18 @@ class PostgresBacklogTest {
         """),
     MANY_TYPES("type='type-'||n, lane=n"),
     ONE_PREDECESSOR(
-        "waits_for='PREDECESSOR', wake_at=n",
+        "waits_for='PREDECESSOR', wake_at=n, payload_from=id(0)",
         """
         INSERT INTO job_predecessors SELECT id(0), id, 1 FROM jobs WHERE outcome IS NULL;
         INSERT INTO job_links SELECT predecessor, job FROM job_predecessors
         """),
+    ALL_ARRIVING(
+        "concurrency_key='1', concurrency_limit=1, waits_for='PREDECESSOR', payload_from=id(0)",
+        "INSERT INTO job_arrivals SELECT id, due_at, sha256(''), '1', 0 FROM jobs WHERE outcome IS"
+            + " NULL"),
+    LARGE_PAYLOADS(
+        "waits_for=NULL, status='SUCCEEDED', outcome='SUCCEEDED', finished_at=n, content_size=5000,"
+            + " payload_size=5000"),
     ONE_DUE_TIME("waits_for='TIME', due_at=1, wake_at=1"),
     ALL_EXPIRED("due_at=1, wake_at=1", "INSERT INTO queues VALUES ('echo', 0, 1)"),
     ALL_CANCELLED("cancellation='not needed'"),
@@ -156,7 +163,7 @@ class PostgresBacklogTest {
       calls().forEach(call -> measure(call, shape + " without statistics"));
       sql.execute(
           "VACUUM ANALYZE jobs, submissions, job_keys, unique_jobs, job_predecessors, job_links,"
-              + " queues");
+              + " job_arrivals, queues");
       calls().forEach(call -> measure(call, shape + " with statistics"));
 
       runJobOfAnotherClient(database);

@@ -22,6 +22,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -106,17 +107,20 @@ class PostgresJobJournalTest extends SqlJobJournalContract {
             }
             tables.takeUniqueKeys(batch, List.of(withUniqueKey(2, "b")));
           };
-      GroupWriter.Call<List<JobId>> backwards =
+      GroupWriter.Call<List<Map<JobId, JobId>>> backwards =
           batch -> {
             runs.incrementAndGet();
             return List.of(
-                tables.takeUniqueKey(batch, withUniqueKey(3, "b")),
+                tables.takeUniqueKeys(batch, List.of(withUniqueKey(3, "b"))),
                 tables.takeUniqueKeys(batch, List.of(withUniqueKey(4, "a"))));
           };
       var holders = hasFirstKey.thenCompose(_ -> other.writer().call(backwards));
       one.writer().submit(forwards).join();
 
-      assertThat(holders.join()).containsExactly(JobSamples.job(2), JobSamples.job(1));
+      assertThat(holders.join())
+          .containsExactly(
+              Map.of(JobSamples.job(3), JobSamples.job(2)),
+              Map.of(JobSamples.job(4), JobSamples.job(1)));
       assertThat(runs).as("the victim of a deadlock would run again").hasValue(2);
     }
   }

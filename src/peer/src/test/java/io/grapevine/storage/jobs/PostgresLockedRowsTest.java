@@ -21,6 +21,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -100,6 +101,28 @@ class PostgresLockedRowsTest {
   }
 
   @Test
+  void successorsOfALockedJobAreAcceptedAndStarveNoLaterArrival() throws SQLException {
+    finish(submitted(1), 1);
+    finish(submitted(2), 2);
+    lock(1);
+    List<JobEvent.Submitted> moreThanOnePass =
+        IntStream.range(100, 700)
+            .mapToObj(i -> submitted(i, "ada", options -> options.afterAny(List.of(job(1)))))
+            .toList();
+
+    assertThat(journal.enqueueAll(moreThanOnePass, List.of()).join()).hasSize(600);
+    journal.relay(submitted(700, "ada", options -> options.afterAny(List.of(job(2)))), null).join();
+    assertThat(List.of(promote(), promote(), promote()))
+        .as("passes follow each other only until all arrivals were tried")
+        .containsExactly(true, true, false);
+    assertThat(jobs(READY)).containsExactly(job(700));
+
+    operator.rollback();
+    assertThat(List.of(promote(), promote())).containsExactly(true, false);
+    assertThat(jobs(READY)).hasSize(601);
+  }
+
+  @Test
   void lockedOldJobIsLeftForALaterPassOfRetention() throws SQLException {
     finish(submitted(1), 1);
     finish(submitted(2), 2);
@@ -168,11 +191,12 @@ class PostgresLockedRowsTest {
     }
   }
 
-  private void promote() {
-    database
+  private boolean promote() {
+    return database
         .writer()
         .call(rows -> new Promotion(rows, tables, database.dialect(), CLOCK.instant()).run())
-        .join();
+        .join()
+        .hasMore();
   }
 
   private List<JobId> keptAfterRetention(JournalConfig config) {

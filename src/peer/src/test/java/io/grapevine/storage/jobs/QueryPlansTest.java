@@ -47,7 +47,9 @@ class QueryPlansTest {
 
   /** Reads all rows of the table or of an index, or builds a temporary index of them. */
   private static final Pattern SCAN =
-      Pattern.compile("^SCAN (jobs|head|member|whole|successor|job_links)\\b|AUTOMATIC");
+      Pattern.compile(
+          "^SCAN"
+              + " (jobs|head|member|whole|successor|job_links|submissions|unique_jobs)\\b|AUTOMATIC");
 
   /** Reads all jobs that wait for the same reason. */
   private static final Pattern WHOLE_STATE = Pattern.compile("\\(waits_for.\\?\\)");
@@ -79,9 +81,9 @@ class QueryPlansTest {
       assertThat(plan(database, tables.sql("look")))
           .filteredOn(SCAN.asPredicate().or(SORT.asPredicate()))
           .containsExactly("SCAN jobs USING INDEX jobs_cancelled");
-      // This one sorts only three candidates.
-      statements.remove(tables.sql("next_of_key"));
-      assertThat(plan(database, tables.sql("next_of_key")))
+      // This one sorts only the first few candidates of a key.
+      statements.remove(tables.sql("next_of_keys"));
+      assertThat(plan(database, tables.sql("next_of_keys")))
           .noneMatch(SCAN.asPredicate().or(WHOLE_STATE.asPredicate()))
           .filteredOn(SORT.asPredicate())
           .hasSize(1);
@@ -94,8 +96,11 @@ class QueryPlansTest {
       statements.remove(tables.sql("count_recent_ends"));
       assertThat(plan(database, tables.sql("count_recent_ends")).getFirst())
           .contains("COVERING INDEX jobs_finished");
-      // This one reads no table, and sorts only the new keys.
-      statements.remove(tables.sql("insert_key"));
+      // This one reads the first entries of an index that has only successes with large payloads.
+      assertThat(plan(database, tables.sql("next_payloads")))
+          .containsExactly("SEARCH jobs USING INDEX jobs_with_payload (outcome=?)");
+      // These read no table, and sort only the new keys.
+      statements.removeAll(List.of(tables.sql("insert_key"), tables.sql("take_keys")));
       // This one sorts only the uses of one key.
       statements.remove(tables.sql("key_use"));
       assertThat(plan(database, tables.sql("key_use"))).noneMatch(step -> step.startsWith("SCAN"));

@@ -34,6 +34,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What holds on both databases: {@link SqliteRetentionTest} and {@link PostgresRetentionTest}. */
 @Tag("slow")
@@ -294,6 +296,32 @@ abstract class RetentionTest {
         .containsExactly(job(1), job(2), job(3), job(4), job(5));
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {10_000, 300_000})
+  void retentionBySizeDropsTheOldestLargePayloadsOfSuccessesBeforeAnyResult(int size) {
+    for (int number = 1; number <= 4; number++) {
+      Content payload = Content.of("text/plain", new byte[number == 1 ? 10 : size]);
+      JobSpec spec = submitted(number).spec().withPayload(payload);
+      journal
+          .admit(new JobEvent.Submitted(spec.id(), START, spec, StoredJobs.SELF), null, null)
+          .join();
+    }
+    journal.append(refused(2), null).join();
+    List.of(1, 3, 4).forEach(this::succeed);
+    JournalConfig onePayload = new JournalConfig(LONG, 20, size + 1_000, LEASE);
+
+    assertThat(apply(onePayload, after(DAY))).isEmpty();
+    assertThat(apply(onePayload, after(DAY))).isEmpty();
+
+    assertThat(List.of(1, 2, 3, 4))
+        .filteredOn(i -> journal.payload(job(i)).isEmpty())
+        .containsExactly(3);
+    journal.forget(job(3));
+    assertThat(journal.find(job(3))).isPresent();
+    assertThat(journal.result(job(3))).contains(JobSamples.content("done"));
+    assertThat(count("large_contents")).isEqualTo(size == 300_000 ? 2 : 0);
+  }
+
   @Test
   void retentionBySizeDeletesManyJobsInEachCommit() {
     finish(100, 200);
@@ -302,7 +330,8 @@ abstract class RetentionTest {
 
     assertThat(apply(new JournalConfig(LONG, 1_000, 100 * each, LEASE))).hasSize(100);
 
-    assertThat(database.writer().stats().groups() - commits).isLessThan(10);
+    // Each portion takes one transaction that reads it, and one that deletes it.
+    assertThat(database.writer().stats().groups() - commits).isLessThan(2 * 10);
     assertThat(journal.queue().deadJobsDeletedEarly()).isEqualTo(100);
   }
 

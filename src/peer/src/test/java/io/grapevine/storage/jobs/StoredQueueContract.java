@@ -20,6 +20,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.data.Bytes;
@@ -220,6 +221,31 @@ abstract class StoredQueueContract {
       seen.addAll(lanes);
     }
     assertThat(seen).hasSize(crowd.size() + others.size()).containsAll(lanes(crowd));
+  }
+
+  @Test
+  void scanAlwaysSeesPlainJobsAndNamesTheLanesOfTheSameClientThatItMayMiss() {
+    List<JobEvent.Submitted> pinned =
+        IntStream.rangeClosed(2, 451)
+            .mapToObj(i -> submitted(i, "ada", options -> options.workers(Set.of(peer(i)))))
+            .toList();
+    journal.enqueueAll(pinned, List.of()).join();
+    enqueue(1);
+    JobTables tables = new JobTables(SELF, database, InstantSource.system());
+    LaneScan scan = new LaneScan(tables, database.reads(), new LaneCursors());
+    long filled = lanes(pinned).getFirst();
+    long empty = Lanes.oversized(filled);
+
+    // The third scan reaches the end of the large group, and the fourth begins it again.
+    for (int round = 1; round <= 4; round++) {
+      assertThat(scan.run(_ -> {}))
+          .map(LanesSeen.Count::lane)
+          .contains(LANE)
+          .hasSize(round == 3 ? 51 : 201);
+      assertThat(scan.firstJobsOutOfSight(Set.of(LANE, filled, empty)))
+          .map(JobSpec::id)
+          .containsExactly(job(2));
+    }
   }
 
   @ParameterizedTest

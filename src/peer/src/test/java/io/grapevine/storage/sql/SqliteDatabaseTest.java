@@ -3,12 +3,17 @@ package io.grapevine.storage.sql;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.grapevine.coordination.machine.DiskRoom;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -66,6 +71,25 @@ class SqliteDatabaseTest extends DatabaseContract {
     }
 
     assertThat(Files.readString(file, ISO_8859_1).indexOf("hush")).isNegative();
+  }
+
+  @Test
+  @Tag("slow")
+  void freePagesAndTheLogCountAsRoom() {
+    Path file = directory.resolve("room.db");
+    String fill = "INSERT INTO store_facts VALUES ('a', zeroblob(10000000))";
+    try (Database database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + file))) {
+      File log = new File(file + "-wal");
+      // Other processes use this disk too, so a single reading may be off.
+      Callable<Long> used =
+          () -> DiskRoom.of(file).free() + Files.size(file) + log.length() - database.room().free();
+
+      database.writer().submit(rows -> rows.execute(fill)).join();
+      await().until(used, bytes -> Math.abs(bytes - 10_000_000) < 1_000_000);
+
+      database.writer().submit(rows -> rows.execute("DELETE FROM store_facts")).join();
+      await().until(used, bytes -> Math.abs(bytes) < 1_000_000);
+    }
   }
 
   @Test

@@ -68,6 +68,31 @@ class WriteQueueTest {
   }
 
   @Test
+  void urgentWriteOvertakesAFullQueueAndGoesAlone() throws Exception {
+    Waiting huge = new Waiting(_ -> {}, 1 << 20, Duration.ZERO, new CompletableFuture<>());
+    Waiting urgent = awaited();
+    offer(huge);
+    assertThat(queue.offer(urgent, 1)).isFalse();
+
+    assertThat(queue.offerUrgent(urgent)).isTrue();
+
+    assertThat(queue.next(false)).containsExactly(urgent);
+    assertThat(queue.next(false)).containsExactly(huge);
+    queue.close();
+    assertThat(queue.offerUrgent(urgent)).isFalse();
+  }
+
+  @Test
+  void lagIsHowLongTheOldestWriteHasWaitedBeyondItsDelay() {
+    assertThat(queue.lag()).isZero();
+    long since = System.nanoTime() - Duration.ofDays(3).toNanos();
+
+    offer(new Waiting(_ -> {}, 1, Duration.ofDays(1), new CompletableFuture<>(), since), awaited());
+
+    assertThat(queue.lag()).hasDays(2);
+  }
+
+  @Test
   void closedQueueReturnsLazyWritesAtOnce() throws Exception {
     Waiting alone = behind();
     offer(alone);
