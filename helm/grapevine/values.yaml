@@ -20,7 +20,8 @@ requester:
   resources: {}
   nodeSelector: {}
   # The volume has the identity of the requester, and without storage.url its jobs.
-  # grapevine.storage.max-kept-size limits the size of the jobs. A large payload needs free space of twice its size.
+  # In that case the quotas for waiting and finished jobs follow its size, unless you set them in configuration or extraEnv.
+  # A large payload needs free space of twice its size.
   persistence:
     enabled: true
     size: 4Gi

@@ -98,6 +98,28 @@ group from the others, and its values.
 {{- if not (kindIs "invalid" .drainLimitSeconds) }}{{ int .drainLimitSeconds }}{{ else if .image }}600{{ else }}20{{ end }}
 {{- end }}
 
+{{/*
+The environment variables that fit the disk quotas to the volume of the given group. Each quota is a percentage of what
+the peer's reserve leaves. A client's quota is part of that of all waiting jobs, and max-kept-size applies twice, so they
+add up to 75 %. The rest is for rows, indexes and temporary files.
+A variable would hide the user's own setting, so it is left out if that appears in any spelling.
+*/}}
+{{- define "grapevine.quotas" -}}
+{{- $given := regexReplaceAll "[-_.]" (toJson (list .configuration .extraEnv) | lower) "" }}
+{{- if and .persistence.enabled (not (regexMatch `grapevinestorageurl|storage":{[^{}]*"url"|"storageurl"` $given)) }}
+{{- $units := dict "M" 1000000 "G" 1000000000 "T" 1000000000000 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- $size := .persistence.size }}
+{{- $mebibytes := div (mul (regexFind "[0-9]+" $size | atoi) (get $units (regexFind "[A-Za-z]+" $size))) $units.Mi }}
+{{- $usable := sub $mebibytes (min 128 (div $mebibytes 2)) }}
+{{- range $name, $percent := dict "JOBS_MAXWAITINGSIZE" 40 "JOBS_MAXCLIENTWAITINGSIZE" 30 "STORAGE_MAXKEPTSIZE" 15 "WORKER_MAXRESULTSDISK" 5 }}
+{{- if not (contains (splitList "_" $name | last | lower) $given) }}
+- name: GRAPEVINE_{{ $name }}
+  value: {{ max 1 (div (mul $usable $percent) 100) }}MB
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* The groups of workers, as a list. */}}
 {{- define "grapevine.pools" -}}
 {{- $pools := list }}

@@ -123,6 +123,8 @@ spec:
           value: {{ $group.stopDelaySeconds }}s
         - name: GRAPEVINE_STORAGE_URL
           value: {{ . | quote }}
+        {{- else }}
+        {{- include "grapevine.quotas" $group | trim | nindent 8 }}
         {{- end }}
         {{- if .Values.storage.existingSecret }}
         - name: GRAPEVINE_STORAGE_USER

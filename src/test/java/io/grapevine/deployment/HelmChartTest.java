@@ -536,7 +536,9 @@ class HelmChartTest {
     assertThat(password.at("/valueFrom/secretKeyRef/name").asString())
         .isEqualTo("grapevine-database");
     assertThat(password.has("value")).isFalse();
-    assertThat(requester().toString()).doesNotContain("GRAPEVINE_STORAGE");
+    assertThat(requester().toString())
+        .doesNotContain(
+            "GRAPEVINE_STORAGE_URL", "GRAPEVINE_STORAGE_USER", "GRAPEVINE_STORAGE_PASSWORD");
   }
 
   @Test
@@ -598,6 +600,32 @@ class HelmChartTest {
         .contains("Set drainLimitSeconds");
     assertThat(refusal("workers.default.extraEnv[0].name=GRAPEVINE_JOBS_DRAINLIMIT"))
         .contains("Set drainLimitSeconds");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "requester.replicas=1, 1587MB/1190MB/595MB/198MB",
+    "requester.persistence.size=1G, 330MB/247MB/123MB/41MB",
+    "requester.persistence.size=200Mi, 40MB/30MB/15MB/5MB",
+    "requester.persistence.size=4Ti, 1677670MB/1258252MB/629126MB/209708MB",
+    "configuration.grapevine.jobs.max-waiting-size=3GB, /1190MB/595MB/198MB",
+    "requester.configuration.grapevine.storage.maxKeptSize=1GB, 1587MB/1190MB//198MB",
+    "requester.extraEnv[0].name=GRAPEVINE_JOBS_MAX_CLIENT_WAITING_SIZE, 1587MB//595MB/198MB",
+    "requester.persistence.enabled=false, ///",
+    "storage.url=jdbc:postgresql://db/jobs, ///",
+    "requester.configuration.grapevine.storage.url=jdbc:postgresql://db/jobs, ///",
+    "requester.extraEnv[0].name=GRAPEVINE_STORAGE_URL, ///"
+  })
+  void quotasFollowTheVolumeOfSqliteUnlessTheyAreSet(String setting, String quotas) {
+    JsonNode peers = requester(setting);
+    assertThat(
+            Stream.of(
+                "JOBS_MAXWAITINGSIZE",
+                "JOBS_MAXCLIENTWAITINGSIZE",
+                "STORAGE_MAXKEPTSIZE",
+                "WORKER_MAXRESULTSDISK"))
+        .map(name -> environment(peers, "GRAPEVINE_" + name))
+        .containsExactly(quotas.split("/", -1));
   }
 
   @Test
