@@ -532,11 +532,11 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
     boolean isStartPossible =
         switch (attempt.phase) {
           case DIALING -> reason == DeclineReason.ALREADY_ENDED;
+          case OVER -> true;
           // A restarted worker declines an attempt that it does not remember.
-          case RUNNING, OVER -> true;
           // NO_CAPACITY shows that the worker still knows its bid, so it would also know the
           // attempt if that had started.
-          case LOST, REDIALING -> reason != DeclineReason.NO_CAPACITY;
+          case RUNNING, LOST, REDIALING -> reason != DeclineReason.NO_CAPACITY;
         };
     String why = detail.isBlank() ? reason.toString() : reason + ": " + detail;
     // A start that was recorded ahead of the payload is taken back if the worker never got that.
