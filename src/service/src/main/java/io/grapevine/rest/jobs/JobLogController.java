@@ -83,6 +83,7 @@ final class JobLogController {
   private final class Cursor {
     private final @Nullable Integer only;
     private final OutputStream out;
+    private int award;
     private int attempt;
     private long position;
     private boolean isWithinLine;
@@ -95,12 +96,12 @@ final class JobLogController {
     /** Sends what is new, and returns whether more may follow. */
     boolean sendNews(Job job) throws IOException {
       for (Job.Attempt each : job.attempts()) {
-        int number = each.number();
-        if (each.mayHaveStarted() && number >= attempt && (only == null || only == number)) {
-          Optional<LogPiece> piece =
-              journal.logs().read(each.id(), number == attempt ? position : 0);
+        int next = each.id().number();
+        if (each.mayHaveStarted() && next >= award && (only == null || only == each.number())) {
+          Optional<LogPiece> piece = journal.logs().read(each.id(), next == award ? position : 0);
           if (piece.isPresent()) {
-            send(number, piece.get());
+            send(each.number(), piece.get());
+            award = next;
           }
           if (only != null && each.end() != null) {
             return false;
