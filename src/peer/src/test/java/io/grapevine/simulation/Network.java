@@ -98,7 +98,24 @@ final class Network {
   /** A message to the requester on the stream of its attempt. */
   void toRequester(WorkStream stream, AttemptEvent event) {
     deliver(
-        stream, stream.worker, stream.requester, () -> stream.requester.peer.tellAttempt(event));
+        stream,
+        stream.worker,
+        stream.requester,
+        () -> {
+          if (event instanceof AttemptEvent.ResultReceived
+              && !stream.requester.peer.hasRoomForResults()) {
+            leaveResultAtWorker(stream);
+          } else {
+            stream.requester.peer.tellAttempt(event);
+          }
+        });
+  }
+
+  private void leaveResultAtWorker(WorkStream stream) {
+    deliver(stream, stream.requester, stream.worker, () -> noticeAtWorker(stream));
+    stream.requester.open = false;
+    stream.requester.peer.tellAttempt(
+        new AttemptEvent.ResultAnnounced(stream.assignment.attempt(), false));
   }
 
   /** A last message to the requester, after which the worker's end is closed. */

@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
 /** What must hold after every step of every peer, whatever goes wrong. */
 final class Safety {
   private static final Duration MIN_PAUSE = Duration.ofSeconds(1);
+  private static final long MAX_UNCHARGED = 500;
 
   private final Map<JobId, ObservedJob> jobs = new LinkedHashMap<>();
   private final Map<PeerId, Set<AttemptId>> started = new LinkedHashMap<>();
@@ -323,6 +324,10 @@ final class Safety {
             "an award is durable before it is dialled",
             dial,
             stored);
+        require(
+            dial.number() == watched.job.attempts().get(dial.attempt().number() - 1).number(),
+            "handlers and clients see the same number of an attempt",
+            dial);
         ReceivedBid quoted =
             new ReceivedBid(requester.id(), requester.life(), dial.worker(), dial.reservation());
         require(
@@ -384,9 +389,7 @@ final class Safety {
             awarded);
         require(watched.open.isEmpty(), "a job never has two open attempts", awarded, watched.open);
         watched.open.add(awarded.attempt());
-        long limits =
-            watched.job.attempts().stream().filter(one -> one.detail().equals("slow down")).count();
-        long most = 16L * watched.job.spec().maxAttempts() + limits + unanswered(watched.job);
+        long most = watched.job.spec().maxAttempts() + MAX_UNCHARGED;
         require(watched.job.attempts().size() <= most, "dials are within their budget", awarded);
       }
       case JobEvent.AttemptStarted attempt -> {
@@ -404,6 +407,15 @@ final class Safety {
         require(
             ended.end() != AttemptEnd.DIAL_FAILED || !watched.confirmed.contains(ended.attempt()),
             "no worker that confirmed is taken for silent, however long the store takes",
+            ended);
+        Failure verdict = ended.verdict();
+        boolean isUnstarted =
+            ended.detail().startsWith("NO_CAPACITY")
+                || (verdict != null && verdict.code().isLimit());
+        require(
+            !isUnstarted
+                || !watched.job.attempts().get(ended.attempt().number() - 1).mayHaveStarted(),
+            "a job spends an attempt only if its handler may have started",
             ended);
         ends.merge(ended.end(), 1, Integer::sum);
         watched.mayHaveRunUnheard |=
@@ -474,6 +486,9 @@ final class Safety {
             || !watched.requester.clock().isBefore(watched.deadline),
         "nobody is said to be there only when the time is up",
         outcome);
+    if (failure != null && watched.job.spec().batch() == null) {
+      requireSpentAttempts(watched.job, failure);
+    }
     if (outcome.receipt() != null) {
       require(
           started
@@ -482,6 +497,20 @@ final class Safety {
           "what succeeded was run",
           outcome);
     }
+  }
+
+  private static void requireSpentAttempts(Job job, Failure failure) {
+    long spent =
+        job.attempts().stream()
+            .filter(one -> one.startedAt() != null && one.mayHaveStarted())
+            .count();
+    int needed =
+        switch (failure.code()) {
+          case ATTEMPTS_EXHAUSTED -> job.spec().maxAttempts();
+          case POSSIBLY_STARTED, WORK_FAILED -> 1;
+          default -> 0;
+        };
+    require(spent >= needed, "no job ends for awards that never started", failure, job);
   }
 
   void workerStepped(SimulatedPeer worker, List<WorkerEffect> effects) {

@@ -1,6 +1,7 @@
 package io.grapevine.simulation;
 
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.selection.Readiness;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
@@ -35,6 +36,16 @@ final class SimulatedPeer {
   private Worker worker;
   private boolean alive = true;
   private int life = 1;
+  private Instant unableUntil = Instant.MIN;
+  private Instant fullUntil = Instant.MIN;
+  private Detection detection = Detection.AT_OFFER;
+
+  /** The first step at which a worker notices that it is unable to work. */
+  enum Detection {
+    AT_OFFER,
+    AT_AWARD,
+    AT_RUN
+  }
 
   SimulatedPeer(
       int number,
@@ -108,6 +119,32 @@ final class SimulatedPeer {
     return requester;
   }
 
+  void disableWorker(Duration time, Detection noticed) {
+    log(() -> "is unable to work for " + time + ", which it notices " + noticed);
+    unableUntil = world.now().plus(time);
+    detection = noticed;
+  }
+
+  boolean isUnable(Detection step) {
+    return world.now().isBefore(unableUntil) && detection.compareTo(step) <= 0;
+  }
+
+  Readiness readiness() {
+    return isUnable(Detection.AT_OFFER)
+        ? Readiness.unavailable("its disk is full")
+        : Readiness.READY;
+  }
+
+  /** Its requester has no room for results during this time. */
+  void fillStore(Duration time) {
+    log(() -> "has no room for results for " + time);
+    fullUntil = world.now().plus(time);
+  }
+
+  boolean hasRoomForResults() {
+    return !world.now().isBefore(fullUntil);
+  }
+
   /** What its own clock shows. */
   Instant clock() {
     return world.now().plus(clockSkew);
@@ -151,6 +188,10 @@ final class SimulatedPeer {
   void tellWorker(WorkerEvent event) {
     if (!alive) {
       return;
+    }
+    if ((event instanceof WorkerEvent.AwardReceived || event instanceof WorkerEvent.RunFailed)
+        && isUnable(Detection.AT_AWARD)) {
+      tellWorker(new WorkerEvent.BidsWithdrawn(workerConfig.concurrency().keySet()));
     }
     log(() -> "worker " + event);
     List<WorkerEffect> effects = worker.handle(event, clock());

@@ -7,7 +7,6 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.message.Offer;
-import io.grapevine.job.selection.Readiness;
 import io.grapevine.scheduler.Scheduler;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEffect;
@@ -231,7 +230,7 @@ final class SimulatedRequester {
               other,
               () ->
                   other.tellWorker(
-                      new WorkerEvent.OfferReceived(offer, cpu, 0.5, Readiness.READY)));
+                      new WorkerEvent.OfferReceived(offer, cpu, 0.5, other.readiness())));
         }
       }
     }
@@ -265,7 +264,7 @@ final class SimulatedRequester {
             dial.lease(),
             null,
             dial.mayWait(),
-            1);
+            dial.number());
     WorkStream stream = new WorkStream(award.assignment(), dial.credential(), peer, worker);
     streams.put(dial.attempt(), stream);
     present(stream, award);

@@ -257,6 +257,11 @@ final class SimulatedWorker {
 
   private void run(WorkerEffect.StartRun start) {
     Assignment assignment = start.assignment();
+    if (peer.isUnable(SimulatedPeer.Detection.AT_RUN)) {
+      Failure unable = Failure.transientFailure(FailureCode.DEFERRED, "its disk is full");
+      later(world.upTo(5), new WorkerEvent.RunFailed(assignment, unable));
+      return;
+    }
     if (ShareFormat.isShare(start.payload())) {
       shares.add(assignment);
     }

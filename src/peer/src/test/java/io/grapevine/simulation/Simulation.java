@@ -94,9 +94,15 @@ final class Simulation {
   /** Whether jobs differ in client, priority and requirements, as they do for odd seeds. */
   private final boolean isDiverse;
 
+  /**
+   * Whether workers become unable to work, and stores run full, as they do for half of the seeds.
+   */
+  private final boolean hasSickMachines;
+
   private Simulation(long seed, Transcript transcript) {
     random = Randomised.ofSeed(seed);
     isDiverse = seed % 2 != 0;
+    hasSickMachines = Math.floorMod(seed, 4) >= 2;
     world = new World(random, FaultRates.any(random), transcript);
     network = new Network(world);
     // A job may be on its way to the store at its deadline. It is then claimed, and concluded.
@@ -134,6 +140,11 @@ final class Simulation {
   /** Runs a world in which only requesters fail. Every job must succeed, and run exactly once. */
   static Safety runWithFailingRequesters(long seed) {
     return explained(seed, Simulation::failRequesters);
+  }
+
+  /** Runs a world whose only faults are full disks. Every job must succeed in its first attempt. */
+  static Safety runWithSickMachines(long seed) {
+    return explained(seed, Simulation::sickenMachines);
   }
 
   /** Runs a world without faults, in which many kinds, priorities and clients compete for slots. */
@@ -179,6 +190,9 @@ final class Simulation {
     }
     if (isDiverse && random.nextInt(5) == 0) {
       world.after(world.upTo(10_000), this::submitManyKinds);
+    }
+    if (hasSickMachines) {
+      network.peers().forEach(peer -> sicken(peer, 8_000, 7_000));
     }
     world.after(Duration.ofMillis(100), this::misfortune);
     world.runFor(STORM);
@@ -274,6 +288,59 @@ final class Simulation {
           watched.job);
     }
     return safety;
+  }
+
+  private Safety sickenMachines() {
+    world.turn(FaultRates.calm());
+    network.hasShortJobs = random.nextBoolean();
+    Duration timeout = Duration.ofHours(1);
+    for (int number = 1 + random.nextInt(3); number > 0; number--) {
+      SimulatedStore store = new SimulatedStore(world, safety);
+      WorkerConfig worker =
+          Settings.worker(Map.of(ECHO, 2)).resultRetention(timeout).maxResults(100).config();
+      SchedulerConfig config = Settings.scheduler(JobSamples.peer(number));
+      SimulatedPeer peer =
+          new SimulatedPeer(
+              number, Behaviour.HONEST, worker, config, store, world, network, safety);
+      store.share(peer);
+      network.add(peer);
+      requesters.add(peer);
+      sicken(peer, 3_000, 600_000);
+    }
+    for (int count = 0; count < 12; count++) {
+      Delivery delivery = random.nextBoolean() ? Delivery.AT_MOST_ONCE : Delivery.AT_LEAST_ONCE;
+      JobSpec plain = spec(ECHO, timeout, 1 + random.nextInt(2), delivery);
+      JobOptions options =
+          plain.options().toBuilder().attemptTimeout(Duration.ofSeconds(10)).build();
+      JobSpec spec = new JobSpec(plain.id(), ECHO, plain.payload(), options, null, "ada");
+      if (!isPoison(spec.id())) {
+        world.after(world.upTo(5_000), () -> anyRequester().requester().submit(spec));
+      }
+    }
+    world.runFor(Duration.ofMinutes(15));
+    for (ObservedJob watched : safety.jobs().values()) {
+      require(
+          watched.runs == 1
+              && watched.outcome != null
+              && watched.outcome.status() == JobStatus.SUCCEEDED
+              && watched.job.attempts().getLast().number() == 1,
+          "a sick machine makes a job wait, and costs it no attempt",
+          watched.runs,
+          watched.outcome,
+          watched.job);
+    }
+    return safety;
+  }
+
+  /** The peer's worker will be unable to work for a while, and its store may run full. */
+  private void sicken(SimulatedPeer peer, long latestStartMillis, long longestMillis) {
+    SimulatedPeer.Detection[] steps = SimulatedPeer.Detection.values();
+    world.after(
+        world.upTo(latestStartMillis),
+        () -> peer.disableWorker(world.upTo(longestMillis), steps[random.nextInt(steps.length)]));
+    if (random.nextBoolean()) {
+      world.after(world.upTo(latestStartMillis), () -> peer.fillStore(world.upTo(longestMillis)));
+    }
   }
 
   /** No fault, pause, limit or key can explain a wait here, and the workers are equally fast. */

@@ -55,6 +55,12 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("quick")
+  void sickMachinesDelayJobsAndCostNoAttempt() {
+    Randomised.runs(WORLDS / 10).check(random -> Simulation.runWithSickMachines(random.nextLong()));
+  }
+
+  @Test
   void dueJobStartsInTimeWhileASuitableSlotIsFree() {
     Randomised.runs(WORLDS / 10).check(random -> Simulation.runContended(random.nextLong()));
   }
