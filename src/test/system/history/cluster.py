@@ -61,6 +61,31 @@ class EndpointHandler(BaseHTTPRequestHandler):
         return status
 
 
+class Gate:
+    """The port at which one worker reaches the endpoint. While it is closed, the runs that have begun continue."""
+
+    def __init__(self, endpoint):
+        self.is_open = True
+        self.endpoint = endpoint
+        listener = socket.create_server(("127.0.0.1", 0))
+        self.port = listener.getsockname()[1]
+        spawn(self.serve, listener)
+
+    def serve(self, listener):
+        while True:
+            with listener:
+                while (is_called := select.select([listener], [], [], 0.1)[0]) or self.is_open:
+                    if is_called:
+                        self.endpoint.process_request(*listener.accept())
+            # A socket that is bound but does not listen refuses connections, and keeps the port.
+            listener = socket.socket()
+            listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            listener.bind(("127.0.0.1", self.port))
+            while not self.is_open:
+                time.sleep(0.1)
+            listener.listen()
+
+
 class Link:
     """A requester's TCP proxy to the database. It drops connections in the state "cut", and delays in "stall"."""
 
@@ -127,6 +152,7 @@ class Cluster:
         self.options = options
         self.folder = folder
         self.endpoint = cleanup.enter_context(Endpoint(recorder))
+        self.gates = {name: Gate(self.endpoint) for name in ("w0", "w1")}
         self.addresses = {name: free_address() for name in ("r0", "r1", "w0", "w1")}
         self.key_file = folder / "swarm.key"
         self.key_file.touch(mode=0o600)
@@ -136,7 +162,8 @@ class Cluster:
             port = cleanup.enter_context(self.database.pooler(options.pooler)) if options.pooler else self.database.port
             self.links = {"r0": Link(port), "r1": Link(port)}
         self.requesters = [self._requester("r0"), self._requester("r1")]
-        self.peers = [*self.requesters, self._worker("w0"), self._worker("w1")]
+        self.workers = [self._worker("w0"), self._worker("w1")]
+        self.peers = self.requesters + self.workers
         for peer in self.peers:
             cleanup.enter_context(peer)
 
@@ -149,7 +176,7 @@ class Cluster:
     def _worker(self, name):
         settings = {"roles": "worker"}
         for work_type in "work", "steered":
-            settings[f"http.endpoints.{work_type}.url"] = f"{self.endpoint.url}/{name}"
+            settings[f"http.endpoints.{work_type}.url"] = f"http://127.0.0.1:{self.gates[name].port}/{name}"
             settings[f"http.endpoints.{work_type}.concurrency"] = "4"
         return self._peer(name, settings)
 

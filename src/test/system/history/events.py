@@ -87,4 +87,5 @@ class History:
     def summary(self):
         kinds = collections.Counter(event["kind"] for event in self.events)
         outcomes = collections.Counter((job["failure"] or {}).get("code", job["status"]) for job in self.jobs.values())
-        return f"Events: {dict(kinds)}\nOutcomes: {dict(outcomes)}"
+        ends = collections.Counter(attempt["end"] for job in self.jobs.values() for attempt in job["attempts"])
+        return f"Events: {dict(kinds)}\nOutcomes: {dict(outcomes)}\nAwards: {dict(ends)}"

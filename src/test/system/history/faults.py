@@ -1,4 +1,4 @@
-"""The faults. One of a peer and one of the database can be in effect at the same time."""
+"""The faults. One of a peer, one of the database and one of an endpoint can be in effect at the same time."""
 
 import random
 import signal
@@ -8,6 +8,7 @@ from history.cluster import LEASE
 
 PEER_FAULTS = ["kill", "term", "freeze", "hiccup"]
 DATABASE_FAULTS = ["restart", "cut", "stall"]
+ENDPOINT_FAULTS = ["unable"]
 
 
 class Faults:
@@ -27,6 +28,8 @@ class Faults:
             kind, peer = dice.choice(kinds), dice.choice(victims)
             if kind in DATABASE_FAULTS:
                 peer = dice.choice(self.cluster.requesters)
+            elif kind in ENDPOINT_FAULTS:
+                peer = dice.choice(self.cluster.workers)
             print(time.strftime("%T"), kind, "database" if kind == "restart" else peer.name, flush=True)
             began = time.time()
             self._inject_one(kind, peer, dice)
@@ -50,6 +53,11 @@ class Faults:
                 link.state = kind
                 time.sleep(dice.choice([0.6, 4, 7, 2 * LEASE]))
                 link.state = "open"
+            case "unable":
+                gate = self.cluster.gates[peer.name]
+                gate.is_open = False
+                self.over.wait(dice.uniform(2, 10))
+                gate.is_open = True
 
     def roll_out(self, jar):
         """Restarts one peer after the other with this jar, spread over half of the run."""

@@ -53,9 +53,11 @@ def check_once(history):
 
 
 def was_faulty(history, worker, since, until):
+    """A worker that was only unable to work has no excuse for a repeated or failed job."""
     return any(
         fault["target"] == worker and fault["began"] < until and since < fault["at"] + LEASE
         for fault in history.of("fault")
+        if fault.get("fault") != "unable"
     )
 
 
@@ -84,6 +86,33 @@ def check_repeats(history):
             and not was_faulty(history, last["workerName"], seconds(last["awardedAt"]), history.ended[job_id])
         ):
             yield f"{job_id} failed, although {last['workerName']} had no fault: {last['end']} {last['detail']}"
+
+
+def never_started(attempt):
+    return attempt["end"] == "NOT_BEGUN" or (attempt["end"] == "DECLINED" and not attempt["startedAt"])
+
+
+@invariant
+def check_attempts(history):
+    """A job spends an attempt only if its handler may have started."""
+    for job_id, job in history.jobs.items():
+        spent = []
+        for attempt in job["attempts"]:
+            if attempt["number"] != len(spent) + 1:
+                yield f"award {attempt['award']} of {job_id} is attempt {attempt['number']} after {len(spent)} starts"
+            if not never_started(attempt):
+                spent.append(attempt)
+        if (job["failure"] or {}).get("code") == "ATTEMPTS_EXHAUSTED" and len(spent) < job["maxAttempts"]:
+            yield f"{job_id} had no attempts left after {len(spent)} of {job['maxAttempts']}"
+        # A worker that has answered, and was neither stopped nor frozen, knows whether the work has begun.
+        answered = [
+            one
+            for one in spent
+            if one["end"] in ("SUCCEEDED", "WORK_FAILED", "DECLINED")
+            and not was_faulty(history, one["workerName"], seconds(one["awardedAt"]), seconds(one["endedAt"]))
+        ]
+        if len(answered) > (runs := len(history.runs.get(job_id, []))):
+            yield f"{job_id} spent {len(answered)} attempts on {runs} runs: {[one['detail'] for one in answered]}"
 
 
 @invariant

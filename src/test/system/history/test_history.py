@@ -10,7 +10,7 @@ from pathlib import Path
 
 from history.cluster import Cluster
 from history.events import History, Recorder
-from history.faults import DATABASE_FAULTS, PEER_FAULTS, Faults
+from history.faults import DATABASE_FAULTS, ENDPOINT_FAULTS, PEER_FAULTS, Faults
 from history.invariants import judge
 from history.workload import Workload
 from support.peers import JAR
@@ -40,6 +40,7 @@ def run(options, cluster, recorder):
     faults = Faults(options, cluster, recorder, over)
     threads = workload.start()
     try:
+        threads.append(spawn(faults.inject, ENDPOINT_FAULTS))
         if not options.sqlite:
             threads.append(spawn(faults.inject, DATABASE_FAULTS))
         if options.next:

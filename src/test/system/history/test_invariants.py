@@ -36,8 +36,11 @@ def job(job_id, start, end, extra=(), **changes):
         "backoff": None,
         "callbackStatus": None,
         "waitsFor": None,
+        "failure": None,
         **changes,
     }
+    usual = {"end": "EXPIRED", "startedAt": None, "endedAt": at(end), "detail": ""}
+    view["attempts"] = [usual | {"award": n, "number": n} | one for n, one in enumerate(view["attempts"], 1)]
     sent = {"at": ord(job_id) / 100, "sent": ord(job_id) / 100, "code": 202, "body": {"concurrencyLimit": 1}}
     return [
         {"job": job_id, "at": 2, "peer": "r0", **event}
@@ -84,8 +87,19 @@ def overtaken(frozen):
     )
 
 
+def turned_away(end, number, fault="unable", **changes):
+    """A job whose first award has this end at the faulty w1, without a run. Its only run has this number."""
+    attempts = [
+        {"awardedAt": at(28), "workerName": "w1", "end": end},
+        {"awardedAt": at(30), "workerName": "w0", "end": "WORK_FAILED", "number": number},
+    ]
+    faults = [{"kind": "fault", "fault": fault, "began": 25, "at": 35, "target": "w1"}]
+    return job("b", 30, 40, faults, attempts=attempts, **changes)
+
+
 PAUSED = steer("resume", 5) + steer("pause", 25) + steer("resume", 35)
 VIOLATING = {
+    "attempts": turned_away("WORK_FAILED", 2),
     "limit": job("b", 15, 40),
     "order": job("b", 3, 5),
     "outcome": job("b", 30, 40, [{"kind": "hook", "status": "SUCCEEDED", "genuine": True}]),
@@ -114,6 +128,17 @@ def test_invariant_is_the_only_one_to_reject_its_violation(name):
 
 def test_jobs_may_run_one_after_the_other():
     assert not violated(job("b", 30, 40))
+
+
+@pytest.mark.parametrize("end", ["DECLINED", "NOT_BEGUN"])
+def test_unstarted_award_must_cost_neither_a_number_nor_an_attempt(end):
+    assert not violated(turned_away(end, 1))
+    assert violated(turned_away(end, 2)) == {"attempts"}
+    assert violated(turned_away(end, 1, maxAttempts=2, failure={"code": "ATTEMPTS_EXHAUSTED"})) == {"attempts"}
+
+
+def test_killed_worker_may_cost_an_attempt_without_a_run():
+    assert not violated(turned_away("WORK_FAILED", 2, "kill"))
 
 
 def test_frozen_worker_may_begin_after_its_successor():
