@@ -241,7 +241,13 @@ class PackageArrows {
 
   @ArchTest
   static final ArchRule commandSeesTheInterface =
-      only("work.command", WORK, "job", "org.springframework.http", "org.springframework.util");
+      only(
+          "work.command",
+          WORK,
+          "job",
+          "coordination.machine",
+          "org.springframework.http",
+          "org.springframework.util");
 
   @ArchTest
   static final ArchRule callbacksSeeTheirPortsAndTheHttpClient =

@@ -274,6 +274,26 @@ class ClientCommandsTest {
     assertThat(user.err()).doesNotContain("Exception");
   }
 
+  @Test
+  void showNamesUnstartedAwardsAndALostWorker() {
+    var declined = Map.of("number", 1, "workerName", "full", "end", "DECLINED");
+    var lost = Map.of("number", 1, "workerName", "dead", "contact", "LOST");
+    answer(200, Map.of("waitsFor", "silent since noon", "attempts", List.of(declined, lost)));
+
+    assertThat(run("show ID")).isZero();
+    assertThat(user.out())
+        .contains("silent since noon", "Not started DECLINED on full", "Attempt 1   LOST on dead");
+  }
+
+  @Test
+  void workersNamesTheObstacleOfAWorker() {
+    var worker = Map.of("load", Map.of(), "obstacles", Map.of("echo", "its disk is full"));
+    answer(200, Map.of("items", List.of(worker)));
+
+    assertThat(run("workers")).isZero();
+    assertThat(user.out()).contains("echo (unable: its disk is full)");
+  }
+
   private int run(String command) {
     return user.run(command.replace("ID", JOB).split(" "));
   }

@@ -158,7 +158,8 @@ final class OutgoingFixture implements AutoCloseable {
     while (!(event instanceof AttemptEvent.ResultReceived received)) {
       boolean isExpected =
           event instanceof AttemptEvent.AwardConfirmed
-              || event instanceof AttemptEvent.HeartbeatReceived;
+              || event instanceof AttemptEvent.HeartbeatReceived
+              || event.equals(new AttemptEvent.ResultAnnounced(attempt, true));
       if (!isExpected) {
         throw new AssertionError("no result but " + event);
       }

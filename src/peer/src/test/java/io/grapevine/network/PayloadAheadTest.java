@@ -91,6 +91,7 @@ class PayloadAheadTest {
             new WorkMessage.Part(1, new WorkMessage.Result("text/plain", 1 << 24, Duration.ZERO))),
         NOTHING);
     assertThat(events.nextOfAttempt()).isEqualTo(new AttemptEvent.AwardConfirmed(ATTEMPT));
+    assertThat(events.nextOfAttempt()).isEqualTo(new AttemptEvent.ResultAnnounced(ATTEMPT, true));
     await()
         .until(
             () -> {

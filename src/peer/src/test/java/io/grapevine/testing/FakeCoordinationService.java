@@ -8,6 +8,7 @@ import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Cancellation;
 import io.grapevine.coordination.CoordinationService.Watch;
+import io.grapevine.coordination.JobLogs;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
@@ -80,10 +81,12 @@ public final class FakeCoordinationService
   private @Nullable RuntimeException laterFault;
   private Duration lastWait = Duration.ZERO;
   private long ids;
+  private JobLogs logs = JobLogs.NONE;
 
   /** Forgets everything. */
   public synchronized void reset() {
     jobs.clear();
+    logs = JobLogs.NONE;
     waitReasons.clear();
     histories.clear();
     results.clear();
@@ -155,6 +158,16 @@ public final class FakeCoordinationService
   /** Gives a job its result; the event is still to be added. */
   public synchronized void deliver(JobId job, Content result) {
     results.put(job, result);
+  }
+
+  /** The logs to be shown. */
+  public synchronized void keep(JobLogs kept) {
+    logs = kept;
+  }
+
+  @Override
+  public synchronized JobLogs logs() {
+    return logs;
   }
 
   /** Peers to be shown. */

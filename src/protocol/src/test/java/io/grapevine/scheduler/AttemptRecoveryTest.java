@@ -293,7 +293,8 @@ class AttemptRecoveryTest {
   void cancelledOrLostJobWithoutAnOutcomeIsNotRetried() {
     assertThat(JobFixture.running().cancel().restarted(SOON).outcome().status())
         .isEqualTo(JobStatus.CANCELLED);
-    JobFixture lost = JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1).confirmed(1).whenDue();
+    JobFixture lost =
+        JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1).confirmed(1).untilPatienceEnds();
     assertThat(lost.restarted(SOON).failure().code()).isEqualTo(FailureCode.POSSIBLY_STARTED);
   }
 

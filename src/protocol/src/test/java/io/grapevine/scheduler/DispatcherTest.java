@@ -22,7 +22,10 @@ import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -31,6 +34,8 @@ class DispatcherTest {
   private final SchedulerConfig config = Settings.scheduler(peer(100));
   private final JobQueue queue = new JobQueue(config.queue());
   private final Effects effects = new Effects(1);
+  private final Set<Kind> unannounced = new HashSet<>();
+  private final Map<JobId, JobSpec> others = new HashMap<>();
   private final JobSpec job = JobSamples.spec(1, 3, Delivery.AT_LEAST_ONCE);
 
   @Test
@@ -125,10 +130,32 @@ class DispatcherTest {
     assertThat(offer(dispatcher, START.minusSeconds(9)).id()).isGreaterThan(first);
   }
 
+  @Test
+  void announcedKindDoesNotQueueBehindThousandsOfUnannouncedOnes() {
+    Dispatcher dispatcher = dispatcher(job);
+    for (int number = 2; number < 3_000; number++) {
+      unannounced.add(kind(number));
+      waits(number);
+    }
+    dispatcher.changed();
+    dispatcher.dispatch(START);
+    for (SchedulerEffect effect : effects.take()) {
+      dispatcher.published(((SchedulerEffect.PublishOffer) effect).offer().id(), 1, 1);
+    }
+    waits(3_000);
+
+    dispatcher.dispatch(START);
+
+    assertThat(effects.take())
+        .extracting(effect -> ((SchedulerEffect.PublishOffer) effect).offer().type())
+        .contains(kind(3_000).type());
+  }
+
   /** A job of the kind with this number waits. */
   private void waits(int number) {
     JobId id = JobSamples.spec(number, 3, Delivery.AT_LEAST_ONCE).id();
     JobSpec other = new JobSpec(id, kind(number).type(), job.payload(), job.options(), null, "ada");
+    others.put(id, other);
     queue.enter(other);
     queue.await(id, KindQueue.of(other, Set.of()), 1);
   }
@@ -140,13 +167,13 @@ class DispatcherTest {
     return new Dispatcher(
         config.self(),
         _ -> 3_200,
-        _ -> true,
+        kind -> !unannounced.contains(kind),
         queue,
         new Backlog(queue, effects),
         new Allowances(),
         new Matching(config.policy(), _ -> 0),
         effects,
-        _ -> JobFixture.of(waiting).attempts,
+        id -> JobFixture.of(others.getOrDefault(id, waiting)).attempts,
         (_, _) -> {},
         Randomised.ofSeed(1));
   }

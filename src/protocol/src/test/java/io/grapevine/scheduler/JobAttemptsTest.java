@@ -265,7 +265,7 @@ class JobAttemptsTest {
     List<Consumer<JobFixture>> losses =
         List.of(
             fixture -> fixture.connectionLost(1).untilPatienceEnds(),
-            JobFixture::whenDue,
+            JobFixture::untilPatienceEnds,
             fixture -> fixture.invalidResult(1),
             fixture -> fixture.declined(1, DeclineReason.ALREADY_ENDED),
             fixture -> fixture.declined(1, DeclineReason.NO_BID),

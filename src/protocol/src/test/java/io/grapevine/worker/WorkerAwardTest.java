@@ -15,6 +15,7 @@ import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -307,5 +308,32 @@ class WorkerAwardTest {
         .isEqualTo(OpenAttempt.MAX_TIME_LEFT);
     fixture = WorkerFixture.withSlots(1).offer(1).award(1, TIME_LEFT, Duration.ofNanos(1));
     assertThat(fixture.worker.nextDeadline()).contains(fixture.now.plus(OpenAttempt.MIN_LEASE));
+  }
+
+  @Test
+  void awardOnAWithdrawnBidIsDeclinedForGood() {
+    WorkerFixture fixture =
+        WorkerFixture.withSlots(1).offer(1).send(new WorkerEvent.BidsWithdrawn(Set.of(ECHO)));
+    assertThat(fixture.award(1).lines()).containsExactly("decline #1 NO_CAPACITY");
+
+    fixture.offer(1).send(WorkerFixture.award(fixture.assignment(1, 1), ECHO, 0, TIME_LEFT, LEASE));
+    assertThat(fixture.lines()).containsExactly("decline #1 NO_CAPACITY");
+    assertThat(fixture.award(1, 2).lines()).containsExactly("confirm #1.2");
+  }
+
+  @Test
+  void payloadLimitOfBidsAndAwardsFollowsTheRoomOnTheDisk() {
+    WorkerFixture fixture =
+        new WorkerFixture(WorkerFixture.settings(3).maxPayloadSize(1 << 30).config());
+    fixture.send(new WorkerEvent.RoomMeasured(100 << 20));
+    assertThat(fixture.offer(3).bid().maxPayloadSize()).isEqualTo(50 << 20);
+
+    assertThat(fixture.hold(1, 30 << 20, TIME_LEFT).lines()).contains("confirm #1");
+    assertThat(fixture.hold(2, 30 << 20, TIME_LEFT).lines()).contains("decline #2 NO_CAPACITY");
+    assertThat(fixture.award(3).lines()).as("a small payload").contains("confirm #3");
+    assertThat(fixture.cancelled(1).offer(1).bid().maxPayloadSize()).isEqualTo(50 << 20);
+
+    fixture.send(new WorkerEvent.RoomMeasured(1L << 40));
+    assertThat(fixture.offer(1).bid().maxPayloadSize()).isEqualTo(1 << 30);
   }
 }

@@ -1,5 +1,6 @@
 package io.grapevine.worker;
 
+import static io.grapevine.testing.JobSamples.ECHO;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.usage;
@@ -212,6 +213,17 @@ class WorkerSpillTest {
     assertThat(fixture.lines()).containsExactly("delete #1");
     fixture.send(new WorkerEvent.ResultLoaded(fixture.assignment(1, 1), RESULT));
     assertThat(fixture.lines()).isEmpty();
+  }
+
+  @Test
+  void resultForTheOwnRequesterGoesToDiskOnlyWhenTheWorkerStops() {
+    int self = 1;
+    WorkerFixture fixture =
+        new WorkerFixture(WorkerFixture.settings(1).maxResultsDisk(100).config());
+    fixture.offer(self, 1).start(self, 1, ECHO, 0).completed(self, 1);
+
+    assertThat(fixture.after(UnacknowledgedResults.ACKNOWLEDGEMENT_WAIT).lines()).isEmpty();
+    assertThat(fixture.stop().lines()).containsExactly("store #1");
   }
 
   private static StoredResult found(int job, Instant since) {

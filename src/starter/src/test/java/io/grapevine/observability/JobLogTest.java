@@ -147,7 +147,7 @@ class JobLogTest {
         .isEqualTo(
             "WARN job %s fails over from %s (CONNECTION_LOST: connection reset) to"
                     .formatted(job.id(), Peers.numbered(1).toShortString())
-                + " %s, attempt 2".formatted(Peers.numbered(2).toShortString()));
+                + " %s, award 2".formatted(Peers.numbered(2).toShortString()));
   }
 
   @Test
@@ -180,7 +180,7 @@ class JobLogTest {
         .containsExactly(
             "WARN job %s fails over from its worker before the restart (CONNECTION_LOST) to"
                     .formatted(job.id())
-                + " %s, attempt 2".formatted(Peers.numbered(2).toShortString()));
+                + " %s, award 2".formatted(Peers.numbered(2).toShortString()));
   }
 
   @Test

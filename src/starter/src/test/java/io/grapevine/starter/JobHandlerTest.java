@@ -181,11 +181,7 @@ class JobHandlerTest {
 
     assertThat(run("payload", leo).as(Pet.class)).isEqualTo(new Pet("Leo", 4));
     assertThat(jobs.await(both, PATIENCE).as(String.class)).isEqualTo("Leo" + both);
-    // An award that the worker has declined has used a number too.
-    JobResult attempt = run("context", leo);
-    var journal = context.getBean(Peer.class).journal();
-    assertThat(journal.find(ClientViews.internal(attempt.job())).orElseThrow().attempts())
-        .hasSize(attempt.as(Integer.class));
+    assertThat(run("context", leo).as(Integer.class)).isOne();
     assertThat(run("none", null).bytes()).asString().isEqualTo("null");
   }
 

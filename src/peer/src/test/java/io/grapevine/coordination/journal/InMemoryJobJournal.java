@@ -8,6 +8,7 @@ import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.machine.DiskRoom;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -39,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * without a pause.
  */
 public final class InMemoryJobJournal implements JobJournal {
+  /** What the journal reports of its disk. */
+  public volatile DiskRoom room = DiskRoom.UNKNOWN;
 
   private final NavigableMap<JobId, JobInMemory> files = new TreeMap<>();
   private final Map<String, KeyUse> keys = new HashMap<>();
@@ -52,6 +55,11 @@ public final class InMemoryJobJournal implements JobJournal {
   private final Map<JobId, SchedulerEvent.CancelRequested> cancellations = new HashMap<>();
 
   private @Nullable Ownership ownership;
+
+  @Override
+  public DiskRoom room() {
+    return room;
+  }
 
   @Override
   public void makeDue(JobId id) {

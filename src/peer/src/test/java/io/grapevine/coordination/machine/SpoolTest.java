@@ -15,6 +15,8 @@ import java.util.Arrays;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -140,6 +142,45 @@ class SpoolTest {
 
     assertThat(writer.finish().size()).isEqualTo(2L * sent.length);
     assertThat(early.array()).isEqualTo(sent);
+  }
+
+  @Test
+  @DisabledOnOs(OS.WINDOWS)
+  void fileIsAdoptedOnlyIfItHasNoOtherName() throws IOException {
+    byte[] sent = random(2 * PIECE + 1);
+    Path file = Files.write(folder.resolve("output"), sent);
+    Path link = folder.resolve("link");
+    try (Spool.Scope scope = new Spool(folder).open()) {
+      assertThat(scope.adopt(Files.createSymbolicLink(link, file))).isEmpty();
+      Files.delete(link);
+      assertThat(scope.adopt(Files.createLink(link, file))).isEmpty();
+      Files.delete(link);
+
+      assertThat(scope.adopt(file).orElseThrow().array()).isEqualTo(sent);
+      assertThat(folder).isEmptyDirectory();
+    }
+  }
+
+  @Test
+  void moveNeedsRoomAndDeletesItsSourceUnlessThatIsAnUpload() throws IOException {
+    Spool spool = new Spool(folder);
+    Spool full = new Spool(folder, () -> new DiskRoom(0, 1 << 30));
+    Path file = folder.resolve("input");
+    try (Spool.Scope job = spool.open();
+        Spool.Scope client = spool.openFor("ann", () -> 0)) {
+      Bytes payload = large(job);
+      Bytes upload = large(client);
+      assertThatThrownBy(() -> full.open().move(payload, file))
+          .isInstanceOf(Spool.FullException.class);
+      byte[] sent = payload.array();
+
+      job.move(payload, file);
+      job.move(upload, folder.resolve("upload"));
+
+      assertThat(file).hasBinaryContent(sent);
+      assertThatThrownBy(() -> payload.stream().read()).hasMessageContaining("deleted");
+      assertThat(folder.resolve("upload")).hasBinaryContent(upload.array());
+    }
   }
 
   private static Bytes large(Spool.Scope scope) throws IOException {

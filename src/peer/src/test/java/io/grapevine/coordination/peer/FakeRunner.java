@@ -4,6 +4,8 @@ import io.grapevine.coordination.JobRunner;
 import io.grapevine.job.Content;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect.StartRun;
@@ -22,6 +24,8 @@ final class FakeRunner implements JobRunner {
 
   /** Runs when the peer closes its runner. */
   volatile Runnable onClose = () -> {};
+
+  volatile Readiness readiness = Readiness.READY;
 
   record Run(Assignment assignment, Content payload, RunListener listener) {
     void complete(Content result) {
@@ -48,6 +52,11 @@ final class FakeRunner implements JobRunner {
 
   SortedMap<WorkType, Integer> concurrency() {
     return new TreeMap<>(Map.of(CoordinationSamples.ECHO, 2));
+  }
+
+  @Override
+  public Readiness readiness(WorkType type, Requirements wanted) {
+    return readiness;
   }
 
   @Override

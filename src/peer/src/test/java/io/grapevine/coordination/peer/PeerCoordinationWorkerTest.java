@@ -25,6 +25,7 @@ import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.message.Sample;
 import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
@@ -281,6 +282,18 @@ class PeerCoordinationWorkerTest {
       assertThat(small.peer.snapshot().waitingEvents()).isLessThanOrEqualTo(capacity + 2);
       busy.countDown();
     }
+  }
+
+  @Test
+  void workerThatBecomesUnableAfterItsBidDeclinesTheAward() {
+    bench.network.events().offerHeard(offer());
+    Bid bid = bench.network.sent(Bid.class);
+    bench.runner.readiness = Readiness.unavailable("the disk is full");
+
+    tell(award(new Assignment(REQUESTER, ATTEMPT, bid.reservation())));
+
+    assertThat(bench.network.sent(WorkerEffect.DeclineAward.class).reason())
+        .isEqualTo(DeclineReason.NO_CAPACITY);
   }
 
   private FakeRunner.Run startRun() throws InterruptedException {

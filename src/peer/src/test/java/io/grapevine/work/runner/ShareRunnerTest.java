@@ -82,7 +82,7 @@ class ShareRunnerTest {
             payload,
             Duration.ofMinutes(1),
             new Client("ada", share.requester()),
-            1),
+            share.attempt().number()),
         heard);
     return runner;
   }

@@ -53,7 +53,7 @@ class NetworkResourcesTest extends RestTest {
     assertThat(items).hasSize(2);
     assertThat(items.path(0).toString())
         .isEqualTo(
-            ("{\"peerId\":\"%s\",\"name\":\"gpu-box\",\"workTypes\":[\"echo\",\"http\"],\"models\":[\"llama3:8b\"],\"modelServer\":\"Ollama\",\"freeMemoryMb\":null,\"freeGpuMemoryMb\":null,\"attributes\":{\"cpus\":\"8\"},\"load\":{\"running\":1,"
+            ("{\"peerId\":\"%s\",\"name\":\"gpu-box\",\"workTypes\":[\"echo\",\"http\"],\"obstacles\":{},\"models\":[\"llama3:8b\"],\"modelServer\":\"Ollama\",\"freeMemoryMb\":null,\"freeGpuMemoryMb\":null,\"attributes\":{\"cpus\":\"8\"},\"load\":{\"running\":1,"
                  + "\"reserved\":0,\"slots\":4,\"cpu\":0.5,\"memory\":0.25},"
                  + "\"lastSeen\":\"2026-03-01T12:00:00Z\",\"version\":\"1.0\",\"capabilities\":[],\"self\":true,\"reach\":null}")
                 .formatted(Peers.numbered(1)));

@@ -9,8 +9,11 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.Readiness;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.FutureTask;
@@ -79,6 +82,20 @@ class CommandHandlerTest {
   @Test
   void missingProgramIsRefusedAtTheStart() {
     assertThatThrownBy(() -> handler("no-such-program")).hasMessageContaining("was not found");
+  }
+
+  @Test
+  void commandThatCannotStartDefersItsJobAndBecomesAnObstacle() throws Exception {
+    Path program = Files.createSymbolicLink(folder.resolve("program"), Path.of("/bin/sh"));
+    CommandHandler handler = handler(program.toString());
+    assertThat(handler.readiness(Requirements.NONE)).isEqualTo(Readiness.READY);
+    Files.delete(program);
+
+    String reason = "the command cannot be started: its program was not found";
+    assertThat(catchThrowableOfType(WorkException.class, () -> handler.run(job)).failure())
+        .isEqualTo(Failure.transientFailure(FailureCode.DEFERRED, reason));
+    assertThat(handler.readiness(Requirements.NONE)).isEqualTo(Readiness.unavailable(reason));
+    assertThat(folder.resolve("type-test")).isEmptyDirectory();
   }
 
   private CommandHandler handler(String... arguments) {

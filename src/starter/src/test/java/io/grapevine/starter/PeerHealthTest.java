@@ -1,0 +1,50 @@
+package io.grapevine.starter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.client.JobHandler;
+import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.coordination.machine.Spool;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Primary;
+
+@Tag("slow")
+class PeerHealthTest {
+  static class SmallDisk {
+    private volatile long free;
+
+    @Bean
+    @Primary
+    Spool smallSpool() {
+      return new Spool(
+          Path.of(System.getProperty("java.io.tmpdir")), () -> new DiskRoom(free, 1 << 30));
+    }
+
+    @JobHandler("print")
+    void print() {}
+  }
+
+  @Test
+  void workerIsOutOfServiceWhileItsDiskIsFull() {
+    try (TestApplications applications = new TestApplications()) {
+      var context = applications.start(List.of("grapevine.test=true"), SmallDisk.class);
+      var worker = PeerHealth.worker(context.getBean(Peer.class));
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(worker.health())
+                      .asString()
+                      .startsWith("OUT_OF_SERVICE")
+                      .contains("print=the disk of this worker is full"));
+
+      context.getBean(SmallDisk.class).free = 1 << 30;
+
+      await().untilAsserted(() -> assertThat(worker.health()).hasToString("UP {}"));
+    }
+  }
+}
