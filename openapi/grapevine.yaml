@@ -3577,7 +3577,27 @@ components:
         rateLimit:
           anyOf: [{$ref: "#/components/schemas/RateLimit"}, {type: "null"}]
         reward: {type: integer, format: int64, description: What a worker earns for each job or item that succeeds.}
-      required: [dead, oldestWaitingFor, paused, rateLimit, reward, running, scheduled, type, waiting, workers]
+        defaults: {$ref: "#/components/schemas/QueueDefaults"}
+      required: [dead, defaults, oldestWaitingFor, paused, rateLimit, reward, running, scheduled, type, waiting, workers]
+
+    QueueDefaults:
+      type: object
+      additionalProperties: false
+      description: >-
+        The options for new jobs of this type that do not name their own, within the limits of the peer. A change replaces
+        all three, so an empty object removes them. A schedule keeps those that it was made with, and live jobs get none.
+      x-errorMessage: {additionalProperties: "is not a default of a queue; those are attemptTimeout, maxAttempts and backoff"}
+      properties:
+        attemptTimeout:
+          anyOf: [{$ref: "#/components/schemas/TimeLimit"}, {type: "null"}]
+        maxAttempts:
+          type: [integer, "null"]
+          format: int32
+          minimum: 1
+          maximum: 2147483647
+          x-errorMessage: must be a whole number, at least 1
+        backoff:
+          anyOf: [{$ref: "#/components/schemas/Backoff"}, {type: "null"}]
 
     QueuePage:
       type: object
@@ -3620,8 +3640,9 @@ components:
       type: object
       additionalProperties: false
       description: New rules for a queue. Members that only answers have are ignored, and other unknown ones are refused.
-      x-errorMessage: {additionalProperties: "is not a rule of a queue; those are paused, rateLimit and reward"}
+      x-errorMessage: {additionalProperties: "is not a rule of a queue; those are paused, rateLimit, reward and defaults"}
       properties:
+        defaults: {$ref: "#/components/schemas/QueueDefaults"}
         paused:
           type: boolean
           description: >-

@@ -1,5 +1,7 @@
 /** A client of Grapevine's REST API. It needs only `fetch`. */
 
+import { decode, encode, mayBeRounded, type Raw } from './content.js';
+
 const RETRY_MILLIS = 60_000;
 const TEMPORARY = [429, 502, 503, 504];
 const BULK_JOBS = 500;
@@ -92,12 +94,16 @@ export class Client {
     this.#key = key || env?.GRAPEVINE_KEY;
   }
 
-  /** Submits a job. A `Blob`, an `ArrayBuffer` or a `Uint8Array` is sent as it is, and any other payload as JSON. */
+  /**
+   * Submits a job. The content of a `Blob`, an `ArrayBuffer` or a `Uint8Array` is sent, also from within other values.
+   * Throws a `TypeError` for a payload that would not arrive whole, such as a `Map` or NaN.
+   */
   async submit<Result = unknown>(type: string, payload: unknown = null, options: SubmitOptions = {}): Promise<Job<Result>> {
     const { idempotencyKey, ...rest } = options;
-    const response = isRaw(payload)
-      ? await this.request(`queues/${encodeURIComponent(type)}/jobs?${query(rest)}`, submission(payload, idempotencyKey))
-      : await this.request('jobs', submission(JSON.stringify({ type, payload, ...rest }), idempotencyKey));
+    const body = await encode(payload);
+    const response = typeof body !== 'string'
+      ? await this.request(`queues/${encodeURIComponent(type)}/jobs?${query(rest)}`, submission(body, idempotencyKey))
+      : await this.request('jobs', submission(jobText(type, body, rest), idempotencyKey));
     const { id, duplicate } = await response.json();
     return new Job(this, id, duplicate);
   }
@@ -114,7 +120,8 @@ export class Client {
       length = 0;
     };
     for (const payload of payloads) {
-      const body = isRaw(payload) ? '' : JSON.stringify({ type, payload: payload ?? null, ...options });
+      const encoded = await encode(payload);
+      const body = typeof encoded === 'string' ? jobText(type, encoded, options) : '';
       if (!body || bodies.length === BULK_JOBS || length + body.length > BULK_LENGTH) await flush();
       if (!body || body.length > BULK_LENGTH) {
         jobs.push(await this.submit(type, payload, options));
@@ -130,7 +137,8 @@ export class Client {
   /** Creates or replaces a schedule, which submits a job with a JSON payload at each tick. */
   async schedule(name: string, cron: string, type: string, payload: unknown = null, options: JobOptions & { zone?: string } = {}): Promise<void> {
     const { zone = 'UTC', ...rest } = options;
-    const body = JSON.stringify({ cron, zone, job: { type, payload, ...rest } });
+    const body = await encode({ cron, zone, job: { type, payload, ...rest } });
+    if (typeof body !== 'string') throw new TypeError('The payload of a schedule cannot have files.');
     const headers = { 'Content-Type': 'application/json' };
     await (await this.request(`schedules/${encodeURIComponent(name)}`, { method: 'PUT', headers, body })).text();
   }
@@ -165,7 +173,7 @@ export class Client {
       }
       deadline ??= Date.now() + RETRY_MILLIS;
       if ((error.status && !TEMPORARY.includes(error.status)) || Date.now() + pause > deadline) throw error;
-      await sleep(pause);
+      await sleep(pause, init.signal);
     }
   }
 }
@@ -195,12 +203,11 @@ export class Job<Result = unknown> {
     return this.#client.job((await response.json()).id);
   }
 
-  /** Waits for the result, which is a value if it is JSON, and otherwise a `Blob`. Throws {@link JobFailed} if there is none. */
+  /** Waits for the result, which is a value, perhaps with files in it, or a `Blob`. Throws {@link JobFailed} if there is none. */
   async result(options: WaitOptions = {}): Promise<Result> {
     const { result } = await this.#awaitSuccess(options);
-    if (result?.json != null) return result.json as Result;
-    const response = await this.download(options);
-    return /^application\/json\s*(;|$)/i.test(response.headers.get('Content-Type') ?? '') ? response.json() : (await response.blob() as Result);
+    if (result?.json != null && !mayBeRounded(result.json)) return result.json as Result;
+    return await decode(await this.download(options)) as Result;
   }
 
   /** Waits as {@link result} does, and returns a response from which a large result can be streamed. */
@@ -259,15 +266,13 @@ export class Job<Result = unknown> {
   }
 }
 
-type Raw = Blob | ArrayBuffer | Uint8Array<ArrayBuffer>;
-
-function isRaw(payload: unknown): payload is Raw {
-  return payload instanceof Blob || payload instanceof ArrayBuffer || payload instanceof Uint8Array;
+function jobText(type: string, payload: string, options: JobOptions): string {
+  return `${JSON.stringify({ type, ...options }).slice(0, -1)},"payload":${payload}}`;
 }
 
 function submission(body: string | Raw, key: string = crypto.randomUUID()): RequestInit {
-  const type = typeof body === 'string' ? 'application/json' : (body instanceof Blob && body.type) || 'application/octet-stream';
-  return { method: 'POST', body, headers: { 'Content-Type': type, 'Idempotency-Key': key } };
+  const { type, content } = typeof body === 'string' ? { type: 'application/json', content: body } : body;
+  return { method: 'POST', body: content, headers: { 'Content-Type': type, 'Idempotency-Key': key } };
 }
 
 function query({ labels = {}, ...options }: JobOptions): URLSearchParams {
@@ -280,6 +285,15 @@ function query({ labels = {}, ...options }: JobOptions): URLSearchParams {
   return parameters;
 }
 
-function sleep(millis: number): Promise<void> {
-  return new Promise(resolve => setTimeout(resolve, millis));
+/** Ends early at the signal, whose reason the next call then throws. */
+function sleep(millis: number, signal?: AbortSignal | null): Promise<void> {
+  return new Promise(resolve => {
+    const timer = setTimeout(end, millis);
+    signal?.addEventListener('abort', end);
+    function end() {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', end);
+      resolve();
+    }
+  });
 }

@@ -1,9 +1,29 @@
-"""Tasks and a client for Grapevine, a job queue whose workers can be anywhere.
+"""Tasks and clients for Grapevine, a job queue whose workers can be anywhere.
 
-Mark functions with `task`, serve them with `grapevine work tasks.py`, and submit jobs with `Client`.
+Mark functions with `task`, serve them with `grapevine work`, and submit jobs with their `submit` method.
+`Client` and `AsyncClient` submit jobs of any type by its name.
 """
 
-from grapevine._client import Client, GrapevineError, Job, JobFailed
-from grapevine._tasks import BadInput, job, task
+from grapevine import testing
+from grapevine._async_client import AsyncClient, AsyncJob
+from grapevine._client import Client, Job
+from grapevine._errors import BadInput, GrapevineError, JobFailed
+from grapevine._options import Options
+from grapevine._running import around_job, job
+from grapevine._tasks import Task, task
 
-__all__ = ["BadInput", "Client", "GrapevineError", "Job", "JobFailed", "job", "task"]
+__all__ = [
+    "AsyncClient",
+    "AsyncJob",
+    "BadInput",
+    "Client",
+    "GrapevineError",
+    "Job",
+    "JobFailed",
+    "Options",
+    "Task",
+    "around_job",
+    "job",
+    "task",
+    "testing",
+]

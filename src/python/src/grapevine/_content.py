@@ -1,48 +1,130 @@
-"""Turns Python values into the bytes of payloads and results."""
+"""Turns Python values into the bytes of payloads and results. A value is encoded whole, or is refused.
 
-import contextlib
+There are three forms. A lone `Path` or `bytes` is raw content, a value without any is JSON, and a value that
+contains some is a form, which `_forms` describes. Equal values always give equal bytes, because the peer
+compares those when an idempotency key is used again.
+"""
+
+import dataclasses
+import io
 import json
 import mimetypes
-from pathlib import Path
+from collections import deque
+from collections.abc import Iterator, Mapping, Set, ValuesView
+from pathlib import Path, PurePath
 from typing import Any
 
-from pydantic_core import SchemaSerializer, to_jsonable_python
+from pydantic import BaseModel
+from pydantic_core import to_jsonable_python
 
-JSON = "application/json"
-BINARY = "application/octet-stream"
+from grapevine._forms import BINARY, JSON, Body, Place, suffix_of, write_form
+
+_SCALARS = {str, int, float, bool, type(None)}
+
+# Other suffixes travel as a parameter of the media type, because each system has its own table of them.
+USUAL_SUFFIXES = {"application/pdf": ".pdf", "image/png": ".png", "image/jpeg": ".jpg", "text/plain": ".txt"}
+
+
+def encode(value: Any, as_form: bool = False) -> Body:
+    """Raises ValueError for a value that would not arrive whole, and OSError for an unreadable file."""
+    splitter = _Splitter()
+    rest = splitter.split(value, ())
+    if isinstance(value, Path):
+        return Body(_media_type(value), [splitter.files[()]])
+    if () in splitter.files:
+        return Body(BINARY, [splitter.files[()]])
+    text = _dump(rest)
+    return write_form(text, splitter.files) if splitter.files or as_form else Body(JSON, [text])
 
 
 def to_json(value: Any) -> bytes:
-    """Encodes what Pydantic can, and arrays such as NumPy's. Raises ValueError for anything else, and NaN."""
-    content = json.dumps(
-        to_jsonable_python(value, fallback=_as_list),
-        allow_nan=False,
-        ensure_ascii=False,
-        separators=(",", ":"),
-    ).encode()
-    if b"null" in content:
-        # A Pydantic model turns NaN into null in its untyped fields, but keeps it in its Python form.
-        with contextlib.suppress(TypeError):  # A set of models has no such form.
-            plain = SchemaSerializer({"type": "any"}).to_python(value)
-            json.dumps(plain, allow_nan=False, skipkeys=True, default=lambda v: getattr(v, "tolist", list)())
-    return content
+    """Like `encode`, for places that take only JSON."""
+    body = encode(value)
+    if body.media_type != JSON:
+        raise ValueError("files and bytes cannot be sent here, only JSON")
+    return b"".join(body)
+
+
+def _media_type(file: Path) -> str:
+    guess, compression = mimetypes.guess_type(file)
+    media_type, suffix = guess if guess and not compression else BINARY, suffix_of(file.name)
+    return (
+        f"{media_type};suffix={suffix}" if suffix and USUAL_SUFFIXES.get(media_type) != suffix else media_type
+    )
+
+
+def _dump(value: Any) -> bytes:
+    plain = to_jsonable_python(value, fallback=_as_list)
+    return json.dumps(plain, allow_nan=False, ensure_ascii=False, separators=(",", ":")).encode()
+
+
+def _is_array(value: Any) -> bool:
+    # A pandas Series has keys, which its list would lose.
+    return hasattr(value, "tolist") and not hasattr(value, "keys")
 
 
 def _as_list(value: Any) -> Any:
-    if not hasattr(value, "tolist"):
+    if not _is_array(value):
         raise ValueError(f"a value of type {type(value).__name__} has no form in JSON")
     return value.tolist()
 
 
-def encode(value: Any) -> tuple[str, bytes | Path]:
-    """Returns the media type and the content. Files and bytes are raw, and everything else is JSON."""
-    if isinstance(value, Path):
-        media_type, compression = mimetypes.guess_type(value)
-        return (media_type if media_type and not compression else BINARY), value
-    if isinstance(value, bytes | bytearray):
-        return BINARY, bytes(value)
-    return JSON, to_json(value)
+class _Splitter:
+    """Takes the files out of a value, and refuses what Pydantic would encode with a loss."""
+
+    def __init__(self) -> None:
+        self.files: dict[Place, bytes | Path] = {}
+        self._changes = 0
+
+    def split(self, value: Any, place: Place) -> Any:
+        if type(value) in _SCALARS:
+            return value
+        if isinstance(value, Path | bytes | bytearray | memoryview):
+            self.files[place] = _readable(value) if isinstance(value, Path) else bytes(value)
+            self._changes += 1
+            return None
+        if isinstance(value, PurePath | io.IOBase):
+            raise ValueError(f"a {type(value).__name__} cannot be sent; use a Path or bytes for content")
+        if hasattr(value, "get_secret_value"):
+            raise ValueError(f"a {type(value).__name__} would arrive as asterisks; use get_secret_value()")
+        if isinstance(value, BaseModel):
+            return self._split_model(value, place)
+        if dataclasses.is_dataclass(value) and not isinstance(value, type):
+            value = {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+        if isinstance(value, Mapping):
+            return self._split_mapping(value, place)
+        if isinstance(value, Set | Iterator):
+            # The order of a set differs from process to process, and an iterator can be read only once.
+            value = sorted(value, key=repr) if isinstance(value, set | frozenset) else list(value)
+            self._changes += 1
+        if isinstance(value, list | tuple | deque | range | ValuesView):
+            if set(map(type, value)) <= _SCALARS:
+                return list(value)
+            return [self.split(element, (*place, str(index))) for index, element in enumerate(value)]
+        return self.split(value.tolist(), place) if _is_array(value) else value
+
+    def _split_mapping(self, value: Mapping[Any, Any], place: Place) -> dict[str, Any]:
+        if any(isinstance(key, PurePath | bytes) for key in value):
+            raise ValueError("files and bytes cannot be the keys of a dict")
+        names = to_jsonable_python(dict.fromkeys(value), fallback=_as_list)
+        if len(names) < len(value):
+            raise ValueError("two keys of a dict are the same text in JSON")
+        return {name: self.split(it, (*place, name)) for name, it in zip(names, value.values(), strict=True)}
+
+    def _split_model(self, model: BaseModel, place: Place) -> Any:
+        """Leaves a model as it is if it can, so that its own serializers for JSON apply."""
+        changes = self._changes
+        try:
+            fields = model.model_dump(by_alias=True)
+        except TypeError:  # A set of models has no such form.
+            fields = dict(model)
+        fields = self.split(fields, place)
+        json.dumps(fields, allow_nan=False, default=repr)  # The model itself would turn NaN into null.
+        return model if changes == self._changes else fields
 
 
-def without_parameters(media_type: str) -> str:
-    return media_type.partition(";")[0].strip().lower()
+def _readable(file: Path) -> Path:
+    if not file.is_file():
+        raise FileNotFoundError(f"the path {file} is not a file")
+    file.open("rb").close()
+    return file.absolute()

@@ -3,20 +3,43 @@
 import pickle
 import struct
 from dataclasses import dataclass
+from enum import Enum, auto
 from pathlib import Path
+
+from grapevine._forms import Body
 
 LENGTH = struct.Struct("!Q")
 
 
 @dataclass
+class Program:
+    """What a slot imports, which is the first message to it."""
+
+    modules: list[str]
+    """Dotted names or paths."""
+    only: list[str]
+    """The tasks to serve; empty for all."""
+    sources: dict[str, bytes]
+    """The code of those modules by their names. If it is empty, the slot reads them from the disk."""
+
+
+@dataclass
 class Description:
-    """A task, as the peer needs to know it. A slot's first message is a list of these."""
+    """A task, as the peer needs to know it. A concurrency of 0 means that it uses the shared slots."""
 
     name: str
     description: str
     schema: str
     concurrency: int
-    takes_file: bool
+    keep_slot: bool
+
+
+@dataclass
+class Ready:
+    """A slot's first message."""
+
+    tasks: dict[str, Description]
+    sources: dict[str, bytes]
 
 
 @dataclass
@@ -25,7 +48,7 @@ class Call:
     job: str
     attempt: int
     folder: Path
-    payload: bytes | Path
+    payload: Body
 
 
 @dataclass
@@ -34,17 +57,19 @@ class Progress:
     message: str
 
 
-@dataclass
-class Result:
-    media_type: str
-    content: bytes | Path
+class Cause(Enum):
+    ERROR = auto()
+    BAD_INPUT = auto()
+    MISMATCH = auto()
+    BAD_RESULT = auto()
+    NOT_STARTED = auto()
 
 
 @dataclass
 class Failure:
     error: str
     trace: str = ""
-    is_final: bool = False
+    cause: Cause = Cause.ERROR
 
 
 def frame(message: object) -> bytes:

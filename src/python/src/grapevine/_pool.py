@@ -3,19 +3,24 @@
 import asyncio
 import codecs
 import contextlib
+import dataclasses
+import json
 import os
 import pickle
 import signal
 import socket
 import sys
+import time
 from collections.abc import Coroutine
-from pathlib import Path
 from typing import Any
 
-from grapevine._messages import LENGTH, Call, Description, Failure, Progress, Result, frame
+from grapevine._forms import Body
+from grapevine._messages import LENGTH, Call, Cause, Description, Failure, Program, Progress, Ready, frame
 
 MAX_LOG_LENGTH = 64 * 1024
 KILL_SECONDS = 5
+MAX_IMPORT_PAUSE_SECONDS = 60
+IMPORTING = "a new Python process is importing the tasks"
 
 # Nothing is ever written to this pipe. Slots see its end when the supervisor dies, however that happens.
 LIFELINE, _ = os.pipe()
@@ -37,67 +42,80 @@ class ImportFailed(Exception):
 class Run:
     """One attempt of a job, with the news that the peer has not fetched yet."""
 
-    def __init__(self, call: Call) -> None:
-        self.call = call
+    def __init__(self, call: Call, slot: "Slot") -> None:
+        self.call, self.slot = call, slot
         self.log = ""
         self.progress: Progress | None = None
-        self.outcome: asyncio.Future[Result | Failure] = asyncio.get_running_loop().create_future()
-        self.slot: Slot | None = None
+        self.outcome: asyncio.Future[Body | Failure] = asyncio.get_running_loop().create_future()
         self.is_cancelled = False
 
     def cancel(self) -> None:
         """Interrupts the function, and kills its processes if it has not ended five seconds later."""
-        if self.slot and not self.is_cancelled and not self.outcome.done():
+        if not self.is_cancelled and not self.outcome.done():
+            self.is_cancelled, self.slot.is_usable = True, False
             self.slot.signal(signal.SIGINT)
-            kill = asyncio.get_running_loop().call_later(KILL_SECONDS, self.slot.signal, signal.SIGKILL)
-            self.outcome.add_done_callback(lambda _: kill.cancel())
-        self.is_cancelled = True
+            asyncio.get_running_loop().call_later(KILL_SECONDS, self.slot.kill)
 
 
 class Slot:
     """A process that runs one job at a time. It leads a process group, which has its children too."""
 
-    def __init__(self) -> None:
-        self.tasks: dict[str, Description] = {}
+    def __init__(self, number: int) -> None:
+        self.number = number
+        self.jobs = 0
+        self.is_usable = True
         self._run: Run | None = None
         self._decoder = codecs.getincrementaldecoder("utf-8")("replace")
 
-    async def start(self, file: Path, source: bytes) -> None:
-        """Starts the process, and waits until it has imported this version of the file."""
+    async def start(self, program: Program) -> None:
+        """Starts the process, and waits until it has imported the program."""
         ours, theirs = socket.socketpair()
         self._output, output = os.pipe()
         os.set_blocking(self._output, False)
         self._reader, self._writer = await asyncio.open_connection(sock=ours)
         self._process = await asyncio.create_subprocess_exec(
             *(sys.executable, "-u", "-X", "faulthandler", "-m", "grapevine._slot"),
-            *(str(file), str(theirs.fileno()), str(LIFELINE)),
-            stdin=asyncio.subprocess.PIPE,
+            *(str(theirs.fileno()), str(LIFELINE)),
+            stdin=asyncio.subprocess.DEVNULL,
             stdout=output,
             stderr=output,
             pass_fds=(theirs.fileno(), LIFELINE),
-            env={**os.environ, "PYTHONIOENCODING": "utf-8:backslashreplace"},
+            env={
+                **os.environ,
+                "PYTHONIOENCODING": "utf-8:backslashreplace",
+                "GRAPEVINE_SLOT": str(self.number),
+            },
             start_new_session=True,
         )
-        assert self._process.stdin
-        self._process.stdin.write(source)
-        self._process.stdin.close()
+        self._writer.write(frame(program))
         theirs.close()
         os.close(output)
         asyncio.get_running_loop().add_reader(self._output, self._read_output)
         self.ended = asyncio.create_task(self._await_end())
-        tasks = await self._receive()
-        if isinstance(tasks, Failure):
-            raise ImportFailed(f"{file.name} could not be imported. {tasks.error}")
-        self.tasks = {task.name: task for task in tasks}
+        while isinstance(message := await self._receive(), Progress):
+            pass
+        if isinstance(message, Failure):
+            raise ImportFailed(f"{', '.join(program.modules)} could not be imported. {message.error}")
+        self.ready: Ready = message
 
-    async def perform(self, run: Run) -> Result | Failure:
-        self._run, run.slot = run, self
+    async def perform(self, run: Run) -> Body | Failure:
+        self._run = run
+        self.jobs += 1
         self._writer.write(frame(run.call))
         while isinstance(message := await self._receive(), Progress):
             run.progress = message
         self._run = None
-        assert isinstance(message, Result | Failure)
+        assert isinstance(message, Body | Failure)
         return message
+
+    def dump_stacks(self) -> None:
+        """Makes the process write where its threads are to the job's log, even from within native code."""
+        with contextlib.suppress(ProcessLookupError):
+            self._process.send_signal(signal.SIGQUIT)
+
+    def kill(self) -> None:
+        self.is_usable = False
+        self.signal(signal.SIGKILL)
 
     def signal(self, number: int) -> None:
         if not self.ended.done():
@@ -110,7 +128,7 @@ class Slot:
             (length,) = LENGTH.unpack(await self._reader.readexactly(LENGTH.size))
             message = pickle.loads(await self._reader.readexactly(length))
         except (EOFError, OSError):
-            self.signal(signal.SIGKILL)
+            self.kill()
             return Failure(describe_exit(await self.ended))
         if not self.ended.done():
             self._read_output()
@@ -121,7 +139,7 @@ class Slot:
             return await self._process.wait()
         finally:
             # This also runs when the supervisor stops, because that cancels all tasks of its event loop.
-            self.signal(signal.SIGKILL)
+            self.kill()
             self._read_output()
             asyncio.get_running_loop().remove_reader(self._output)
             os.close(self._output)
@@ -151,77 +169,131 @@ def describe_exit(code: int) -> str:
 
 
 class Pool:
-    """The slots of all tasks in a file. It replaces those that die, and all of them on a reload."""
+    """The numbered slots that all tasks share, or those of one task with a concurrency of its own."""
 
-    def __init__(self, file: Path) -> None:
-        self.file = file
+    def __init__(self, max_jobs: int) -> None:
+        self.slots: list[Slot] = []
+        self.obstacle = IMPORTING
+        self._max_jobs = max_jobs
+        self._busy: dict[
+            int, Slot
+        ] = {}  # After a reload, a number stays busy until its old slot has finished.
+
+    def usable(self) -> int:
+        return sum(slot.is_usable for slot in self.slots)
+
+    def start(self, call: Call) -> Run | None:
+        """Returns None if no slot is ready. A job never waits here, since its attempt's time would pass."""
+        slot = next((it for it in self.slots if it.is_usable and it.number not in self._busy), None)
+        if slot is None:
+            return None
+        self._busy[slot.number] = slot
+        in_background(self._perform(run := Run(call, slot)))
+        return run
+
+    async def _perform(self, run: Run) -> None:
+        slot, began = run.slot, time.monotonic()
+        outcome = await slot.perform(run)
+        # An exception may have left threads, locks or a broken connection behind for the next job.
+        has_raised = isinstance(outcome, Failure) and outcome.cause is Cause.ERROR
+        is_spoilt = run.is_cancelled or (has_raised and not slot.ready.tasks[run.call.task].keep_slot)
+        if is_spoilt or slot.jobs == self._max_jobs or slot not in self.slots:
+            slot.kill()
+        del self._busy[slot.number]
+        run.outcome.set_result(outcome)
+        end = (
+            "was interrupted" if run.is_cancelled else "succeeded" if isinstance(outcome, Body) else "failed"
+        )
+        error = f": {outcome.error[:200]!r}" if isinstance(outcome, Failure) and not run.is_cancelled else ""
+        call, seconds = run.call, time.monotonic() - began
+        report(f"{call.task} {call.job} attempt {call.attempt} {end} after {seconds:.2f} s{error}")
+
+    def replace_all(self, slots: list[Slot]) -> None:
+        for old in self.slots:
+            if old not in self._busy.values():
+                old.kill()
+        self.slots = slots
+
+
+class Pools:
+    """All slots of a worker. It replaces those that end, and all of them on a reload."""
+
+    def __init__(self, program: Program, shared_slots: int, max_jobs: int) -> None:
+        self.program, self._shared_slots, self._max_jobs = program, shared_slots, max_jobs
         self.tasks: dict[str, Description] = {}
-        self.failure: asyncio.Future[str] = asyncio.get_running_loop().create_future()
-        self._source = b""  # A slot that dies is replaced with this code, whatever the file has by then.
-        self._current: set[Slot] = set()
-        self._idle: dict[str, asyncio.Queue[Slot]] = {}
+        self.by_path: dict[str, Pool] = {}
         self._loading = asyncio.Lock()
 
     async def load(self) -> None:
-        """Imports the file in new slots, which get all further jobs. If that fails, nothing changes."""
+        """Imports the modules in new slots, which get all further jobs. If that fails, nothing changes."""
         async with self._loading:
-            try:
-                source = self.file.read_bytes()
-            except OSError as unreadable:
-                raise ImportFailed(f"{self.file.name} could not be imported. {unreadable}") from None
             # The first import runs alone, so that only one process downloads a model or prints an error.
-            first = await self._start(source)
-            names = [task.name for task in first.tasks.values() for _ in range(task.concurrency)]
-            others = await asyncio.gather(*(self._start(source) for _ in names[1:]), return_exceptions=True)
+            first = await self._start(0, dataclasses.replace(self.program, sources={}))
+            program = dataclasses.replace(self.program, sources=first.ready.sources)
+            sizes = {
+                path_of(task): task.concurrency or self._shared_slots for task in first.ready.tasks.values()
+            }
+            numbers = [number for size in sizes.values() for number in range(size)]
+            others = await asyncio.gather(
+                *(self._start(it, program) for it in numbers[1:]), return_exceptions=True
+            )
             slots = [first, *(other for other in others if isinstance(other, Slot))]
             if errors := [other for other in others if isinstance(other, BaseException)]:
                 for slot in slots:
-                    slot.signal(signal.SIGKILL)
+                    slot.kill()
                 raise errors[0]
-            self.tasks, self._source = first.tasks, source
-            self._current.clear()
-            for idle in self._idle.values():
-                while not idle.empty():
-                    idle.get_nowait().signal(signal.SIGKILL)
-            for name, slot in zip(names, slots, strict=True):
-                self._add(name, slot)
+            self.tasks, self.program = first.ready.tasks, program
+            for path, size in sizes.items():
+                pool = self.by_path.setdefault(path, Pool(self._max_jobs))
+                pool.replace_all([slots.pop(0) for _ in range(size)])
+                for slot in pool.slots:
+                    in_background(self._replace_at_end(pool, slot))
 
-    async def perform(self, run: Run) -> None:
-        """Runs a job in a slot of its task. It has to wait only while a slot is being replaced."""
-        idle = self._idle[run.call.task]
-        while (slot := await idle.get()).ended.done():
-            pass
-        run.outcome.set_result(Failure("cancelled") if run.is_cancelled else await slot.perform(run))
-        if slot in self._current:
-            idle.put_nowait(slot)
-        else:
-            slot.signal(signal.SIGKILL)
-
-    async def _start(self, source: bytes) -> Slot:
-        slot = Slot()
-        await slot.start(self.file, source)
-        if self.tasks and layout(slot.tasks) != layout(self.tasks):
-            slot.signal(signal.SIGKILL)
+    async def _start(self, number: int, program: Program) -> Slot:
+        slot = Slot(number)
+        await slot.start(program)
+        if self.tasks and layout(slot.ready.tasks) != layout(self.tasks):
+            slot.kill()
             raise ImportFailed(
-                "The names or the concurrency of the tasks have changed, which needs a restart."
+                "The names, parameters or concurrency of the tasks have changed, which needs a restart."
             )
         return slot
 
-    def _add(self, name: str, slot: Slot) -> None:
-        self._current.add(slot)
-        self._idle.setdefault(name, asyncio.Queue()).put_nowait(slot)
-        in_background(self._replace_when_dead(name, slot))
+    async def _replace_at_end(self, pool: Pool, old: Slot) -> None:
+        """An import may need a database that is away, so it is tried until it succeeds or a reload comes."""
+        await old.ended
+        pause = 1
+        while old in pool.slots:
+            try:
+                new = await self._start(old.number, self.program)
+            except (ImportFailed, OSError) as failure:
+                pool.obstacle = str(failure).removesuffix(".")
+                report(f"{failure} The next try is in {pause} s.")
+                await asyncio.sleep(pause)
+                pause = min(2 * pause, MAX_IMPORT_PAUSE_SECONDS)
+                continue
+            if old in pool.slots:
+                pool.slots[old.number], pool.obstacle = new, IMPORTING
+                in_background(self._replace_at_end(pool, new))
+            else:
+                new.kill()
 
-    async def _replace_when_dead(self, name: str, slot: Slot) -> None:
-        await slot.ended
-        async with self._loading:
-            if slot in self._current and not self.failure.done():
-                self._current.remove(slot)
-                try:
-                    self._add(name, await self._start(self._source))
-                except (ImportFailed, OSError) as failure:
-                    self.failure.set_result(str(failure))
+
+def path_of(task: Description) -> str:
+    """The path of the URL at which the pool of a task takes jobs."""
+    return f"/own/{task.name}" if task.concurrency else "/shared"
 
 
-def layout(tasks: dict[str, Description]) -> dict[str, int]:
-    return {name: task.concurrency for name, task in tasks.items()}
+def layout(tasks: dict[str, Description]) -> dict[str, Any]:
+    """What the peer has told others of the tasks. Defaults are left out, since an import may compute them."""
+
+    def without_prose(members: dict[str, Any]) -> dict[str, Any]:
+        return {key: it for key, it in members.items() if key not in ("default", "description")}
+
+    return {
+        name: (it.concurrency, json.loads(it.schema, object_hook=without_prose)) for name, it in tasks.items()
+    }
+
+
+def report(line: str) -> None:
+    print(time.strftime("%Y-%m-%d %H:%M:%S"), line, file=sys.stderr, flush=True)

@@ -1,18 +1,17 @@
-"""Serves the tasks of a file as HTTP endpoints on loopback. `grapevine work` starts this module.
+"""Serves the tasks of some modules as HTTP endpoints on loopback. `grapevine work` starts this module.
 
-Once the file is imported, it prints one line of JSON with its port, its secret and the tasks. Each line on
+Once they are imported, it prints one line of JSON with its port, its secret and the tasks. Each line on
 stdin asks for a reload, and the end of stdin ends it with all its slots, so they never outlive the peer.
 
 The exchange is the contract of all endpoints, in docs/reference/work-types.md. A short job is answered at
 once. A longer one is answered with 202, and each poll then waits for the result or brings the latest log.
 """
 
+import argparse
 import asyncio
 import contextlib
 import dataclasses
-import itertools
 import json
-import mimetypes
 import os
 import secrets
 import shutil
@@ -21,13 +20,23 @@ import tempfile
 from http import HTTPStatus
 from pathlib import Path
 
-from grapevine._content import JSON, without_parameters
-from grapevine._messages import Call, Failure, Result
-from grapevine._pool import ImportFailed, Pool, Run, in_background
+from grapevine._forms import JSON, Body
+from grapevine._messages import Call, Cause, Failure, Program
+from grapevine._pool import KILL_SECONDS, ImportFailed, Pool, Pools, Run, in_background, path_of, report
 
 POLL_SECONDS = 0.5
 HEAD_SECONDS = 30
 MAX_TRACE_LENGTH = 50_000
+MAX_PAYLOAD_IN_MEMORY = 1 << 20
+
+# The status and the further members by which the peer tells the failures apart.
+ANSWERS: dict[Cause, tuple[int, dict[str, bool]]] = {
+    Cause.ERROR: (500, {}),
+    Cause.BAD_INPUT: (422, {}),
+    Cause.MISMATCH: (422, {"mismatch": True}),
+    Cause.BAD_RESULT: (500, {"retry": False}),
+    Cause.NOT_STARTED: (503, {"started": False}),
+}
 
 
 class Exchange:
@@ -38,47 +47,64 @@ class Exchange:
         self.method, self.path, _ = first.split(" ")
         self.headers = {name.lower(): value.strip() for name, value in (line.split(":", 1) for line in lines)}
         self.reader, self.writer = reader, writer
+        self.pool: Pool | None = None
+        self._unread = int(self.headers.get("content-length", 0))
 
-    async def read(self) -> bytes:
-        return await self.reader.readexactly(int(self.headers["content-length"]))
+    async def read_piece(self) -> bytes:
+        piece = await self.reader.readexactly(min(self._unread, MAX_PAYLOAD_IN_MEMORY))
+        self._unread -= len(piece)
+        return piece
 
-    async def save(self, folder: Path) -> Path:
-        suffix = mimetypes.guess_extension(without_parameters(self.headers["content-type"]))
-        path = folder / f"input{suffix or ''}"
-        folder.mkdir()
-        with path.open("wb") as file:
-            while left := int(self.headers["content-length"]) - file.tell():
-                file.write(await self.reader.readexactly(min(left, 1 << 20)))
-        return path
+    async def read(self, file: Path) -> Body:
+        """Reads the payload, and puts a large one into the file."""
+        if self._unread <= MAX_PAYLOAD_IN_MEMORY:
+            return Body(self.headers["content-type"], [await self.read_piece()])
+        with file.open("wb") as output:
+            while piece := await self.read_piece():
+                output.write(piece)
+        return Body(self.headers["content-type"], [file])
+
+    def fail(self, failure: Failure, log: str = "") -> None:
+        status, members = ANSWERS[failure.cause]
+        self.answer(
+            status,
+            {
+                "error": failure.error[:2000],
+                "trace": failure.trace[-MAX_TRACE_LENGTH:],
+                "log": log,
+                **members,
+            },
+        )
 
     def answer(self, status: int, body: object = None, location: str = "") -> None:
         content = json.dumps(body).encode()
         self.writer.write(self._head(status, JSON, len(content), location) + content)
 
-    async def deliver(self, result: Result) -> None:
-        if isinstance(result.content, bytes):
-            self.writer.write(self._head(200, result.media_type, len(result.content)) + result.content)
-            return
-        with result.content.open("rb") as file:
-            self.writer.write(self._head(200, result.media_type, os.fstat(file.fileno()).st_size))
-            while piece := file.read(1 << 20):
-                self.writer.write(piece)
-                await self.writer.drain()
+    async def deliver(self, result: Body) -> None:
+        try:
+            size = result.size()
+        except OSError as gone:
+            return self.fail(Failure(f"A file of the result is gone: {gone}", cause=Cause.BAD_RESULT))
+        self.writer.write(self._head(200, result.media_type, size))
+        for chunk in result:
+            self.writer.write(chunk)
+            await self.writer.drain()
 
-    @staticmethod
-    def _head(status: int, media_type: str, length: int, location: str = "") -> bytes:
+    def _head(self, status: int, media_type: str, length: int, location: str = "") -> bytes:
+        pool = self.pool
         return (
             f"HTTP/1.1 {status} {HTTPStatus(status).phrase}\r\nConnection: close\r\n"
             + (f"Location: {location}\r\n" if location else "")
+            + (f"Grapevine-Slots: {pool.usable()}\r\n" if pool and pool.usable() < len(pool.slots) else "")
             + f"Content-Type: {media_type}\r\nContent-Length: {length}\r\n\r\n"
         ).encode()
 
 
 class Endpoints:
-    def __init__(self, pool: Pool, folder: Path) -> None:
-        self.pool, self.folder = pool, folder
+    def __init__(self, pools: Pools) -> None:
+        self.pools = pools
         self.secret = secrets.token_urlsafe(32)
-        self.numbers = itertools.count(1)
+        self.folders: set[Path] = set()
         self.runs: dict[str, Run] = {}
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -96,97 +122,139 @@ class Endpoints:
         shown = exchange.headers.get("authorization", "")
         if not secrets.compare_digest(shown.encode(), f"Bearer {self.secret}".encode()):
             exchange.answer(401)
-        elif exchange.method == "POST" and exchange.path[1:] in self.pool.tasks:
-            await self.report(await self.begin(exchange), exchange)
-        elif exchange.path not in self.runs:
-            exchange.answer(404)
-        elif exchange.method == "DELETE":
-            self.forget(exchange.path)
-            exchange.answer(200)
-        else:
-            await self.report(exchange.path, exchange)
-
-    async def begin(self, exchange: Exchange) -> str:
-        """Starts a job, and returns the path at which it can be polled."""
-        task, folder = self.pool.tasks[exchange.path[1:]], self.folder / str(next(self.numbers))
-        try:
-            payload = await exchange.save(folder) if task.takes_file else await exchange.read()
-        except BaseException:
-            shutil.rmtree(folder, ignore_errors=True)
-            raise
-        job, attempt = exchange.headers["grapevine-job"], int(exchange.headers["grapevine-attempt"])
-        location = f"/runs/{folder.name}"
-        self.runs[location] = Run(Call(task.name, job, attempt, folder, payload))
-        in_background(self.pool.perform(self.runs[location]))
-        return location
-
-    async def report(self, location: str, exchange: Exchange) -> None:
-        """Answers with the outcome if that comes soon, and otherwise with the news."""
-        run, is_pending = self.runs[location], False
-        try:
-            await asyncio.wait([run.outcome], timeout=POLL_SECONDS)
-            if exchange.reader.at_eof() or exchange.reader.exception():
-                return  # The peer closes the connection when the job is cancelled.
-            outcome = run.outcome.result() if run.outcome.done() else None
-            log, run.log = run.log, ""
-            if isinstance(outcome, Failure):
-                body = {"error": outcome.error[:2000], "trace": outcome.trace[-MAX_TRACE_LENGTH:], "log": log}
-                exchange.answer(422 if outcome.is_final else 500, body)
-            elif outcome and not log:
-                await exchange.deliver(outcome)
+        elif pool := self.pools.by_path.get(exchange.path):
+            exchange.pool = pool
+            if exchange.method == "POST":
+                await self.begin(pool, exchange)
             else:
-                # A result has no room for the log, so the last lines go ahead of it with a redirect.
-                progress = dataclasses.asdict(run.progress) if run.progress else {}
-                exchange.answer(303 if outcome else 202, {**progress, "log": log}, location)
-                is_pending = True
+                exchange.answer(200, {"error": pool.obstacle})
+        elif run := self.runs.get(exchange.path):
+            exchange.pool = self.pools.by_path[path_of(self.pools.tasks[run.call.task])]
+            await (self.interrupt if exchange.method == "DELETE" else self.poll)(run, exchange)
+        else:
+            exchange.answer(404)
+
+    async def begin(self, pool: Pool, exchange: Exchange) -> None:
+        task, job, attempt = (exchange.headers[f"grapevine-{it}"] for it in ("task", "job", "attempt"))
+        folder = run = None
+        try:
+            # An idle worker has no folder, so a cleaner of temporary files cannot take one away.
+            self.folders.add(folder := Path(tempfile.mkdtemp(prefix="grapevine-")))
+            payload = await exchange.read(folder / "payload")
+            run, obstacle = (
+                pool.start(Call(task, job, int(attempt), folder / "files", payload)),
+                pool.obstacle,
+            )
+        except OSError as error:
+            obstacle = f"the payload cannot be saved: {error}"
+            while await exchange.read_piece():
+                pass  # The peer reads no answer before it has sent everything.
         finally:
-            if not is_pending:
-                self.forget(location)
+            if folder and not run:
+                self.delete(folder)
+        if run:
+            self.runs[location_of(run)] = run
+            await self.poll(run, exchange)
+        else:
+            exchange.fail(Failure(obstacle, cause=Cause.NOT_STARTED))
 
-    def forget(self, location: str) -> None:
-        if run := self.runs.pop(location, None):
+    async def poll(self, run: Run, exchange: Exchange) -> None:
+        """Answers with the outcome if that comes soon, and otherwise with the news."""
+        await asyncio.wait([run.outcome], timeout=POLL_SECONDS)
+        if exchange.reader.at_eof() or exchange.reader.exception():
+            # The peer closes the connection when it gives the job up. It may still ask for the traceback.
             run.cancel()
-            run.outcome.add_done_callback(lambda _: shutil.rmtree(run.call.folder, ignore_errors=True))
+            asyncio.get_running_loop().call_later(KILL_SECONDS, self.forget, run)
+            return
+        outcome = run.outcome.result() if run.outcome.done() else None
+        log, run.log = run.log, ""
+        if outcome is None or (log and isinstance(outcome, Body)):
+            # A result has no room for the log, so the last lines go ahead of it with a redirect.
+            progress = dataclasses.asdict(run.progress) if run.progress else {}
+            return exchange.answer(303 if outcome else 202, {**progress, "log": log}, location_of(run))
+        try:
+            if isinstance(outcome, Failure):
+                exchange.fail(outcome, log)
+            else:
+                await exchange.deliver(outcome)
+        finally:
+            self.forget(run)
+
+    async def interrupt(self, run: Run, exchange: Exchange) -> None:
+        """Answers with where the function was: as a traceback, or in the log if it does not end at once."""
+        self.forget(run)
+        await asyncio.wait([run.outcome], timeout=1)
+        if not run.outcome.done():
+            run.slot.dump_stacks()
+            await asyncio.wait([run.outcome], timeout=0.3)
+        outcome = run.outcome.result() if run.outcome.done() else None
+        trace = outcome.trace[-MAX_TRACE_LENGTH:] if isinstance(outcome, Failure) else ""
+        exchange.answer(200, {"trace": trace, "log": run.log})
+
+    def forget(self, run: Run) -> None:
+        if self.runs.pop(location_of(run), None):
+            run.cancel()
+            run.outcome.add_done_callback(lambda _: self.delete(run.call.folder.parent))
+
+    def delete(self, folder: Path) -> None:
+        shutil.rmtree(folder, ignore_errors=True)
+        self.folders.discard(folder)
 
 
-async def work(pool: Pool, folder: Path) -> str:
-    """Serves the tasks until that fails, and returns the reason."""
-    try:
-        await pool.load()
-    except ImportFailed as failure:
-        return str(failure)
-    endpoints = Endpoints(pool, folder)
+def location_of(run: Run) -> str:
+    return f"/runs/{run.call.folder.parent.name}"
+
+
+async def work(endpoints: Endpoints) -> None:
+    await endpoints.pools.load()
     server = await asyncio.start_server(endpoints.serve, "127.0.0.1", 0, backlog=1024)
-    port, tasks = server.sockets[0].getsockname()[1], list(map(dataclasses.asdict, pool.tasks.values()))
-    print(json.dumps({"port": port, "secret": endpoints.secret, "tasks": tasks}), flush=True)
-    return await pool.failure
+    tasks = [{**dataclasses.asdict(task), "path": path_of(task)} for task in endpoints.pools.tasks.values()]
+    print(
+        json.dumps({"port": server.sockets[0].getsockname()[1], "secret": endpoints.secret, "tasks": tasks}),
+        flush=True,
+    )
+    await asyncio.Event().wait()
 
 
-async def reload(pool: Pool) -> None:
+async def reload(pools: Pools) -> None:
     try:
-        await pool.load()
-        print(f"Reloaded {pool.file.name}. Running jobs finish with the old code.", file=sys.stderr)
+        await pools.load()
+        report(f"Reloaded {', '.join(pools.program.modules)}. Running jobs finish with the old code.")
     except (ImportFailed, OSError) as failure:
-        print(f"{failure} The old code keeps running.", file=sys.stderr)
+        report(f"{failure} The old code keeps running.")
 
 
-async def supervise(file: Path, folder: Path) -> str | None:
-    pool = Pool(file)
-    working = asyncio.create_task(work(pool, folder))
+async def supervise(endpoints: Endpoints) -> None:
+    working = asyncio.create_task(work(endpoints))
 
     def read_command() -> None:
         if os.read(sys.stdin.fileno(), 1024):
-            in_background(reload(pool))
+            in_background(reload(endpoints.pools))
         else:
             working.cancel()
 
     asyncio.get_running_loop().add_reader(sys.stdin, read_command)
     with contextlib.suppress(asyncio.CancelledError):
-        return await working
-    return None
+        await working
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser()
+    parser.add_argument("modules", nargs="+")
+    parser.add_argument("--only", action="append", default=[])
+    parser.add_argument("--concurrency", type=int, default=1)
+    parser.add_argument("--max-jobs", type=int, default=0)
+    given = parser.parse_args()
+    os.setsid()  # Signals from the terminal are for the peer, which lets running jobs finish.
+    endpoints = Endpoints(Pools(Program(given.modules, given.only, {}), given.concurrency, given.max_jobs))
+    try:
+        asyncio.run(supervise(endpoints))
+    except ImportFailed as failure:
+        sys.exit(str(failure))
+    finally:
+        for folder in list(endpoints.folders):
+            endpoints.delete(folder)
 
 
 if __name__ == "__main__":
-    os.setsid()  # Signals from the terminal are for the peer, which lets running jobs finish.
-    with tempfile.TemporaryDirectory(prefix="grapevine-", ignore_cleanup_errors=True) as temporary:
-        sys.exit(asyncio.run(supervise(Path(sys.argv[1]).absolute(), Path(temporary))))
+    main()

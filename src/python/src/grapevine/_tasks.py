@@ -1,79 +1,163 @@
-"""What the author of a task uses: the decorator, the running job, and the error for bad input."""
+"""The decorator that declares a task, and the object by which its jobs are submitted."""
 
+from __future__ import annotations
+
+import asyncio
+import functools
+import inspect
+import os
 import re
-import tempfile
-from collections.abc import Callable
-from dataclasses import dataclass
-from pathlib import Path
-from typing import Any, TypeVar, overload
+from collections.abc import Callable, Coroutine
+from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, overload
 
-Function = TypeVar("Function", bound=Callable[..., Any])
+from grapevine._async_client import AsyncClient, AsyncJob
+from grapevine._client import Client, Job, complete
+from grapevine._options import Options
+from grapevine._signature import Signature
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+P = ParamSpec("P")
+R = TypeVar("R")
+Returned = TypeVar("Returned")
+
+declared: dict[str, Task[..., Any, Any]] = {}
 
 
-class BadInput(Exception):
-    """The payload is wrong, so the job fails at once. Any other exception leads to a retry."""
+class Task(Generic[P, Returned, R]):
+    """A function that workers can run. Calling it runs it here, and `submit` makes a job of the call."""
+
+    def __init__(
+        self,
+        function: Callable[P, Returned],
+        name: str,
+        concurrency: int | None,
+        keep_slot: bool,
+        options: Options,
+    ) -> None:
+        functools.update_wrapper(self, function)
+        self.function, self.name, self.concurrency, self.keep_slot = function, name, concurrency, keep_slot
+        # Annotations may name classes that the module defines later, so they are read at the first use.
+        self._signature = functools.cache(lambda: Signature(function))
+        self._options = _checked(options)
+        self._client: Client | AsyncClient | None = None
+        self._key: str | None = None
+
+    def __call__(self, /, *args: P.args, **kwargs: P.kwargs) -> Returned:
+        return self.function(*args, **kwargs)
+
+    def __reduce__(self) -> str:
+        return self.function.__qualname__
+
+    def options(
+        self,
+        *,
+        client: Client | AsyncClient | None = None,
+        idempotency_key: str | None = None,
+        **options: Unpack[Options],
+    ) -> Task[P, Returned, R]:
+        """Returns a copy whose jobs get these options in addition to those of `@task`."""
+        other: Task[P, Returned, R] = object.__new__(Task)
+        vars(other).update(vars(self))
+        other._options = {**self._options, **_checked(options)}
+        other._client, other._key = client or self._client, idempotency_key or self._key
+        return other
+
+    def submit(self, /, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
+        """Submits a job. Raises TypeError or ValueError at once if the arguments cannot be sent."""
+        client = self._client or _default_clients()[0]
+        if not isinstance(client, Client):
+            raise TypeError("submit needs a Client. With an AsyncClient, use submit_async.")
+        payload, result = self._signature().payload(*args, **kwargs), self._signature().result
+        return Job(complete(client._calls._submit(self.name, payload, self._key, self._options, result)))
+
+    async def submit_async(self, /, *args: P.args, **kwargs: P.kwargs) -> AsyncJob[R]:
+        """Like `submit`, for asyncio."""
+        client = self._client or _default_clients()[1]
+        if not isinstance(client, AsyncClient):
+            raise TypeError("submit_async needs an AsyncClient. With a Client, use submit.")
+        payload = await asyncio.to_thread(self._signature().payload, *args, **kwargs)
+        return await client._submit(self.name, payload, self._key, self._options, self._signature().result)
 
 
-@dataclass(frozen=True)
-class Task:
-    function: Callable[..., Any]
-    concurrency: int
+def _checked(options: Options) -> dict[str, Any]:
+    if unknown := options.keys() - Options.__annotations__:
+        raise TypeError(
+            f"{min(unknown)} is no option of a job. Those are {', '.join(Options.__annotations__)}."
+        )
+    return dict(options)
 
 
-declared: dict[str, Task] = {}
+def _default_clients() -> tuple[Client, AsyncClient]:
+    return _clients_for(os.environ.get("GRAPEVINE_URL"), os.environ.get("GRAPEVINE_KEY"))
+
+
+@functools.cache
+def _clients_for(url: str | None, key: str | None) -> tuple[Client, AsyncClient]:
+    return Client(url, key), AsyncClient(url, key)
+
+
+class _Decorator(Protocol):
+    @overload
+    def __call__(
+        self, function: Callable[P, Coroutine[Any, Any, R]], /
+    ) -> Task[P, Coroutine[Any, Any, R], R]: ...
+    @overload
+    def __call__(self, function: Callable[P, R], /) -> Task[P, R, R]: ...
 
 
 @overload
-def task(function: Function, /) -> Function: ...
+def task(function: Callable[P, Coroutine[Any, Any, R]], /) -> Task[P, Coroutine[Any, Any, R], R]: ...
 @overload
-def task(*, concurrency: int = 1) -> Callable[[Function], Function]: ...
-def task(function: Any = None, /, *, concurrency: int = 1) -> Any:
-    """Makes a function a work type, which has the function's name with hyphens for underscores.
+def task(function: Callable[P, R], /) -> Task[P, R, R]: ...
+@overload
+def task(
+    *,
+    name: str | None = None,
+    concurrency: int | None = None,
+    keep_slot: bool = False,
+    **options: Unpack[Options],
+) -> _Decorator: ...
+def task(
+    function: Any = None,
+    /,
+    *,
+    name: str | None = None,
+    concurrency: int | None = None,
+    keep_slot: bool = False,
+    **options: Unpack[Options],
+) -> Any:
+    """Makes a function a work type, whose `name` is by default the function's with hyphens for underscores.
 
-    The one parameter is the payload, which Pydantic checks against its annotation. `Path` and `bytes` mean
-    raw content, also as a result. The function may be `async`, and can still be called directly.
+    Pydantic checks the arguments against their annotations. The content of a `Path` or of `bytes` travels
+    with the job, also within other values and in the result. The function may be `async`.
 
-    `concurrency` is the number of jobs at once. Each has a process of its own, which imports the file once.
+    All tasks of a worker share its slots, each of which is a process. With `concurrency`, a task has so many
+    slots of its own instead. A slot is replaced after any exception but `BadInput`, unless `keep_slot` is
+    set, as for a model that takes long to load. The other options go with each job that `submit` makes.
     """
-    if not isinstance(concurrency, int) or concurrency < 1:
+    if concurrency is not None and (not isinstance(concurrency, int) or concurrency < 1):
         raise ValueError("The concurrency of a task must be a whole number of at least 1.")
 
-    def declare(function: Function) -> Function:
-        name = function.__name__.replace("_", "-")
-        if not re.fullmatch(r"[a-z][a-z0-9-]{0,63}(?<!-)", name):
+    def declare(function: Callable[..., Any]) -> Task[..., Any, Any]:
+        type = name or function.__name__.replace("_", "-")
+        if not re.fullmatch(r"[a-z][a-z0-9.-]{0,63}(?<![.-])", type):
             raise ValueError(
-                f"Rename the task {function.__name__}: it may have up to 64 lower-case letters and digits,"
-                " with underscores between them."
+                f"Rename the task {function.__name__}, or use @task(name=...): a work type has up to 64"
+                " lower-case letters and digits, with hyphens or dots between them."
             )
-        if name in declared and declared[name].function.__module__ != function.__module__:
-            raise ValueError(f"Two modules have a task {function.__name__}. Rename one of them.")
-        declared[name] = Task(function, concurrency)
-        return function
+        if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+            raise TypeError(f"The task {function.__name__} yields. Return a list or a file instead.")
+        if type in declared and not _is_same(declared[type].function, function):
+            raise ValueError(f"Two functions are the task {type}. Give one of them @task(name=...).")
+        declared[type] = Task(function, type, concurrency, keep_slot, options)
+        return declared[type]
 
     return declare if function is None else declare(function)
 
 
-class RunningJob:
-    """The job that this process runs. In a direct call of a task, `id` is empty and progress is ignored."""
-
-    def __init__(self) -> None:
-        self.id = ""
-        """The job's id, which is the same in each attempt."""
-        self.attempt = 1
-        """The number of this attempt, counted from 1."""
-        self._folder: Path | None = None
-        self._progress: tuple[int, str] | None = None
-
-    @property
-    def folder(self) -> Path:
-        """A folder for this attempt's files, which the worker deletes once it has sent the result."""
-        self._folder = self._folder or Path(tempfile.mkdtemp(prefix="grapevine-"))
-        self._folder.mkdir(exist_ok=True)
-        return self._folder
-
-    def progress(self, percent: float, message: str = "") -> None:
-        """Reports progress from 0 to 100. It is cheap, because only the latest report is sent."""
-        self._progress = int(percent), str(message)[:200]
-
-
-job = RunningJob()
+def _is_same(one: Callable[..., Any], other: Callable[..., Any]) -> bool:
+    """A module may be imported twice, for example as a script and by its name."""
+    files = {inspect.getfile(inspect.unwrap(it)) for it in (one, other)}
+    return one.__name__ == other.__name__ and (one.__module__ == other.__module__ or len(files) == 1)

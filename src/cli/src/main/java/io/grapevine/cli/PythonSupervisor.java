@@ -6,34 +6,42 @@ import io.grapevine.os.TaskEnvironment;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
-import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.ExitCode;
 import sun.misc.Signal;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Starts the Python process that serves a file's tasks as HTTP endpoints. The two processes end
- * together: Python ends when its stdin closes, which also happens after a {@code kill -9}, and this
- * process exits when Python does.
+ * Starts the Python process that serves the tasks of some modules as HTTP endpoints. The two
+ * processes end together: Python ends when its stdin closes, which also happens after a {@code kill
+ * -9}, and this process exits when Python does.
  */
 final class PythonSupervisor {
-  /** The line that Python prints once it has imported the file. */
+  /** The line that Python prints once it has imported the modules. */
   record Endpoints(int port, String secret, List<Task> tasks) {}
 
-  record Task(String name, String description, String schema, int concurrency) {}
+  /**
+   * A task. Its concurrency is 0 if it uses the shared slots, and its path is that of its slots.
+   */
+  record Task(String name, String path, String description, String schema, int concurrency) {}
 
   private PythonSupervisor() {}
 
   /** Waits for the import, however long a model takes to load. */
-  static Endpoints start(Terminal terminal, Path file) throws IOException {
-    if (!Files.isRegularFile(file)) {
-      throw new IOException("There is no file %s.".formatted(file));
+  static Endpoints start(Terminal terminal, List<String> arguments) throws IOException {
+    for (String argument : arguments) {
+      if (argument.endsWith(".py") && !Files.isRegularFile(terminal.folder().resolve(argument))) {
+        throw new IOException(
+            "There is no file %s.".formatted(terminal.folder().resolve(argument)));
+      }
     }
     String python = terminal.variable("GRAPEVINE_PYTHON").orElse("python3");
+    List<String> words = new ArrayList<>(List.of(python, "-m", "grapevine._supervisor"));
+    words.addAll(arguments);
     Process process =
-        TaskEnvironment.withoutSettings(
-                new ProcessBuilder(python, "-m", "grapevine._supervisor", file.toString()))
+        TaskEnvironment.withoutSettings(new ProcessBuilder(words))
+            .directory(terminal.folder().toAbsolutePath().toFile())
             .redirectError(Redirect.INHERIT)
             .start();
     Signal.handle(new Signal("HUP"), _ -> reload(process));

@@ -48,10 +48,14 @@ final class ServeCommand implements Callable<Integer> {
       return ExitCode.USAGE;
     }
     Settings settings = new Settings(terminal, arguments);
-    if (join) {
-      new Joining(terminal, settings).join();
+    try {
+      if (join) {
+        new Joining(terminal, settings).join();
+      }
+      service.accept(arguments.toArray(String[]::new));
+    } finally {
+      GitIgnore.protect(settings);
     }
-    service.accept(arguments.toArray(String[]::new));
     new LocalPeer(terminal).remember(settings);
     return ExitCode.OK;
   }

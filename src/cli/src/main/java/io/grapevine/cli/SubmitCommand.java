@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.StringJoiner;
 import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -70,11 +72,7 @@ final class SubmitCommand implements Callable<Integer> {
       return ExitCode.USAGE;
     }
     var body = isFile ? BodyPublishers.ofFile(file()) : BodyPublishers.ofString(payload);
-    String mediaType =
-        isFile
-            ? Objects.requireNonNullElse(
-                URLConnection.guessContentTypeFromName(payload), "application/octet-stream")
-            : Content.JSON;
+    String mediaType = isFile ? mediaTypeOfFile() : Content.JSON;
     StringJoiner query = new StringJoiner("&");
     for (String option : options) {
       // Only the first equals sign separates, as in label=team=search.
@@ -124,5 +122,19 @@ final class SubmitCommand implements Callable<Integer> {
         shown = progress;
       }
     }
+  }
+
+  /**
+   * The suffix travels as a parameter, since many have no media type. A JSON file is a JSON
+   * payload.
+   */
+  private String mediaTypeOfFile() {
+    String guess =
+        Objects.requireNonNullElse(
+            URLConnection.guessContentTypeFromName(payload), "application/octet-stream");
+    Matcher suffix = Pattern.compile("(\\.\\p{Alnum}[\\w+-]{0,15}){1,2}$").matcher(payload);
+    return suffix.find() && !suffix.group().matches(".*\\.(json|pdf|png|jpg|txt)")
+        ? guess + ";suffix=" + suffix.group()
+        : guess;
   }
 }

@@ -15,19 +15,19 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Unmatched;
 
-/** Starts a peer whose only work types are the tasks of a Python file, or one command. */
+/** Starts a peer whose only work types are the tasks of Python modules, or one command. */
 @Command(
     name = "work",
     customSynopsis = {
-      "grapevine work FILE.py [--join] [--SETTING=VALUE...]",
+      "grapevine work MODULE... [--only TASK] [--join] [--SETTING=VALUE...]",
       "       grapevine work --type TYPE [--join] [--SETTING=VALUE...] -- COMMAND..."
     },
     description = {
-      "Do jobs with the tasks of a Python file, or with a command.",
+      "Do jobs with the tasks of Python modules, or with a command.",
       "A command gets the payload on stdin or as the file {input}, and gives its result on stdout"
           + " or as the file {output}.",
       "SIGTERM or Ctrl+C lets running jobs finish, and a second one hands them back. SIGHUP reloads"
-          + " a Python file."
+          + " the Python code."
     })
 final class WorkCommand implements Callable<Integer> {
   private final Terminal terminal;
@@ -44,8 +44,19 @@ final class WorkCommand implements Callable<Integer> {
   @Option(
       names = "--concurrency",
       paramLabel = "N",
-      description = "How many commands run at once; 1 by default.")
+      description =
+          "How many jobs run at once; 1 by default. A task with a concurrency of its own does not"
+              + " count.")
   int concurrency = 1;
+
+  @Option(names = "--only", paramLabel = "TASK", split = ",", description = "Do only these tasks.")
+  List<String> only = new ArrayList<>();
+
+  @Option(
+      names = "--max-jobs",
+      paramLabel = "N",
+      description = "Replace a Python process after so many jobs, in case it leaks.")
+  int maxJobs;
 
   @Parameters(hidden = true)
   List<String> program = new ArrayList<>();
@@ -65,6 +76,14 @@ final class WorkCommand implements Callable<Integer> {
       return ExitCode.USAGE;
     }
     Settings given = new Settings(terminal, arguments);
+    try {
+      return start(given);
+    } finally {
+      GitIgnore.protect(given);
+    }
+  }
+
+  private int start(Settings given) throws IOException {
     Joining joining = new Joining(terminal, given);
     if (join) {
       joining.join();
@@ -94,16 +113,17 @@ final class WorkCommand implements Callable<Integer> {
     if (!arguments.stream().allMatch(Settings::isSetting)) {
       return Optional.of("Write settings as --server.port=9090, and put -- before a command.");
     }
-    if (type == null
-        ? program.size() != 1 || !program.getFirst().endsWith(".py")
-        : program.isEmpty()) {
+    boolean areModules = program.stream().allMatch(it -> it.matches("(?U).*\\.py|\\w+(\\.\\w+)*"));
+    if (program.isEmpty() || (type == null && !areModules)) {
       return Optional.of(
-          "Name one Python file, or a command as in: grapevine work --type compress -- gzip -9");
+          "Name Python modules such as shop.tasks or tasks.py, or a command as in: grapevine work"
+              + " --type compress -- gzip -9");
     }
-    if (type == null ? concurrency != 1 : concurrency < 1) {
-      return Optional.of(
-          "--concurrency is a positive number, and only for commands. In Python, write"
-              + " @task(concurrency=2).");
+    if (concurrency < 1 || maxJobs < 0) {
+      return Optional.of("--concurrency and --max-jobs are positive numbers.");
+    }
+    if (type != null && (maxJobs > 0 || !only.isEmpty())) {
+      return Optional.of("--only and --max-jobs are for Python tasks, and not for a command.");
     }
     return type == null || WorkType.isValid(type)
         ? Optional.empty()
@@ -123,20 +143,24 @@ final class WorkCommand implements Callable<Integer> {
   }
 
   private Settings withTasks(Settings given) throws IOException {
-    PythonSupervisor.Endpoints python =
-        PythonSupervisor.start(terminal, terminal.folder().resolve(program.getFirst()));
+    List<String> words = new ArrayList<>(program);
+    words.addAll(List.of("--concurrency=" + concurrency, "--max-jobs=" + maxJobs));
+    only.forEach(task -> words.add("--only=" + task));
+    PythonSupervisor.Endpoints python = PythonSupervisor.start(terminal, words);
     Settings settings =
-        given.withDefault(
-            "grapevine.worker.work-types",
-            python.tasks().stream()
-                .map(PythonSupervisor.Task::name)
-                .collect(Collectors.joining(",")));
+        given
+            .withDefault("grapevine.worker.slots", concurrency)
+            .withDefault(
+                "grapevine.worker.work-types",
+                python.tasks().stream()
+                    .map(PythonSupervisor.Task::name)
+                    .collect(Collectors.joining(",")));
     for (PythonSupervisor.Task task : python.tasks()) {
       String prefix = "grapevine.http.endpoints[%s].".formatted(task.name());
       settings =
           settings
-              .withDefault(
-                  prefix + "url", "http://127.0.0.1:%s/%s".formatted(python.port(), task.name()))
+              .withDefault(prefix + "url", "http://127.0.0.1:" + python.port() + task.path())
+              .withDefault(prefix + "headers.grapevine-task", task.name())
               .withDefault(prefix + "headers.authorization", "Bearer " + python.secret())
               .withDefault(prefix + "description", task.description())
               .withDefault(prefix + "payload-schema", task.schema())

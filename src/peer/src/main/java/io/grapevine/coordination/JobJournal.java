@@ -186,6 +186,11 @@ public interface JobJournal extends JournalReader, AutoCloseable {
   /** Whether entries can be stored now. */
   Health health();
 
+  /** The defaults of a type's queue, as of about a second ago. Never waits. */
+  default Queues.Defaults defaultsOf(WorkType type) {
+    return Queues.Defaults.NONE;
+  }
+
   /** The room on the store's disk. It may wait for a moment. */
   default DiskRoom room() {
     return DiskRoom.UNKNOWN;

@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.WorkRole;
 import io.grapevine.libp2p.peer.PeerId;
@@ -38,6 +39,14 @@ public interface Queues {
     }
   }
 
+  /** The options for the jobs of a type that have none of their own. Each may be absent. */
+  record Defaults(
+      @Nullable Duration attemptTimeout,
+      @Nullable Integer maxAttempts,
+      @Nullable BackoffPolicy backoff) {
+    public static final Defaults NONE = new Defaults(null, null, null);
+  }
+
   /**
    * The jobs and the rules of one type. A batch counts as one job.
    *
@@ -53,8 +62,9 @@ public interface Queues {
       long dead,
       boolean isPaused,
       @Nullable Rate rateLimit,
-      long reward) {
-    public static final State EMPTY = new State(0, null, 0, 0, 0, false, null, 0);
+      long reward,
+      Defaults defaults) {
+    public static final State EMPTY = new State(0, null, 0, 0, 0, false, null, 0, Defaults.NONE);
   }
 
   /**
@@ -91,6 +101,12 @@ public interface Queues {
    * @param reward 0 to 1 000 000
    */
   void setReward(WorkType type, long reward);
+
+  /**
+   * Sets the defaults for the jobs that are submitted from now on, at other requesters within a
+   * second.
+   */
+  void setDefaults(WorkType type, Defaults defaults);
 
   /** The sums of the rewards for all jobs that this store has ever had. */
   Map<PeerId, Long> rewards(WorkRole by);

@@ -71,7 +71,12 @@ public final class WorkException extends RuntimeException {
   public WorkException after(Duration pause) {
     failure =
         new Failure(
-            failure.code(), failure.detail(), failure.retryable(), pause, failure.stackTrace());
+            failure.code(),
+            failure.detail(),
+            failure.retryable(),
+            pause,
+            failure.stackTrace(),
+            failure.schema());
     return this;
   }
 

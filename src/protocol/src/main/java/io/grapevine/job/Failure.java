@@ -2,6 +2,7 @@ package io.grapevine.job;
 
 import io.grapevine.job.data.WellFormedText;
 import java.time.Duration;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,13 +14,24 @@ import org.jspecify.annotations.Nullable;
  * @param retryAfter the pause that the failed worker asks for, from 1 ms to a day; absent if it
  *     asks for none
  * @param stackTrace of the handler; absent unless that wants its requester to store it
+ * @param schema present if the handler has not run, because the payload does not fit the worker's
+ *     {@linkplain #SCHEMA_ATTRIBUTE version of the schema}; at most 64 characters
  */
 public record Failure(
     FailureCode code,
     String detail,
     boolean retryable,
     @Nullable Duration retryAfter,
-    @Nullable String stackTrace) {
+    @Nullable String stackTrace,
+    @Nullable String schema) {
+  /**
+   * The attribute by which a bid names the version of the schema that its worker checks payloads
+   * against.
+   */
+  public static final String SCHEMA_ATTRIBUTE = "payload-schema";
+
+  private static final int MAX_SCHEMA_LENGTH = 64;
+
   /** The maximum length of a stack trace, in characters. */
   public static final int MAX_STACK_TRACE_LENGTH = 8_000;
 
@@ -38,6 +50,10 @@ public record Failure(
         stackTrace == null || stackTrace.isEmpty()
             ? null
             : WellFormedText.of(withoutMiddle(stackTrace));
+    schema =
+        schema == null || schema.isEmpty()
+            ? null
+            : WellFormedText.shortened(schema, MAX_SCHEMA_LENGTH);
     if (retryAfter != null && retryAfter.compareTo(MAX_RETRY_AFTER) > 0) {
       retryAfter = MAX_RETRY_AFTER;
     } else if (retryAfter != null && retryAfter.compareTo(Duration.ofMillis(1)) < 0) {
@@ -48,7 +64,7 @@ public record Failure(
   /** Creates a failure without a stack trace. */
   public Failure(
       FailureCode code, String detail, boolean retryable, @Nullable Duration retryAfter) {
-    this(code, detail, retryable, retryAfter, null);
+    this(code, detail, retryable, retryAfter, null, null);
   }
 
   /** Creates a failure without a {@code retryAfter}. */
@@ -70,12 +86,25 @@ public record Failure(
 
   /** The same failure with a stack trace. */
   public Failure with(String trace) {
-    return new Failure(code, detail, retryable, retryAfter, trace);
+    return new Failure(code, detail, retryable, retryAfter, trace, schema);
   }
 
   /** Whether this worker will never reach what the job needs, so that only others may try. */
   public boolean rulesOutWorker() {
     return code == FailureCode.UNREACHABLE && MAX_RETRY_AFTER.equals(retryAfter);
+  }
+
+  /** A failure that would repeat at every worker with this version of the schema. */
+  public static Failure mismatch(String schema, String detail) {
+    return new Failure(FailureCode.INPUT_REJECTED, detail, false, null, null, schema);
+  }
+
+  /** The failure of an attempt that has exceeded this {@code attemptTimeout}. */
+  public static Failure timedOut(Duration limit) {
+    return transientFailure(
+        FailureCode.DEADLINE_EXCEEDED,
+        "The attempt took longer than its attemptTimeout of %s."
+            .formatted(limit.toString().substring(2).toLowerCase(Locale.ROOT)));
   }
 
   /** A failure that would repeat at every worker. */

@@ -87,7 +87,7 @@ public record Job(
         lastFailedAttempt()
             .map(
                 it ->
-                    it.end() == AttemptEnd.WORK_FAILED
+                    it.end() == AttemptEnd.WORK_FAILED || it.end() == AttemptEnd.TIMED_OUT
                         ? it.detail()
                         : "The attempt ended as " + it.end() + ".");
     Optional<String> error =
@@ -176,7 +176,7 @@ public record Job(
 
   private static boolean mayBeRetried(JobEvent.AttemptEnded ended) {
     if (ended.verdict() != null) {
-      return ended.verdict().retryable();
+      return ended.verdict().retryable() || ended.end() == AttemptEnd.NOT_BEGUN;
     }
     return !ended.end().hasResult()
         && ended.end() != AttemptEnd.CANCELLED

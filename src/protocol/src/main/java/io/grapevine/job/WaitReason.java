@@ -49,6 +49,8 @@ public record WaitReason(
     TURN,
     /** The work failed, and is tried again after a pause. */
     RETRY,
+    /** The payload does not fit the schemas of the workers that are ready. */
+    MISMATCH,
     /** Workers have hit a rate limit of a service that they call. The refusals give the details. */
     THROTTLED,
     /** An administrator has paused the queue of its type. */

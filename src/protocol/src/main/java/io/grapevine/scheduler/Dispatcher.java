@@ -269,7 +269,7 @@ final class Dispatcher {
 
   /** Forgets the slots of a peer whose last connection has closed. */
   void disconnected(PeerId peer) {
-    registries.values().forEach(registry -> registry.absent(peer));
+    registries.values().forEach(registry -> registry.disconnected(peer));
 
     changed();
   }

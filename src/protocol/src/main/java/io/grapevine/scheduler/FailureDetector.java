@@ -8,11 +8,13 @@ import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AwardCredential;
 import io.grapevine.job.Contact;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.Failure;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.scheduler.Attempt.Phase;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -59,6 +61,8 @@ final class FailureDetector {
 
   /** A silence of so many leases is told to clients. By then a usual fail-over has happened. */
   private static final int LEASES_UNTIL_SILENT = 2;
+
+  
 
   private final JobSpec spec;
   private final SchedulerConfig config;
@@ -118,7 +122,9 @@ final class FailureDetector {
     Duration limit = spec.options().attemptTimeout();
     // The worker stops by itself after this time, even if no message reaches it.
     Duration workTime =
-        limit == null ? timeLeft() : min(limit.plus(config.dialTimeout()), timeLeft());
+        limit == null
+            ? timeLeft()
+            : min(spec.isPlain() ? limit : limit.plus(config.dialTimeout()), timeLeft());
     var award =
         new SchedulerEffect.Dial(
             spec,
@@ -146,7 +152,8 @@ final class FailureDetector {
 
   /** The worker has confirmed the award, which starts its lease. */
   void confirmed(Attempt attempt) {
-    attempt.timesOutAt = timeoutOf(attempt);
+    // A worker that is heard applies the timeout itself, since only it knows when the handler began.
+attempt.timesOutAt = spec.isPlain() ? Instant.MAX : timeoutOf(attempt);
     if (attempt.isLost()) {
       // The worker may have finished meanwhile, and gets the time to send its result.
       attempt.timesOutAt = max(attempt.timesOutAt, now().plus(config.reconnect().grace()));
@@ -246,7 +253,9 @@ final class FailureDetector {
   /** A running attempt has reached its {@code attemptTimeout} or the end of its lease. */
   private Optional<Loss> late(Attempt attempt) {
     if (isPast(attempt.timesOutAt)) {
-      return Optional.of(new Loss(attempt, AttemptEnd.TIMED_OUT, "", true));
+      String detail =
+          Failure.timedOut(Objects.requireNonNull(spec.options().attemptTimeout())).detail();
+      return Optional.of(new Loss(attempt, AttemptEnd.TIMED_OUT, detail, true));
     }
     if (isOnlyOverloaded(attempt)) {
       attempt.dueAt = now().plus(config.lease());

@@ -31,6 +31,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -49,8 +50,8 @@ import org.jspecify.annotations.Nullable;
  * whichever attempt it comes from.
  *
  * <p>Two rules limit fail-over. A failure that is not retryable ends the job, so bad input is not
- * tried on every worker. And an at-most-once job ends as soon as a worker that may have begun is
- * lost.
+ * tried on every worker (but see {@link Mismatches}). And an at-most-once job ends as soon as a
+ * worker that may have begun is lost.
  *
  * <p>Every change is recorded through the {@link WriteAhead}, and {@link #resume} rebuilds the
  * state from those entries after a restart. Workers that may have the job are then dialled before
@@ -73,6 +74,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
   final FailureDetector detector;
   final OutcomeFactory outcomes;
   private final RetryBackoff backoff;
+  private final Mismatches mismatches;
 
   /** When the job gives up unless a new worker has bid; see {@link #LAST_CHANCE}. */
   private Instant lastChance = Instant.MAX;
@@ -110,6 +112,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
         new AttemptBudget(
             spec.maxAttempts(),
             spec.isPlain() && spec.options().delivery() != Delivery.AT_MOST_ONCE);
+    this.mismatches = new Mismatches(attempts, registry);
     this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
 
     this.backoff = new RetryBackoff(spec.options().backoff() != null);
@@ -196,6 +199,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
   @Override
   public boolean mayStartAt(KnownWorker worker, Instant at) {
     return worker.accepts(spec)
+        && !mismatches.rulesOut(worker)
         && at.isBefore(deadline)
         && !backoff.isPausing(worker.id(), at)
         && !attempts.has(each -> each.isOpen() && each.worker.equals(worker.id()));
@@ -213,6 +217,9 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
   Set<PeerId> pausing() {
     Set<PeerId> pausing = new LinkedHashSet<>(backoff.pausing(now()));
     attempts.open().forEach(overdue -> pausing.add(overdue.worker));
+    if (!attempts.all().isEmpty()) {
+      registry.workers().stream().filter(mismatches::rulesOut).forEach(it -> pausing.add(it.id()));
+    }
     return pausing;
   }
 
@@ -339,6 +346,12 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
     }
     if (!isTimeLeft()) {
       expire();
+    } else if (isPast(lastChance) && awaitsOtherSchema()) {
+      lastChance = now().plus(LAST_CHANCE);
+      if (mismatches.areUnanimous(spec, now())) {
+        Attempt last = mismatches.pending().orElseThrow();
+        failForGood(last, Objects.requireNonNull(last.failure));
+      }
     } else if (!hasWorker() && isPast(lastChance)) {
       lastChance = nextLastChance();
       backoff
@@ -350,6 +363,11 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
         .filter(each -> isPast(each.timer()))
         .forEach(each -> detector.timeUp(each).ifPresent(this::failOver));
     reportContact();
+  }
+
+  /** Whether a worker has rejected the payload, and one with another schema may still take it. */
+  boolean awaitsOtherSchema() {
+    return !hasWorker() && mismatches.pending().isPresent();
   }
 
   /** When a job that has had its last chance is checked again. */
@@ -589,6 +607,13 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
       }
       // The work did not begin, so even an at-most-once job may wait again.
       failOver(attempt, AttemptEnd.NOT_BEGUN, failure.detail(), false);
+    } else if (failure.schema() != null && spec.isPlain()) {
+      failOver(attempt, AttemptEnd.NOT_BEGUN, failure.detail(), false);
+    } else if (failure.code() == FailureCode.DEADLINE_EXCEEDED && spec.options().attemptTimeout() != null) {
+      attempt.failure =
+          Failure.timedOut(spec.options().attemptTimeout())
+              .with(requireNonNullElse(failure.stackTrace(), ""));
+      failOver(attempt, AttemptEnd.TIMED_OUT, attempt.failure.detail(), true);
     } else if (isRetried(failure)) {
       failOver(attempt, AttemptEnd.WORK_FAILED, failure.detail(), true);
     } else {
@@ -699,6 +724,8 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
       end(outcomes.expired(attempts.last()), null);
     } else if (attempts.isUsedUp()) {
       end(outcomes.usedUp(), null);
+    } else if (awaitsOtherSchema()) {
+      lastChance = now().plus(LAST_CHANCE);
     } else if (spec.options().backoff() != null && attempts.starts() > startsBeforeBackoff) {
       defer(spec.options().backoff());
     } else if (backoff.isPausing(now()) && !retryAt.isBefore(deadline)) {

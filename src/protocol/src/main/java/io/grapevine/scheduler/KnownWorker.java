@@ -154,6 +154,11 @@ final class KnownWorker {
     refusedClients.clear(); // It may come back with other settings.
   }
 
+  /** The worker has disconnected, and may come back with another schema. */
+  void forgetAttributes() {
+    attributes = Attributes.NONE;
+  }
+
   /** Records that the worker does not accept jobs from this job's client. */
   void refusedClientOf(JobSpec job) {
     refusedClients.add(job.client());

@@ -62,6 +62,10 @@ final class RetryBackoff {
 
   /** The work failed at a worker. */
   void failed(PeerId worker, Failure failure, Instant now, Duration timeLeft) {
+    if (failure.schema() != null) {
+      declined(worker, now, timeLeft);
+      return;
+    }
     if (failure.code().isLimit()) {
       limited(worker, failure, now, timeLeft);
       return;

@@ -326,6 +326,11 @@ public final class Scheduler {
   private WaitReason waitReason(JobId id, List<Refusal> limits, Instant now) {
     if (limits.isEmpty()) {
       WaitReason reason = dispatcher.waitReason(id, now);
+      if (reason.cause() == WaitReason.Cause.RETRY
+          && jobs.get(id) instanceof JobAttempts job
+          && job.awaitsOtherSchema()) {
+        return new WaitReason(WaitReason.Cause.MISMATCH, List.of(), reason.refusals(), 1);
+      }
       return reason.cause() == WaitReason.Cause.RETRY && jobs.get(id) instanceof JobAttempts job
           ? new WaitReason(reason.cause(), List.of(), reason.refusals(), 1, job.pauseLeft(now))
           : reason;
@@ -463,7 +468,7 @@ public final class Scheduler {
    */
   private void idleClaimExpired(JobAttempts job) {
     boolean stays =
-        job.pauseLeft(effects.now()).isPositive()
+        (job.pauseLeft(effects.now()).isPositive() || job.awaitsOtherSchema())
             && job.isAnyWorkerPresent()
             && queue.hasRoomToSpare(job.spec);
     if (!stays) {

@@ -78,6 +78,11 @@ final class WorkerRegistry {
     }
   }
 
+  void disconnected(PeerId id) {
+    absent(id);
+    Optional.ofNullable(workers.get(id)).ifPresent(KnownWorker::forgetAttributes);
+  }
+
   /**
    * An offer asks only this sample, so no job must wait for the bid of another worker. The others
    * are removed once they have no job or slot, which keeps the registry and the time of a decision

@@ -27,13 +27,18 @@ final class OpenAttempt {
   /** Pause between two checks whether a requester without a channel still wants the attempt. */
   static final Duration CHECK_PAUSE = Duration.ofSeconds(3);
 
+  /**
+   * The runner interrupts a handler at its time limit, and has this long to report where it was.
+   */
+  static final Duration STOP_TIME = Duration.ofSeconds(6);
+
   private static final int HEARTBEATS_PER_LEASE = 3;
 
   final Assignment assignment;
   final Reservation bid;
 
-  /** The job's deadline. */
-  final Instant endsAt;
+  /** When a handler that the runner has not reported is given up. Its time counts from its start. */
+  Instant endsAt = Instant.MAX;
 
   /** The client that submitted the job; null if the requester did not name one. */
   final @Nullable Client submitter;
@@ -63,10 +68,10 @@ final class OpenAttempt {
 
   private Instant heardAt = Instant.EPOCH;
 
-  OpenAttempt(Assignment assignment, Reservation bid, Instant endsAt, @Nullable Client submitter) {
+  OpenAttempt(Assignment assignment, Reservation bid, @Nullable Client submitter) {
     this.assignment = assignment;
     this.bid = bid;
-    this.endsAt = endsAt;
+    
     this.submitter = submitter;
   }
 

@@ -247,7 +247,7 @@ public final class Worker {
     } else if (event.payloadSize() > context.maxPayloadSize(assignment.requester())) {
       declineForGood(assignment, "the disk of this worker has no room for the payload");
     } else if (bidder.award(bid.get(), event.waiting())) {
-      confirm(accept(event, bid.get(), context.now()), event);
+      confirm(accept(event, bid.get()), event);
     } else if (!(event.mayWait() && bidder.isServing(bid.get()) && held.add(event, bid.get()))) {
       declineForGood(assignment, "every slot is taken");
       bidder.cameLate(bid.get());
@@ -291,12 +291,12 @@ public final class Worker {
   }
 
   /** Accepts an award that has a slot. */
-  private OpenAttempt accept(WorkerEvent.AwardReceived award, Reservation bid, Instant receivedAt) {
+  private OpenAttempt accept(WorkerEvent.AwardReceived award, Reservation bid) {
     Assignment assignment = award.assignment();
-    Instant endsAt = receivedAt.plus(min(award.timeLeft(), OpenAttempt.MAX_TIME_LEFT));
+    
     String name = award.submitter();
     Client submitter = name == null ? null : new Client(name, assignment.requester());
-    OpenAttempt attempt = new OpenAttempt(assignment, bid, endsAt, submitter);
+    OpenAttempt attempt = new OpenAttempt(assignment, bid, submitter);
     attempt.awaited = award;
     attempt.largePayloadSize = award.payloadSize() > Bytes.MAX_PIECE ? award.payloadSize() : 0;
     context.payloadBytes += attempt.largePayloadSize;
@@ -307,7 +307,7 @@ public final class Worker {
   /** Gives the slot that has just been kept for its requester to a held job. */
   private void begin(HeldJobs.Held job) {
     bidder.pass(job.bid());
-    OpenAttempt attempt = accept(job.award(), job.bid(), job.since());
+    OpenAttempt attempt = accept(job.award(), job.bid());
     attempt.connected(job.award().lease(), context.now());
     if (job.payload() != null) {
       payloadReceived(attempt, job.payload());
@@ -333,7 +333,8 @@ public final class Worker {
     attempt.items = ShareFormat.isShare(payload) ? ShareFormat.count(payload) : 0;
     attempt.startedAt = context.now();
     attempt.heard(context.now());
-    Duration limit = Duration.between(context.now(), attempt.endsAt);
+    Duration limit = min(award.timeLeft(), OpenAttempt.MAX_TIME_LEFT);
+attempt.endsAt = context.now().plus(limit).plus(OpenAttempt.STOP_TIME);
     context.emit(
         new WorkerEffect.StartRun(
             attempt.assignment, attempt.type(), payload, limit, attempt.submitter, award.number()));
@@ -422,8 +423,7 @@ public final class Worker {
 
   /** Sends a heartbeat or check that is due, or ends an attempt whose time is over. */
   private void timeUp(OpenAttempt attempt) {
-    if (!attempt.isRunning()) {
-      failBeforeStart(attempt, "the payload did not come within the lease");
+    if (!attempt.isRunning() ) { failBeforeStart(attempt, "the payload did not come within the lease");
     } else if (context.isPast(attempt.endsAt)) {
       stop(attempt);
       Failure late =

@@ -38,7 +38,7 @@ public sealed interface WorkerEvent {
    * A requester presents an award.
    *
    * @param waiting jobs that wait at the requester for further slots of this kind
-   * @param timeLeft for the whole job, from receipt
+   * @param timeLeft for the handler, from its start
    * @param lease how long the requester waits for a sign of life
    * @param submitter name of the client, for which the requester vouches; absent if it names none
    * @param mayWait whether the worker may hold the job until a slot is free

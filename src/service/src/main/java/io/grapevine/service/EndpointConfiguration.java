@@ -9,11 +9,15 @@ import io.grapevine.starter.settings.StartupException;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.command.CommandHandler;
 import io.grapevine.work.http.BoundedHttpClient;
+import io.grapevine.work.http.EndpointSlots;
 import io.grapevine.work.http.HttpEndpoint;
 import io.grapevine.work.http.HttpForwardHandler;
 import io.grapevine.work.http.HttpUrl;
+import java.net.URI;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -35,9 +39,16 @@ class EndpointConfiguration {
 
   @Bean
   HandlerSource grapevineEndpoints(HttpProperties http, BoundedHttpClient client) {
+    Map<URI, EndpointSlots> slots = new HashMap<>();
     return () ->
         http.endpoints().entrySet().stream()
-            .map(one -> new HttpForwardHandler(endpoint(one.getKey(), one.getValue()), client))
+            .map(one -> endpoint(one.getKey(), one.getValue()))
+            .map(
+                it ->
+                    new HttpForwardHandler(
+                        it,
+                        client,
+                        slots.computeIfAbsent(it.url().uri(), _ -> new EndpointSlots(it, client))))
             .toList();
   }
 

@@ -23,6 +23,10 @@ public class GrapevineService {
   public static void main(String[] settings) {
     // Shorten the JDK's DNS cache from 30 s, since a name may resolve to peers that come and go.
     Security.setProperty("networkaddress.cache.ttl", "5");
+    // The variables DEBUG and TRACE belong to the application beside this peer. --debug still
+    // works.
+    System.getProperties().putIfAbsent("debug", "false");
+    System.getProperties().putIfAbsent("trace", "false");
     Peer peer = SpringApplication.run(GrapevineService.class, settings).getBean(Peer.class);
     Runtime.getRuntime().addShutdownHook(new Thread(() -> hurryAtNextSignal(peer)));
   }

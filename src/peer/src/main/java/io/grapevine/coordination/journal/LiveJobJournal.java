@@ -4,6 +4,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobLogs;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.SharedStore;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
@@ -223,6 +224,11 @@ public final class LiveJobJournal implements JobJournal {
   @Override
   public Set<JobId> unfinishedAmong(List<JobId> ids) {
     return lasting.unfinishedAmong(ids);
+  }
+
+  @Override
+  public Queues.Defaults defaultsOf(WorkType type) {
+    return lasting.defaultsOf(type);
   }
 
   @Override

@@ -14,6 +14,7 @@ import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.StoredQueue;
@@ -339,7 +340,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   public JobSpec jobFor(JobRequest request) {
     JobOptions traced =
         request.options().toBuilder().trace(components.tracing().current().orElse(null)).build();
-    return admission.spec(request.withOptions(traced), ids.next());
+    Queues.Defaults defaults = components.journal().defaultsOf(request.type());
+    return admission.spec(
+        admission.withDefaults(request.withOptions(traced), defaults), ids.next());
   }
 
   /** The first entry of a job's history, as of now. */

@@ -8,6 +8,7 @@ import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.job.Concurrency;
@@ -237,6 +238,35 @@ final class RequestAdmission {
     return job.client().equals(successor.client())
         && !job.isLive()
         && (job.batch() == null || job.isBatch());
+  }
+
+  /**
+   * Fills in the defaults of the request's queue, within the limits of this peer. A live job gets
+   * none.
+   */
+  JobRequest withDefaults(JobRequest request, Queues.Defaults queue) {
+    if (queue.equals(Queues.Defaults.NONE) || request.options().delivery() == Delivery.LIVE) {
+      return request;
+    }
+    JobOptions defaults =
+        request.defaults().toBuilder()
+            .attemptTimeout(
+                queue.attemptTimeout() == null
+                    ? null
+                    : min(queue.attemptTimeout(), config.maxTimeout()))
+            .maxAttempts(
+                queue.maxAttempts() == null
+                    ? null
+                    : Math.min(queue.maxAttempts(), config.maxAttempts()))
+            .backoff(queue.backoff())
+            .build();
+    return new JobRequest(
+        request.type(),
+        request.payload(),
+        request.completed().options(),
+        request.client(),
+        request.idempotencyKey(),
+        defaults);
   }
 
   /** The job for a valid request, with the defaults and with what its payload requires. */

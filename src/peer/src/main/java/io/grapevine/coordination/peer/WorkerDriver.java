@@ -76,6 +76,10 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private final EventLoop loop;
   private final RandomGenerator random;
   private final Map<Assignment, WorkType> runs = new HashMap<>();
+
+  /** The limit on slots that each handler named when it was last asked. */
+  private final Map<WorkType, Integer> slotLimits = new HashMap<>();
+
   private Worker worker;
   private boolean draining;
 
@@ -154,6 +158,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     LoadProbe.Sample sample = probe.sample();
     Readiness readiness =
         runner.readiness(offer.type(), new Requirements(offer.requirements(), List.of()));
+    withdrawIfUnable(offer.type());
     handle(new WorkerEvent.OfferReceived(offer, sample.cpu(), sample.memory(), readiness));
   }
 
@@ -183,9 +188,17 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     latestLoad = worker.load(sample.cpu(), sample.memory());
   }
 
+  /**
+   * Withdraws the bids of a type whose handler is unable to work, or has fewer slots than before.
+   */
   private void withdrawIfUnable(WorkType type) {
-    if (config.concurrency().containsKey(type)
-        && runner.readiness(type, Requirements.NONE).isFault()) {
+    if (!config.concurrency().containsKey(type)) {
+      return;
+    }
+    Readiness readiness = runner.readiness(type, Requirements.NONE);
+    int limit = readiness.slots() == 0 ? Integer.MAX_VALUE : readiness.slots();
+    if (limit < Objects.requireNonNullElse(slotLimits.put(type, limit), limit)
+        || readiness.isFault()) {
       handle(new WorkerEvent.BidsWithdrawn(Set.of(type)));
     }
   }
@@ -264,7 +277,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
         () -> {
           WorkType type = runs.remove(assignment);
           // Otherwise the slot would pass from job to job of a backlog, although each one fails.
-          if (type != null && event instanceof WorkerEvent.RunFailed) {
+          if (type != null) {
             withdrawIfUnable(type);
           }
           handle(event);

@@ -241,6 +241,7 @@ public final class WireFields {
         .setCode(wireConstant(FailureCode.class, failure.code()))
         .setDetail(failure.detail())
         .setRetryable(failure.retryable())
+        .setSchema(requireNonNullElse(failure.schema(), ""))
         .setStackTrace(requireNonNullElse(failure.stackTrace(), ""))
         .setRetryAfterMs(retryAfter == null ? 0 : millis(retryAfter))
         .build();
@@ -252,7 +253,8 @@ public final class WireFields {
         text(failure.getDetail(), Failure.MAX_DETAIL_LENGTH, "detail"),
         failure.getRetryable(),
         failure.getRetryAfterMs() == 0 ? null : duration(failure.getRetryAfterMs()),
-        failure.getStackTrace());
+        failure.getStackTrace(),
+        failure.getSchema());
   }
 
   static List<io.grapevine.network.wire.Requirement> requirements(List<Requirement> requirements) {

@@ -82,7 +82,8 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
           dead,
           false,
           null,
-          0);
+          0,
+          Queues.Defaults.NONE);
     }
 
     void add(String client, Size size) {

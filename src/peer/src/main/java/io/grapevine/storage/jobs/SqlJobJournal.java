@@ -898,6 +898,11 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   @Override
+  public Queues.Defaults defaultsOf(WorkType type) {
+    return queues.defaultsOf(type);
+  }
+
+  @Override
   public DiskRoom room() {
     return database.room();
   }

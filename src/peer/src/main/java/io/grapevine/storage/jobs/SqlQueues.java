@@ -1,9 +1,12 @@
 package io.grapevine.storage.jobs;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Allowance;
+import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.WorkRole;
 import io.grapevine.libp2p.peer.PeerId;
@@ -59,7 +62,12 @@ final class SqlQueues implements Queues {
    *
    * @param growsIn the time until the rate limit may allow more starts
    */
-  record Rules(WorkType type, Allowance allowance, @Nullable Rate rate, Duration growsIn) {}
+  record Rules(
+      WorkType type,
+      Allowance allowance,
+      @Nullable Rate rate,
+      Duration growsIn,
+      Defaults defaults) {}
 
   /**
    * @param changed makes all requesters look at the rules
@@ -119,7 +127,41 @@ final class SqlQueues implements Queues {
         rate,
         rate == null
             ? Rate.MAX_PER
-            : rate.per().minusNanos(used == 0 ? 0 : now - row.getLong("oldest")));
+            : rate.per().minusNanos(used == 0 ? 0 : now - row.getLong("oldest")),
+        defaults(row));
+  }
+
+  private static Defaults defaults(ResultSet row) throws SQLException {
+    long timeout = row.getLong("attempt_timeout");
+    int attempts = row.getInt("max_attempts");
+    long pause = row.getLong("backoff_initial");
+    return new Defaults(
+        timeout == 0 ? null : Duration.ofNanos(timeout),
+        attempts == 0 ? null : attempts,
+        pause == 0
+            ? null
+            : new BackoffPolicy(
+                Duration.ofNanos(pause), Duration.ofNanos(row.getLong("backoff_max"))));
+  }
+
+  /** The defaults of a type as of the latest poll. Never waits. */
+  Defaults defaultsOf(WorkType type) {
+    Rules rules = latest.get(type);
+    return rules == null ? Defaults.NONE : rules.defaults();
+  }
+
+  @Override
+  public void setDefaults(WorkType type, Defaults defaults) {
+    Duration timeout = defaults.attemptTimeout();
+    BackoffPolicy backoff = defaults.backoff();
+    change(
+        type,
+        "set_defaults",
+        timeout == null ? null : NANOSECONDS.convert(timeout),
+        defaults.maxAttempts(),
+        backoff == null ? null : NANOSECONDS.convert(backoff.initial()),
+        backoff == null ? null : NANOSECONDS.convert(backoff.max()),
+        type.name());
   }
 
   /** Counts the starts of an award in its transaction. Returns false if the rules forbid them. */
@@ -208,7 +250,8 @@ final class SqlQueues implements Queues {
               jobs.dead(),
               rules.allowance().isPaused(),
               rules.rate(),
-              rules.allowance().reward()));
+              rules.allowance().reward(),
+              rules.defaults()));
     }
     all.values().removeIf(State.EMPTY::equals);
     return all;

@@ -3,6 +3,7 @@ package io.grapevine.work.runner;
 import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.WorkType;
@@ -188,8 +189,8 @@ final class HandlerRun {
   }
 
   /**
-   * Ends the run and reports how; a stopped run is reported as stopped. Returns false and reports
-   * nothing if the run is over already.
+   * Ends the run and reports how; a stopped run is reported as stopped, with the handler's stack
+   * trace if it has given one. Returns false and reports nothing if the run is over already.
    */
   boolean end(RunResult byHandler) {
     RunResult ending = settle(byHandler);
@@ -216,6 +217,11 @@ final class HandlerRun {
     }
     over = true;
     scheduled.forEach(action -> action.cancel(false));
+    if (stopReason instanceof RunResult.Failed(Failure reason)
+        && byHandler instanceof RunResult.Failed(Failure own)
+        && own.stackTrace() != null) {
+      return new RunResult.Failed(reason.with(own.stackTrace()));
+    }
     return stopReason == null ? byHandler : stopReason;
   }
 
@@ -225,7 +231,7 @@ final class HandlerRun {
   }
 
   void log(String text) {
-    if (!text.isEmpty() && !isCancelled()) {
+    if (!text.isEmpty() && reported.getCount() > 0) {
       listener.logged(assignment, text);
     }
   }

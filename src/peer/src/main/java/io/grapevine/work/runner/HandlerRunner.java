@@ -226,6 +226,7 @@ public final class HandlerRunner implements JobRunner {
       LOG.error("{} crashed with an exception that cannot be read", run.assignment());
     } finally {
       run.leave();
+
       // Clear a late interrupt, so that it does not disturb the listener.
       Thread.interrupted();
       if (!finish(run, ending)) {

@@ -1,7 +1,7 @@
 -- The statements of SqlQueues: pauses, rate limits and rewards. The head of jobs.sql explains the form of this file.
 
 -- name: select_rules
-SELECT type, paused, changed_at, rate_jobs, rate_per, reward,
+SELECT type, paused, changed_at, rate_jobs, rate_per, reward, attempt_timeout, max_attempts, backoff_initial, backoff_max,
   (SELECT sum(starts) FROM queue_starts WHERE type = queues.type AND at > ? - rate_per) AS used,
   (SELECT min(at) FROM queue_starts WHERE type = queues.type AND at > ? - rate_per) AS oldest
 FROM queues
@@ -36,6 +36,9 @@ WHERE type = ? AND at > ? AND at = (SELECT max(at) FROM queue_starts latest WHER
 
 -- name: set_reward
 UPDATE queues SET reward = ? WHERE type = ?
+
+-- name: set_defaults
+UPDATE queues SET attempt_timeout = ?, max_attempts = ?, backoff_initial = ?, backoff_max = ? WHERE type = ?
 
 -- name: rewards_by_worker
 SELECT worker, sum(reward) FROM rewards GROUP BY worker

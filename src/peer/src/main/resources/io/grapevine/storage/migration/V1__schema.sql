@@ -129,7 +129,13 @@ CREATE TABLE queues (
   changed_at BIGINT,  -- when the latest pause began or ended
   rate_jobs  INTEGER,
   rate_per   BIGINT,  -- nanoseconds
-  reward     BIGINT  NOT NULL DEFAULT 0
+  reward     BIGINT  NOT NULL DEFAULT 0,
+
+  -- The defaults for new jobs. Durations are nanoseconds.
+  attempt_timeout BIGINT,
+  max_attempts    INTEGER,
+  backoff_initial BIGINT,
+  backoff_max     BIGINT
 ) ${clustered};
 
 -- The sums of the rewards for the jobs of this store. Each requester has its own rows, so none waits for another.

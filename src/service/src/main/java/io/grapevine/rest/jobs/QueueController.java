@@ -2,13 +2,16 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Queues;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DurationText;
 import io.grapevine.rest.Contract;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.model.OptionsView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -18,6 +21,7 @@ import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import java.time.DateTimeException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -37,8 +41,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Shows the queue of each work type, and lets administrators pause it, limit its rate or set its
- * reward.
+ * Shows the queue of each work type, and lets administrators pause it, limit its rate, or set its
+ * reward and its defaults.
  */
 @RestController
 @RequestMapping(path = "/api/v1/queues", produces = MediaType.APPLICATION_JSON_VALUE)
@@ -49,6 +53,7 @@ final class QueueController {
 
   private final JsonSchema schema = Contract.schema("QueueChange");
   private final Queues queues;
+  private final PeerNames names;
   private final CoordinationService service;
 
   /**
@@ -66,9 +71,11 @@ final class QueueController {
       long workers,
       boolean paused,
       Queues.@Nullable Rate rateLimit,
-      long reward) {}
+      long reward,
+      Queues.Defaults defaults) {}
 
-  QueueController(Queues queues, CoordinationService service) {
+  QueueController(Queues queues, CoordinationService service, PeerNames names) {
+    this.names = names;
     this.queues = queues;
     this.service = service;
   }
@@ -96,11 +103,17 @@ final class QueueController {
     if (change.path("rateLimit").isNull()) {
       change.remove("rateLimit");
     }
+    if (change.path("defaults") instanceof ObjectNode members) {
+      members.removeNulls();
+    }
     List<PayloadError> errors = schema.check(change);
     if (!errors.isEmpty()) {
       throw invalid(errors.getFirst().pointer(), errors.getFirst().detail());
     }
     Queues.Rate rate = change.has("rateLimit") ? rate(change.get("rateLimit")) : null;
+    if (change.has("defaults")) {
+      queues.setDefaults(type, defaults(change.get("defaults")));
+    }
     // A pause begins first and ends last, so that no job slips through between the changes.
     if (change.path("paused").booleanValue(false)) {
       queues.setPaused(type, true);
@@ -127,6 +140,16 @@ final class QueueController {
     } catch (JacksonException malformed) {
       throw JsonBody.malformed(malformed);
     }
+  }
+
+  private Queues.Defaults defaults(JsonNode members) {
+    List<PayloadError> errors = new ArrayList<>();
+    JobOptions options =
+        JsonBody.VALUES.treeToValue(members, OptionsView.class).read(names, errors);
+    if (!errors.isEmpty()) {
+      throw invalid("/defaults" + errors.getFirst().pointer(), errors.getFirst().detail());
+    }
+    return new Queues.Defaults(options.attemptTimeout(), options.maxAttempts(), options.backoff());
   }
 
   private static Queues.Rate rate(JsonNode limit) {
@@ -163,6 +186,7 @@ final class QueueController {
         workers.getOrDefault(type, 0L),
         state.isPaused(),
         state.rateLimit(),
-        state.reward());
+        state.reward(),
+        state.defaults());
   }
 }

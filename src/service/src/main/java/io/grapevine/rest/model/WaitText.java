@@ -105,6 +105,10 @@ public final class WaitText {
                   job.options().requirements().soft().isEmpty() ? "faster" : "faster or preferred",
                   busy(reason));
       case TURN -> "A machine is free. The job waits for its turn.";
+      case MISMATCH ->
+          "The payload does not fit the schema of any machine that is ready. Others may still take"
+              + " it."
+              + (reason.refusals().isEmpty() ? "" : " " + details(reason));
       case SLOT -> "It waits for a free slot.";
       case RETRY -> "The work failed, or could not begin. It is tried again after a pause.";
       case THROTTLED ->

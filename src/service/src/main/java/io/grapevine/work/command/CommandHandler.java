@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.Failure;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.WellFormedText;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.os.TaskEnvironment;
@@ -23,9 +24,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.http.MediaType;
 import org.springframework.http.MediaTypeFactory;
 import org.springframework.util.FileSystemUtils;
@@ -58,7 +63,17 @@ public final class CommandHandler implements ReadinessReporter {
           ? List.of("setsid", "setpriv", "--pdeathsig", "KILL", "--")
           : List.of();
 
+  /**
+   * A line that names an error. Indented ones are left out, because they are frames or source code.
+   */
+  private static final Pattern ERROR =
+      Pattern.compile(
+          "(?i)^(?=\\S).*(error|exception|fatal|panic|invalid|cannot|no such|not found|denied)");
+
+  private static final Logger LOG = LoggerFactory.getLogger(CommandHandler.class);
+
   private final WorkType type;
+  private final Set<Integer> busySlots = ConcurrentHashMap.newKeySet();
   private final List<String> arguments;
   private final int concurrency;
   private final Path folder;
@@ -127,6 +142,32 @@ public final class CommandHandler implements ReadinessReporter {
 
   @Override
   public WorkResult run(JobContext job) throws InterruptedException {
+    int slot = 0;
+    while (!busySlots.add(slot)) {
+      slot++;
+    }
+    long begin = System.nanoTime();
+    String end = "was interrupted";
+    try {
+      WorkResult result = run(job, slot);
+      end = "succeeded";
+      return result;
+    } catch (WorkException failed) {
+      end = "failed (%s)".formatted(failed.failure().detail().replaceAll("\\p{Cc}", " "));
+      throw failed;
+    } finally {
+      busySlots.remove(slot);
+      LOG.info(
+          "{} {} attempt {} {} after {} ms",
+          type,
+          job.attempt().job(),
+          job.attempt().number(),
+          end,
+          Duration.ofNanos(System.nanoTime() - begin).toMillis());
+    }
+  }
+
+  private WorkResult run(JobContext job, int slot) throws InterruptedException {
     Path files;
     try {
       files = Files.createTempDirectory(Files.createDirectories(folder), "job-");
@@ -135,7 +176,7 @@ public final class CommandHandler implements ReadinessReporter {
     }
     Path output = files.resolve(fileName("output").orElse("output"));
     try {
-      await(start(files, output, job), job);
+      await(start(files, output, slot, job), job);
       if (!Files.isRegularFile(output)) {
         throw WorkException.retryable(
             "The command exited with code 0, but wrote no file to {output}.");
@@ -153,9 +194,10 @@ public final class CommandHandler implements ReadinessReporter {
     }
   }
 
-  private Process start(Path files, Path output, JobContext job) {
+  private Process start(Path files, Path output, int slot, JobContext job) {
     Path input = files.resolve(fileName("input").orElse("input"));
     ProcessBuilder command = command(files, job);
+    command.environment().put("GRAPEVINE_SLOT", Integer.toString(slot));
     if (fileName("input").isEmpty()) {
       command.redirectInput(input.toFile());
     }
@@ -226,18 +268,30 @@ public final class CommandHandler implements ReadinessReporter {
       // A child that the command has left behind may keep the pipe open.
       var _ = reader.join(LAST_OUTPUT_WAIT);
       if (exitCode != 0) {
-        String lastLine =
-            Objects.requireNonNull(lastOutput.get()).strip().lines().reduce("", (_, line) -> line);
-        throw WorkException.retryable(
-            lastLine.isEmpty()
-                ? "The command exited with code %s.".formatted(exitCode)
-                : "%s (exit code %s)".formatted(lastLine, exitCode));
+        throw failure(exitCode, Objects.requireNonNull(lastOutput.get()).strip());
       }
     } finally {
       if (process.isAlive()) {
         stop(process);
       }
     }
+  }
+
+  /**
+   * Many programs end with a hint or their version, so the last line that names an error is
+   * preferred.
+   */
+  private static WorkException failure(int exitCode, String output) {
+    List<String> lines = output.lines().toList();
+    if (lines.isEmpty()) {
+      return WorkException.retryable("The command exited with code %s.".formatted(exitCode));
+    }
+    String line =
+        lines.reversed().stream().filter(ERROR.asPredicate()).findFirst().orElse(lines.getLast());
+    return WorkException.retryable(
+            "%s (exit code %s)"
+                .formatted(WellFormedText.shortened(line, Failure.MAX_DETAIL_LENGTH / 2), exitCode))
+        .withTrace(lines.size() > 1 ? output : "");
   }
 
   private static void copy(Reader log, JobContext job, AtomicReference<String> lastOutput) {
@@ -248,7 +302,7 @@ public final class CommandHandler implements ReadinessReporter {
         job.log(text);
         String recent = lastOutput.get() + text;
         lastOutput.set(
-            recent.substring(Math.max(0, recent.length() - Failure.MAX_DETAIL_LENGTH / 2)));
+            recent.substring(Math.max(0, recent.length() - Failure.MAX_STACK_TRACE_LENGTH)));
       }
     } catch (IOException _) {
       // The process was killed.

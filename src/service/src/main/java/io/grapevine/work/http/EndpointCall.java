@@ -30,6 +30,11 @@ final class EndpointCall {
    */
   private static final Duration DELETE_LIMIT = Duration.ofSeconds(2);
 
+  /**
+   * The runner's interrupt comes first at the time limit, so that it cannot hit the {@code DELETE}.
+   */
+  private static final Duration INTERRUPT_TIME = Duration.ofSeconds(1);
+
   /** Polls in a row that may fail before the job counts as lost. */
   private static final int MAX_FAILED_POLLS = 5;
 
@@ -37,15 +42,19 @@ final class EndpointCall {
 
   private final HttpEndpoint endpoint;
   private final BoundedHttpClient client;
+  private final EndpointSlots slots;
   private final JobContext job;
   private Backoff pause = FIRST_PAUSE;
   private boolean hasBegun;
   private long sentAt;
+  private String trace = "";
 
   /** Where the accepted job is polled; null when there is none. */
   private @Nullable HttpUrl accepted;
 
-  EndpointCall(HttpEndpoint endpoint, BoundedHttpClient client, JobContext job) {
+  EndpointCall(
+      HttpEndpoint endpoint, BoundedHttpClient client, EndpointSlots slots, JobContext job) {
+    this.slots = slots;
     this.endpoint = endpoint;
     this.client = client;
     this.job = job;
@@ -58,7 +67,7 @@ final class EndpointCall {
    */
   EndpointResponse await() throws IOException, InterruptedException {
     try {
-      EndpointResponse response = send("POST", endpoint.url(), job.timeLeft());
+      EndpointResponse response = send("POST", endpoint.url(), job.timeLeft().plus(INTERRUPT_TIME));
       HttpUrl url = endpoint.url();
       int redirects = 0;
       while (isPending(response) && redirects <= MAX_REDIRECTS) {
@@ -85,6 +94,14 @@ final class EndpointCall {
         cancel(accepted);
       }
     }
+  }
+
+  /**
+   * Where the work was when it was stopped, as the endpoint has answered the {@code DELETE}; may be
+   * empty.
+   */
+  String trace() {
+    return trace;
   }
 
   /** Whether the endpoint took the job, so that a later response tells how the work ended. */
@@ -130,7 +147,7 @@ final class EndpointCall {
   private EndpointResponse poll(HttpUrl url) throws IOException, InterruptedException {
     for (int failures = 1; ; failures++) {
       try {
-        return send("GET", url, job.timeLeft());
+        return send("GET", url, job.timeLeft().plus(INTERRUPT_TIME));
       } catch (BodyTooLargeException | ExchangeTimeoutException hopeless) {
         throw hopeless;
       } catch (IOException broken) {
@@ -151,7 +168,9 @@ final class EndpointCall {
 
   private void cancel(HttpUrl url) {
     try {
-      send("DELETE", url, DELETE_LIMIT);
+      JsonNode last = send("DELETE", url, DELETE_LIMIT).json();
+      job.log(last.path("log").stringValue(""));
+      trace = last.path("trace").stringValue("");
     } catch (IOException ignored) {
       // Cancelling is best effort, and the endpoint need not support DELETE.
     } catch (InterruptedException again) {
@@ -182,7 +201,10 @@ final class EndpointCall {
         List.of(InetAddress.getAllByName(url.host())),
         request,
         limit,
-        response -> EndpointResponse.read(response, job));
+        response -> {
+          slots.heard(response);
+          return EndpointResponse.read(response, job);
+        });
   }
 
   /** Reports a body such as {@code {"percent": 40, "message": "page 4", "log": "new lines\n"}}. */

@@ -1,9 +1,13 @@
 package io.grapevine.work.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.Digest;
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.work.JobContext;
@@ -11,7 +15,9 @@ import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -25,12 +31,26 @@ public final class HttpForwardHandler implements ReadinessReporter {
   private final HttpEndpoint endpoint;
   private final BoundedHttpClient client;
   private final EndpointHealth health;
+  private final EndpointSlots slots;
+
+  /** Tells this endpoint's schema from those of other workers. */
+  private final String schemaVersion;
+
+  private final Readiness ready;
   private final CircuitBreaker breaker = new CircuitBreaker(System::nanoTime);
 
   /**
    * @param client that may be shared between handlers
+   * @param slots shared by the handlers whose endpoints have the same URL
    */
-  public HttpForwardHandler(HttpEndpoint endpoint, BoundedHttpClient client) {
+  public HttpForwardHandler(HttpEndpoint endpoint, BoundedHttpClient client, EndpointSlots slots) {
+    this.slots = slots;
+    this.schemaVersion = Digest.of(endpoint.payloadSchema().getBytes(UTF_8)).hex().substring(0, 16);
+    this.ready =
+        new Readiness(
+                null,
+                new Attributes(new TreeMap<>(Map.of(Failure.SCHEMA_ATTRIBUTE, schemaVersion))))
+            .withSlots(0, Digest.of(endpoint.url().uri().toString().getBytes(UTF_8)).hex());
     this.endpoint = endpoint;
     this.client = client;
     this.health = new EndpointHealth(endpoint);
@@ -72,7 +92,8 @@ public final class HttpForwardHandler implements ReadinessReporter {
         .obstacle()
         .or(this::pause)
         .map(Readiness::unavailable)
-        .orElse(breaker.isClosed() ? Readiness.READY : Readiness.READY.withSlots(1));
+        .orElseGet(
+            () -> slots.limit(breaker.isClosed() ? ready : ready.withSlots(1, ready.variant())));
   }
 
   private Optional<String> pause() {
@@ -97,12 +118,17 @@ public final class HttpForwardHandler implements ReadinessReporter {
   }
 
   private WorkResult forward(JobContext job) throws InterruptedException {
-    EndpointCall call = new EndpointCall(endpoint, client, job);
+    EndpointCall call = new EndpointCall(endpoint, client, slots, job);
     EndpointResponse response;
     try {
       response = call.await();
     } catch (IOException fault) {
-      throw failure(fault, job, call.hasBegun());
+      throw failure(fault, job, call.hasBegun()).withTrace(call.trace());
+    } catch (InterruptedException stopped) {
+      if (call.trace().isEmpty()) {
+        throw stopped;
+      }
+      throw WorkException.retryable("the work was interrupted").withTrace(call.trace());
     }
     health.reached();
     breaker.answered(job.attempt().job());
@@ -139,8 +165,18 @@ public final class HttpForwardHandler implements ReadinessReporter {
             .error()
             .filter(_ -> !response.isMisconfigured() && !response.isLimit())
             .orElse(endpoint + " " + response.describe());
+    JsonNode body = response.json();
+    if (body.path("mismatch").booleanValue(false)) {
+      return new WorkException(Failure.mismatch(schemaVersion, detail));
+    }
+    if (!body.path("started").booleanValue(true)) {
+      return WorkException.deferred(detail);
+    }
     if (!response.isRetryable()) {
       return WorkException.badInput(detail);
+    }
+    if (!body.path("retry").booleanValue(true)) {
+      return WorkException.permanent(detail);
     }
     if (response.isMisconfigured()) {
       detail += " (check the URL and the headers that its worker has for it)";

@@ -1,0 +1,358 @@
+"""The client of Grapevine's REST API. The blocking `Client` runs the same coroutines."""
+
+from __future__ import annotations
+
+import atexit
+import codecs
+import contextlib
+import functools
+import math
+import os
+import shutil
+import tempfile
+import time
+import uuid
+from collections import deque
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterable, Mapping, Sized
+from pathlib import Path
+from typing import Any, Generic, TypeVar, cast
+from urllib.parse import quote
+
+import httpx
+from tqdm import tqdm
+
+from grapevine._content import encode, to_json
+from grapevine._decoding import Decoder, as_upload, parse, paths_in
+from grapevine._errors import GrapevineError, JobFailed, Mismatch
+from grapevine._forms import FORM, JSON, Body
+from grapevine._options import as_members, as_query
+from grapevine._running import job as running
+from grapevine._transport import Transport
+
+R = TypeVar("R")
+OnProgress = Callable[[int, str], object]
+
+RETRY_SECONDS = 60
+WAIT_SECONDS = 20
+BULK_JOBS = 500
+BULK_BYTES = 4 << 20
+_ANYTHING = Decoder(Any)
+
+
+class AsyncClient:
+    """A client for asyncio. Its arguments and methods are those of `Client`."""
+
+    def __init__(
+        self, url: str | None = None, key: str | None = None, *, timeout: float | None = None
+    ) -> None:
+        self.url = (url or os.environ.get("GRAPEVINE_URL") or "http://localhost:8080").rstrip("/")
+        key = key or os.environ.get("GRAPEVINE_KEY")
+        self._headers = {"Authorization": f"Bearer {key.strip()}"} if key else {}
+        self._timeout = timeout
+        self._io = Transport(self.url)
+
+    async def submit(
+        self, type: str, payload: Any = None, *, idempotency_key: str | None = None, **options: Any
+    ) -> AsyncJob[Any]:
+        is_piped = "payload_from" in options and payload is None
+        body = None if is_piped else await self._io.compute(encode, payload)
+        return await self._submit(type, body, idempotency_key, options)
+
+    async def submit_many(self, type: str, payloads: Iterable[Any], **options: Any) -> list[AsyncJob[Any]]:
+        return [job async for jobs in self._submit_in_bulk(type, payloads, options) for job in jobs]
+
+    async def map(self, type: str, payloads: Iterable[Any], **options: Any) -> AsyncGenerator[Any, None]:
+        pending: deque[AsyncJob[Any]] = deque()
+        calls = self._submit_in_bulk(type, payloads, options)
+        total = len(payloads) if isinstance(payloads, Sized) else None
+        try:
+            with tqdm(desc=type, total=total, unit="job", disable=None) as bar:
+                while (jobs := await anext(calls, None)) or pending:
+                    pending.extend(jobs or [])
+                    while len(pending) > (BULK_JOBS if jobs else 0):
+                        yield await pending[0].result()
+                        pending.popleft()
+                        bar.update()
+        finally:
+            with contextlib.suppress(GrapevineError):
+                for job in pending:
+                    await job.cancel()
+
+    async def schedule(
+        self, name: str, cron: str, type: str, payload: Any = None, *, zone: str = "UTC", **options: Any
+    ) -> None:
+        job = {"type": type, "payload": payload, **as_members(options)}
+        body = Body(JSON, [to_json({"cron": cron, "zone": zone, "job": job})])
+        await self._send("PUT", f"schedules/{quote(name, safe='')}", body)
+
+    async def unschedule(self, name: str) -> None:
+        await self._send("DELETE", f"schedules/{quote(name, safe='')}")
+
+    def job(self, id: str) -> AsyncJob[Any]:
+        return AsyncJob(self, id)
+
+    async def close(self) -> None:
+        await self._io.close()
+
+    async def __aenter__(self) -> AsyncClient:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    async def _submit(
+        self,
+        type: str,
+        payload: Body | None,
+        key: str | None,
+        options: Mapping[str, Any],
+        result: Decoder = _ANYTHING,
+    ) -> AsyncJob[Any]:
+        if payload and payload.media_type != JSON:
+            answer = await self._post(f"queues/{quote(type, safe='')}/jobs", payload, key, as_query(options))
+        else:
+            answer = await self._post("jobs", Body(JSON, [_submission(type, payload, options)]), key)
+        return AsyncJob(self, answer["id"], answer.get("duplicate", False), result)
+
+    async def _submit_in_bulk(
+        self, type: str, payloads: Iterable[Any], options: dict[str, Any]
+    ) -> AsyncIterator[list[AsyncJob[Any]]]:
+        texts: list[bytes] = []
+
+        async def flush() -> list[AsyncJob[Any]]:
+            answer = await self._post("jobs/bulk", Body(JSON, [b'{"jobs":[%b]}' % b",".join(texts)]))
+            texts.clear()
+            return [AsyncJob(self, it["id"], it.get("duplicate", False)) for it in answer["items"]]
+
+        for payload in payloads:
+            body = await self._io.compute(encode, payload)
+            text = _submission(type, body, options) if body.media_type == JSON else b""
+            if texts and (
+                not text or len(texts) == BULK_JOBS or sum(map(len, texts)) + len(text) > BULK_BYTES
+            ):
+                yield await flush()
+            if not text or len(text) > BULK_BYTES:
+                yield [await self._submit(type, body, None, options)]
+            else:
+                texts.append(text)
+        if texts:
+            yield await flush()
+
+    async def _post(self, path: str, body: Body, key: str | None = None, query: Any = None) -> Any:
+        headers = {"Idempotency-Key": key or str(uuid.uuid4())}
+        return (await self._send("POST", path, body, headers=headers, params=query)).json()
+
+    async def _send(
+        self, method: str, path: str, body: Body | None = None, *, deadline: float = math.inf, **request: Any
+    ) -> httpx.Response:
+        """Repeats a call while the peer is away or busy, and raises TimeoutError at the caller's deadline."""
+        give_up = (
+            math.inf if self._timeout is None else time.monotonic() + request.get("wait", 0) + self._timeout
+        )
+        pause = 0.1
+        while True:
+            try:
+                response = await self._send_once(method, path, body, min(deadline + 1, give_up), **request)
+                if response.is_success:
+                    return response
+                error, asked = _refusal(response), response.headers.get("Retry-After", "")
+            except (httpx.NetworkError, httpx.TimeoutException, httpx.RemoteProtocolError) as broken:
+                error, asked = GrapevineError(f"The peer at {self.url} cannot be reached: {broken}"), ""
+            now = time.monotonic()
+            give_up = min(give_up, now + (RETRY_SECONDS if self._timeout is None else self._timeout))
+            pause = int(asked) if asked.isdecimal() and int(asked) else min(2 * pause, 5)
+            if error.status not in (None, 429, 502, 503, 504) or now + pause > give_up:
+                raise error
+            await self._io.sleep(max(0, min(pause, deadline - now)))
+            if now + pause >= deadline:
+                raise TimeoutError(str(error)) from error
+
+    async def _send_once(
+        self,
+        method: str,
+        path: str,
+        body: Body | None,
+        until: float,
+        headers: Any = (),
+        params: Any = None,
+        wait: float = 0,
+        stream: bool = False,
+    ) -> httpx.Response:
+        """`wait` is the time in seconds for which the peer may be silent because it has nothing to say."""
+        seconds = max(0.1, min(120 + wait, until - time.monotonic()))
+        limits = httpx.Timeout(None if seconds == math.inf else seconds, connect=min(10, seconds))
+        headers = {**self._headers, **dict(headers)}
+        if body:
+            headers |= {"Content-Type": body.media_type, "Content-Length": str(body.size())}
+        request = {"method": method, "url": f"{self.url}/api/v1/{path}", "headers": headers, "params": params}
+        if Transport.stand_in:
+            return await self._io.compute(Transport.stand_in, httpx.Request(content=body, **request))
+        response = await self._io.send(body, extensions={"timeout": limits.as_dict()}, **request)
+        if not (stream and response.is_success):
+            try:
+                await self._io.read(response)
+            finally:
+                await self._io.release(response)
+        return response
+
+
+class AsyncJob(Generic[R]):
+    """A job that an `AsyncClient` has submitted. Its attributes and methods are those of `Job`."""
+
+    def __init__(
+        self, client: AsyncClient, id: str, duplicate: bool = False, result: Decoder = _ANYTHING
+    ) -> None:
+        self.id, self.duplicate = id, duplicate
+        self._client, self._io, self._decoder = client, client._io, result
+        self._path = f"jobs/{quote(id, safe='')}"
+
+    def __repr__(self) -> str:
+        return f"AsyncJob({self.id!r})"
+
+    async def state(self) -> dict[str, Any]:
+        return dict((await self._client._send("GET", self._path)).json())
+
+    async def pipe(self, type: str, **options: Any) -> AsyncJob[Any]:
+        return await self._client.submit(type, payload_from=self.id, **options)
+
+    async def result(
+        self,
+        timeout: float | None = None,
+        on_progress: OnProgress | None = None,
+        *,
+        folder: str | Path | None = None,
+    ) -> R:
+        deadline = _deadline(timeout)
+        about = (await self._await_success(deadline, on_progress))["result"] or {}
+        body = Body(about.get("mediaType") or "", [])
+        try:
+            if body.essence == FORM or self._decoder.takes_raw(body):
+                return cast(R, await self._result_with_files(body.media_type, folder, deadline))
+            if (value := about.get("json")) is None:
+                response = await self._client._send("GET", f"{self._path}/result", deadline=deadline)
+                if body.essence != JSON:
+                    return cast(R, response.content)
+                value = response.json()
+            return cast(
+                R, self._decoder.decode(value, "result", is_json=True) if self._decoder.schema else value
+            )
+        except Mismatch as error:
+            raise GrapevineError(
+                f"Job {self.id} has succeeded, but its result is not as declared: {error}"
+            ) from None
+
+    async def _result_with_files(self, media_type: str, parent: str | Path | None, deadline: float) -> Any:
+        parent = Path(parent or (running.folder if running.id else _temporary_folder(os.getpid())))
+        parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        folder = Path(tempfile.mkdtemp(prefix="result-", dir=parent))
+        body, kept = Body(media_type, [folder / "content"]), set()
+        try:
+            await self._download(folder / "content", deadline)
+            value = await self._io.compute(parse if body.essence == FORM else as_upload, body, folder)
+            value = await self._io.compute(self._decoder.decode, value, "result", False)
+            kept = set(paths_in(value))
+            return value
+        finally:
+            for file in set(folder.iterdir()) - kept:
+                file.unlink()
+            if not kept:
+                folder.rmdir()
+
+    async def save(
+        self, file: str | Path, timeout: float | None = None, on_progress: OnProgress | None = None
+    ) -> Path:
+        deadline = _deadline(timeout)
+        await self._await_success(deadline, on_progress)
+        await self._download(Path(file), deadline)
+        return Path(file)
+
+    async def _download(self, file: Path, deadline: float) -> None:
+        async with self._stream("result", deadline=deadline) as chunks:
+            with file.open("wb") as output:
+                async for chunk in chunks:
+                    await self._io.compute(output.write, chunk)
+
+    async def log(self) -> str:
+        return (await self._client._send("GET", f"{self._path}/log")).text
+
+    async def follow_log(self) -> AsyncGenerator[str, None]:
+        decoder = codecs.getincrementaldecoder("utf-8")("replace")
+        async with self._stream("log", params={"follow": True}, wait=math.inf) as chunks:
+            async for chunk in chunks:
+                yield decoder.decode(chunk)
+
+    async def cancel(self) -> bool:
+        try:
+            await self._client._send("POST", f"{self._path}/cancel")
+        except GrapevineError as error:
+            if error.status != 409:
+                raise
+            return False
+        return True
+
+    @contextlib.asynccontextmanager
+    async def _stream(self, part: str, **request: Any) -> AsyncIterator[AsyncIterator[bytes]]:
+        response = await self._client._send("GET", f"{self._path}/{part}", stream=True, **request)
+        try:
+            yield self._io.chunks(response)
+        except httpx.TransportError as broken:
+            raise GrapevineError(f"The connection to {self._client.url} broke: {broken}") from broken
+        finally:
+            await self._io.release(response)
+
+    async def _await_success(self, deadline: float, on_progress: OnProgress | None) -> Any:
+        reported = None
+        while True:
+            wait = int(max(0, min(1 if on_progress else WAIT_SECONDS, deadline - time.monotonic())))
+            headers = {"Prefer": f"wait={wait}"}
+            state = (
+                await self._client._send("GET", self._path, deadline=deadline, wait=wait, headers=headers)
+            ).json()
+            if state["status"] == "SUCCEEDED":
+                return state
+            if state["finishedAt"]:
+                raise JobFailed(await self._first_failure(state))
+            if on_progress and state["progress"] not in (None, reported):
+                reported = state["progress"]
+                on_progress(reported["percent"], reported["message"])
+            if time.monotonic() >= deadline:
+                raise TimeoutError(
+                    f"Job {self.id} is still {state['status']}. {state['waitsFor'] or ''}".strip()
+                )
+            await self._io.sleep(0.05)
+
+    async def _first_failure(self, state: dict[str, Any]) -> dict[str, Any]:
+        """Follows a chain of cancelled jobs back to the job that broke it, as far as the peer has them."""
+        with contextlib.suppress(GrapevineError):
+            while state["status"] == "CANCELLED" and state["payloadFrom"]:
+                source = await self._client.job(state["payloadFrom"]).state()
+                # Of a deleted job, only its public outcome may remain, which has no detail.
+                if not (source["failure"] and source["failure"]["detail"]):
+                    break
+                state = source
+        return state
+
+
+def _deadline(timeout: float | None) -> float:
+    return math.inf if timeout is None else time.monotonic() + timeout
+
+
+@functools.cache
+def _temporary_folder(pid: int) -> str:
+    folder = tempfile.mkdtemp(prefix="grapevine-")
+    atexit.register(lambda: shutil.rmtree(folder, ignore_errors=True) if os.getpid() == pid else None)
+    return folder
+
+
+def _submission(type: str, payload: Body | None, options: Mapping[str, Any]) -> bytes:
+    members = to_json({"type": type, **as_members(options)})
+    return b'%b,"payload":%b}' % (members[:-1], b"".join(payload)) if payload else members
+
+
+def _refusal(response: httpx.Response) -> GrapevineError:
+    try:
+        detail = response.json()["detail"]
+    except (ValueError, KeyError, TypeError):
+        detail = f"{response.url} answered {response.status_code}."
+    hint = " Set GRAPEVINE_KEY to a key of this peer." if response.status_code == 401 else ""
+    return GrapevineError(detail + hint, response.status_code)

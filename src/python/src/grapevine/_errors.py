@@ -1,0 +1,32 @@
+"""The exceptions of tasks and clients."""
+
+from typing import Any
+
+
+class BadInput(Exception):
+    """The payload is wrong, so the job fails at once. Any other exception leads to a retry."""
+
+
+class Mismatch(Exception):
+    """A value does not fit its annotation. Another version of the task may still accept it."""
+
+
+class GrapevineError(Exception):
+    """A call has failed. `status` is its HTTP status, or None if the peer has not refused it."""
+
+    def __init__(self, message: str, status: int | None = None) -> None:
+        super().__init__(message)
+        self.status = status
+
+
+class JobFailed(GrapevineError):
+    """A job has ended without a result. `job` is its state, and `trace` the worker's last stack trace."""
+
+    def __init__(self, job: dict[str, Any]) -> None:
+        self.job = job
+        self.trace: str = (job["attempts"] and job["attempts"][-1]["stackTrace"]) or ""
+        summary = f"{job['failure']['detail']} (job {job['id']} ended as {job['status']})"
+        super().__init__(f"{summary}\n\nOn the worker:\n{self.trace}" if self.trace else summary)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return JobFailed, (self.job,)

@@ -1,0 +1,92 @@
+"""Imports the modules of an application in a slot, and sets up Django and logging for them."""
+
+import contextlib
+import importlib
+import logging
+import os
+import sys
+from collections.abc import Iterator
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from pathlib import Path
+from types import CodeType
+from typing import Any
+
+from grapevine._messages import Program
+from grapevine._running import hooks
+from grapevine._tasks import Task, declared
+
+
+def load(program: Program) -> list[Task[..., Any, Any]]:
+    """Returns the tasks to serve, and adds the code that it has read to the program's sources."""
+    names = [_name_of(Path(it)) if it.endswith(".py") else it for it in program.modules]
+    sys.meta_path.insert(0, _PinnedSources(names, program.sources))
+    if os.environ.get("DJANGO_SETTINGS_MODULE"):
+        importlib.import_module("django").setup()
+    for name in names:
+        importlib.import_module(name)
+    if "django.db" in sys.modules and sys.modules["django.conf"].settings.configured:
+        hooks.insert(0, _django_connections)
+    if not declared:
+        raise ImportError(
+            f"{', '.join(names)} has no tasks. Mark a function with @task, from the package grapevine."
+        )
+    only = {name.replace("_", "-") for name in program.only}
+    if unknown := only - declared.keys():
+        raise ImportError(f"There is no task {min(unknown)}. The tasks are {', '.join(declared)}.")
+    _set_up_logging()
+    return [task for task in declared.values() if not only or task.name in only]
+
+
+def _name_of(file: Path) -> str:
+    """Returns the dotted name of a file, and puts the folder above its outermost package on the path."""
+    file = Path(os.path.abspath(file))
+    root = next(folder for folder in file.parents if not (folder / "__init__.py").exists())
+    sys.path.insert(0, str(root))
+    name = ".".join(file.relative_to(root).with_suffix("").parts).removesuffix(".__init__")
+    if name.partition(".")[0] in sys.modules:
+        raise ImportError(f"Python has another module {name.partition('.')[0]}. Rename {file}.")
+    return name
+
+
+class _PinnedSources:
+    """Gives a replacement the same tasks as the slot before it, whatever the files have by now."""
+
+    def __init__(self, names: list[str], sources: dict[str, bytes]) -> None:
+        self.names, self.sources = names, sources
+
+    def find_spec(self, name: str, path: Any, target: Any = None) -> ModuleSpec | None:
+        spec = PathFinder.find_spec(name, path) if name in self.names else None
+        if not spec or not isinstance(spec.loader, SourceFileLoader):
+            return None
+        source = self.sources.setdefault(name, Path(spec.loader.path).read_bytes())
+
+        class Loader(SourceFileLoader):
+            def get_code(self, fullname: str) -> CodeType:
+                return self.source_to_code(source, self.path)
+
+        spec.loader = Loader(name, spec.loader.path)
+        return spec
+
+
+@contextlib.contextmanager
+def _django_connections() -> Iterator[None]:
+    """Does around a job what Django does around a request, and also closes connections that have died."""
+    db = sys.modules["django.db"]
+    db.reset_queries()
+    db.close_old_connections()
+    for connection in db.connections.all():
+        if connection.connection is not None and not connection.is_usable():
+            connection.close()
+    try:
+        yield
+    finally:
+        db.close_old_connections()
+
+
+def _set_up_logging() -> None:
+    """Libraries stay at WARNING, because at INFO some log URLs with tokens, which submitters could read."""
+    packages = [logging.getLogger(task.function.__module__.partition(".")[0]) for task in declared.values()]
+    if not any(logger.hasHandlers() for logger in packages):
+        logging.basicConfig(format="%(levelname)s %(name)s: %(message)s")
+        for logger in packages:
+            logger.setLevel(logger.level or logging.INFO)

@@ -1,0 +1,140 @@
+"""Runs one attempt of a task in this process. A worker's slots and `testing.inline` both do it this way."""
+
+import contextlib
+import errno
+import inspect
+import tempfile
+import traceback
+from collections.abc import Awaitable, Callable, Iterator
+from contextvars import ContextVar
+from pathlib import Path
+from typing import Any, TypeVar
+
+from grapevine._content import encode
+from grapevine._errors import BadInput, Mismatch
+from grapevine._forms import Body
+from grapevine._messages import Call, Cause, Failure
+from grapevine._signature import Signature
+
+Hook = TypeVar("Hook", bound=Callable[[], Iterator[Any] | contextlib.AbstractContextManager[Any]])
+
+hooks: list[Callable[[], Any]] = []
+
+
+def around_job(hook: Hook) -> Hook:
+    """Runs each job within a context manager, which sees its exception but cannot suppress it.
+
+    Decorate a function that yields once, or one that returns a context manager. `job` is set meanwhile.
+    """
+    if inspect.isasyncgenfunction(inspect.unwrap(hook)):
+        raise TypeError("A hook cannot be async. An ordinary one also surrounds the jobs of async tasks.")
+    hooks.append(contextlib.contextmanager(hook) if inspect.isgeneratorfunction(hook) else hook)
+    return hook
+
+
+class RunningJob:
+    """The job that this process runs. In a direct call of a task, `id` is empty and progress is ignored."""
+
+    def __init__(self) -> None:
+        # Jobs overlap only within `testing.inline`. A new thread has no context, and gets the latest job.
+        self._own: ContextVar[Call] = ContextVar("job")
+        self._calls: list[Call] = []
+        self._folder: Path | None = None
+        self._progress: tuple[int, str] | None = None
+
+    @property
+    def _call(self) -> Call | None:
+        return self._own.get(next(reversed(self._calls), None))
+
+    @contextlib.contextmanager
+    def _enter(self, call: Call) -> Iterator[None]:
+        token, self._progress = self._own.set(call), None
+        self._calls.append(call)
+        try:
+            yield
+        finally:
+            self._calls.remove(call)
+            self._own.reset(token)
+
+    @property
+    def id(self) -> str:
+        """The job's id, which is the same in each attempt."""
+        return self._call.job if self._call else ""
+
+    @property
+    def type(self) -> str:
+        """The name of its task, as a work type."""
+        return self._call.task if self._call else ""
+
+    @property
+    def attempt(self) -> int:
+        """The number of this attempt, counted from 1."""
+        return self._call.attempt if self._call else 1
+
+    @property
+    def folder(self) -> Path:
+        """A folder for this attempt's files, which the worker deletes once it has sent the result."""
+        if self._call:
+            self._call.folder.mkdir(parents=True, exist_ok=True)
+            return self._call.folder
+        self._folder = self._folder or Path(tempfile.mkdtemp(prefix="grapevine-"))
+        return self._folder
+
+    def progress(self, percent: float, message: str = "") -> None:
+        """Reports progress from 0 to 100. It is cheap, because only the latest report is sent."""
+        self._progress = int(percent), str(message)[:200]
+
+
+job = RunningJob()
+
+
+class UnsendableResult(Exception):
+    """The function has done its work, so the job must not run again."""
+
+
+def run(signature: Signature, call: Call, finish: Callable[[Awaitable[Any]], Any]) -> Body | Failure:
+    """Returns the result or the failure. `finish` runs a coroutine to its end."""
+    failure = None
+    try:
+        with job._enter(call), contextlib.ExitStack() as stack:
+            for hook in hooks:
+                stack.enter_context(hook())
+            function = None
+            try:
+                function = signature.call(call.payload, call.folder)
+                value = function()
+                return _result(finish(value) if inspect.isawaitable(value) else value)
+            except BaseException as error:
+                failure = failure_of(error, has_started=function is not None)
+                raise
+    except Exception as error:
+        # A hook that fails while it cleans up must not hide the first error, or make a final one a retry.
+        return failure or failure_of(error)
+    return failure or Failure("A hook has suppressed the error of another hook.")
+
+
+def _result(value: Any) -> Body:
+    try:
+        return encode(value)
+    except Exception as error:
+        raise UnsendableResult(f"The task has returned, but its result cannot be sent: {error}.") from error
+
+
+def failure_of(error: BaseException, has_started: bool = True) -> Failure:
+    if isinstance(error, UnsendableResult):
+        return Failure(str(error), cause=Cause.BAD_RESULT)
+    if not has_started and isinstance(error, Mismatch):
+        return Failure(str(error), cause=Cause.MISMATCH)
+    if not has_started and isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT):
+        return Failure(f"the payload cannot be unpacked: {error}", cause=Cause.NOT_STARTED)
+    summary = f"{type(error).__name__}: {error}".removesuffix(": ")
+    return Failure(summary, trace_of(error), Cause.BAD_INPUT if isinstance(error, BadInput) else Cause.ERROR)
+
+
+def trace_of(error: BaseException) -> str:
+    """Formats a traceback that begins in the user's code."""
+    frames = error.__traceback__
+    own = ("__main__", "asyncio.", "importlib", "grapevine.")
+    while frames and frames.tb_frame.f_globals.get("__name__", "").startswith(own):
+        frames = frames.tb_next
+    return "".join(traceback.format_exception(type(error), error, frames))

@@ -1,0 +1,162 @@
+"""Turns the arguments of a task into a payload, and a payload into arguments.
+
+With one parameter the payload is its value, and with several it is an object of their names. A job may have
+been submitted before its task got further parameters, so a payload that is no such object counts as the value
+of the first one. For example, `"a"` and `{"text": "a"}` both fit `def count(text: str, lang: str = "en")`.
+"""
+
+import contextlib
+import inspect
+import json
+from collections.abc import Callable
+from inspect import Parameter
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any, Optional, get_type_hints
+
+from pydantic import PydanticUserError, TypeAdapter
+
+from grapevine._content import encode
+from grapevine._decoding import Decoder, as_upload, parse
+from grapevine._errors import Mismatch
+from grapevine._forms import BINARY, FORM, JSON, Body
+
+
+class Signature:
+    def __init__(self, function: Callable[..., Any]) -> None:
+        self._function = function
+        self._signature = inspect.signature(function)
+        self._decoders: dict[str, Decoder] = {}
+        self._required: list[str] = []
+        self._others: Decoder | None = None  # This is for **kwargs.
+        for name, parameter in self._signature.parameters.items():
+            if parameter.kind is Parameter.VAR_KEYWORD:
+                self._others = self._decoder_of(parameter)
+            else:
+                self._decoders[name] = self._decoder_of(parameter)
+                self._required += [name] if parameter.default is Parameter.empty else []
+        self._first = next(iter(self._decoders), "")
+        self._is_single = len(self._decoders) == 1 and not self._others
+        self.result = Decoder(Any)
+        # An array, for example, has no schema. Its caller gets a list.
+        with contextlib.suppress(NameError, PydanticUserError):
+            self.result = Decoder(self._resolve(self._signature.return_annotation))
+
+    def _decoder_of(self, parameter: Parameter) -> Decoder:
+        where = f"The parameter {parameter.name} of the task {self._function.__name__}"
+        if parameter.kind is Parameter.VAR_POSITIONAL:
+            raise TypeError(f"{where} has a star, but arguments travel by name. Use a list.")
+        try:
+            annotation = self._resolve(parameter.annotation)
+            return Decoder(Optional[annotation] if parameter.default is None else annotation)  # noqa: UP045
+        except (NameError, PydanticUserError) as error:
+            reason = str(error).split(". ")[0]
+            raise TypeError(
+                f"{where} cannot be read from JSON. Pass an id or plain data. ({reason})"
+            ) from None
+
+    def _resolve(self, annotation: Any) -> Any:
+        holder = SimpleNamespace(__annotations__={"it": Any if annotation is Parameter.empty else annotation})
+        return get_type_hints(holder, inspect.unwrap(self._function).__globals__, include_extras=True)["it"]
+
+    def schema(self) -> dict[str, Any]:
+        """Returns the JSON Schema of the payload."""
+        if self._is_single:
+            only = self._decoders[self._first]
+            return {"contentMediaType": BINARY} if only.is_file else only.schema
+        schemas, definitions = TypeAdapter.json_schemas(
+            [(name, "validation", it.adapter) for name, it in self._decoders.items() if it.schema]
+        )
+        return {
+            "type": "object",
+            "properties": {name: schemas.get((name, "validation"), {}) for name in self._decoders},
+            "required": self._required,
+            "additionalProperties": self._others is not None,
+            **definitions,
+        }
+
+    def payload(self, /, *args: Any, **kwargs: Any) -> Body:
+        """Encodes a call. Defaults are left out, so that a worker which lacks a new parameter accepts it."""
+        named: dict[str, Any] = {}
+        for name, value in self._signature.bind(*args, **kwargs).arguments.items():
+            named.update({name: value} if name in self._decoders else sorted(value.items()))
+        if not named or not self._is_single:
+            return encode(named or None)
+        value, only = named[self._first], self._decoders[self._first]
+        if only.may_be_file and isinstance(value, Path | bytes):
+            return encode(value)
+        body = encode(named)
+        if body.media_type != JSON:
+            return body
+        plain = json.loads(b"".join(body))[self._first]
+        # A form always names the parameter. That keeps these values from being read as something else.
+        is_ambiguous = only.is_file or self._looks_named(plain) or (plain is None and not self._required)
+        return encode({self._first: plain}, as_form=True) if is_ambiguous else encode(plain)
+
+    def call(self, payload: Body, folder: Path) -> Callable[[], Any]:
+        """Returns the function with its arguments, whose files are put into the folder. Raises `Mismatch`."""
+        named = self._arguments(payload, folder)
+        parameters = self._signature.parameters.values()
+        leading = [
+            named.pop(it.name, it.default)
+            for it in parameters
+            if it.kind is not it.KEYWORD_ONLY and it.name in self._decoders
+        ]
+        return lambda: self._function(*leading, **named)
+
+    def _arguments(self, payload: Body, folder: Path) -> dict[str, Any]:
+        first, is_json = self._decoders.get(self._first), payload.essence != FORM
+        if first and (
+            first.takes_raw(payload) or (first.is_file and self._is_single and is_json and self._required)
+        ):
+            return self._decode({self._first: as_upload(payload, folder)}, is_json=False)
+        value: Any = parse(payload, folder) if payload.size() else None
+        if value is None and not self._required:
+            return {}
+        if first and self._is_single and is_json:
+            return {self._first: first.decode(value, "payload", is_json)}
+        if not first or self._looks_named(value):
+            try:
+                return self._decode(value, is_json)
+            except Mismatch:
+                # The first parameter may be a model that has a field of the same name.
+                if first and self._first in value and not _fits(first, value[self._first], is_json):
+                    with contextlib.suppress(Mismatch):
+                        return self._decode({self._first: value}, is_json)
+                raise
+        if first.is_file and is_json:
+            return self._decode({self._first: as_upload(payload, folder)}, is_json=False)
+        try:
+            return self._decode({self._first: value}, is_json)
+        except Mismatch:
+            if self._is_single or not isinstance(value, dict):
+                raise
+        return self._decode(value, is_json)  # This names the arguments that are unknown or missing.
+
+    def _looks_named(self, value: Any) -> bool:
+        if not isinstance(value, dict):
+            return False
+        has_known_names = self._others is not None or value.keys() <= self._decoders.keys()
+        return self._first in value or (has_known_names and not self._required)
+
+    def _decode(self, named: Any, is_json: bool) -> dict[str, Any]:
+        if not isinstance(named, dict):
+            raise Mismatch("payload: The task takes no such value")
+        errors = [f"{name}: The argument is missing" for name in self._required if name not in named]
+        arguments = {}
+        for name, value in named.items():
+            if decoder := self._decoders.get(name, self._others):
+                arguments[name] = decoder.decode(value, name, is_json)
+            else:
+                errors.append(f"{name}: The task has no such parameter")
+        if errors:
+            raise Mismatch("; ".join(errors[:5]))
+        return arguments
+
+
+def _fits(decoder: Decoder, value: Any, is_json: bool) -> bool:
+    try:
+        decoder.decode(value, "", is_json)
+    except Mismatch:
+        return False
+    return True

@@ -1,0 +1,108 @@
+"""The input and output of the clients, once with asyncio and once blocking. All their logic is elsewhere."""
+
+import asyncio
+import contextlib
+import ipaddress
+import os
+import time
+from collections.abc import AsyncIterator, Callable
+from typing import Any, ClassVar, TypeVar
+
+import httpx
+
+from grapevine._forms import Body
+
+T = TypeVar("T")
+_LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=64)
+
+
+class Transport:
+    """Sends requests with asyncio.
+
+    Each process and each event loop has its own connections. Two forks that shared one would read each
+    other's answers.
+    """
+
+    stand_in: ClassVar[Callable[[httpx.Request], httpx.Response] | None] = None
+    """Answers in place of all peers, within `testing.inline`."""
+
+    def __init__(self, url: str) -> None:
+        self._is_local = _is_loopback(httpx.URL(url).host)
+        self._pools: dict[tuple[int, Any], Any] = {}
+
+    def _pool(self, loop: Any, client: Callable[..., T], direct: Callable[..., Any]) -> T:
+        owner = os.getpid(), loop
+        if owner not in self._pools:
+            for other in list(self._pools):
+                if other[0] != owner[0] or (other[1] and other[1].is_closed()):
+                    self._pools.pop(other, None)
+            # Given a transport, httpx ignores the proxies of the environment, which would see the key.
+            transport = direct(limits=_LIMITS) if self._is_local else None
+            self._pools.setdefault(owner, client(limits=_LIMITS, transport=transport))
+        pool: T = self._pools[owner]
+        return pool
+
+    async def send(self, body: Body | None, **request: Any) -> httpx.Response:
+        """Returns a response whose content is still to be read with `chunks`, and which needs `release`."""
+        pool = self._pool(asyncio.get_running_loop(), httpx.AsyncClient, httpx.AsyncHTTPTransport)
+        return await pool.send(httpx.Request(content=body and self._read(body), **request), stream=True)
+
+    async def _read(self, body: Body) -> AsyncIterator[bytes]:
+        chunks = iter(body)
+        while (chunk := await self.compute(next, chunks, None)) is not None:
+            yield chunk
+
+    async def read(self, response: httpx.Response) -> None:
+        await response.aread()
+
+    def chunks(self, response: httpx.Response) -> AsyncIterator[bytes]:
+        return response.aiter_bytes()
+
+    async def release(self, response: httpx.Response) -> None:
+        await response.aclose()
+
+    async def sleep(self, seconds: float) -> None:
+        await asyncio.sleep(seconds)
+
+    async def compute(self, function: Callable[..., T], *args: Any) -> T:
+        """Calls a function that may read or write files."""
+        return await asyncio.to_thread(function, *args)
+
+    async def close(self) -> None:
+        if pool := self._pools.pop((os.getpid(), asyncio.get_running_loop()), None):
+            await pool.aclose()
+
+
+class BlockingTransport(Transport):
+    """Blocks its thread and never suspends, so a coroutine that uses only this needs no event loop."""
+
+    async def send(self, body: Body | None, **request: Any) -> httpx.Response:
+        pool = self._pool(None, httpx.Client, httpx.HTTPTransport)
+        return pool.send(httpx.Request(content=body, **request), stream=True)
+
+    async def read(self, response: httpx.Response) -> None:
+        response.read()
+
+    async def chunks(self, response: httpx.Response) -> AsyncIterator[bytes]:
+        for chunk in response.iter_bytes():
+            yield chunk
+
+    async def release(self, response: httpx.Response) -> None:
+        response.close()
+
+    async def sleep(self, seconds: float) -> None:
+        time.sleep(seconds)
+
+    async def compute(self, function: Callable[..., T], *args: Any) -> T:
+        return function(*args)
+
+    async def close(self) -> None:
+        if pool := self._pools.pop((os.getpid(), None), None):
+            pool.close()
+
+
+def _is_loopback(host: str) -> bool:
+    with contextlib.suppress(ValueError):
+        address = ipaddress.ip_address(host)
+        return address.is_loopback or address.is_unspecified
+    return host.rstrip(".").rpartition(".")[2] == "localhost"

@@ -1,0 +1,119 @@
+"""Lets the tests of an application run its tasks without a peer."""
+
+import asyncio
+import contextlib
+import contextvars
+import json
+import tempfile
+import uuid
+from collections.abc import Awaitable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime, timezone
+from pathlib import Path
+from typing import Any
+
+import httpx
+
+from grapevine._forms import JSON, Body
+from grapevine._messages import Call, Cause, Failure
+from grapevine._running import run
+from grapevine._tasks import declared
+from grapevine._transport import Transport
+
+__all__ = ["inline"]
+
+
+@contextlib.contextmanager
+def inline() -> Iterator[list[dict[str, Any]]]:
+    """Runs each job that this process submits at once, and yields a list of their states.
+
+    Arguments and results pass through the real encoding, and hooks run. A job has one attempt, whose error
+    `result` raises as `JobFailed`. Options such as delays and keys have no effect, and schedules never tick.
+    """
+    peer, outer = _InlinePeer(), Transport.stand_in
+    Transport.stand_in = peer.answer
+    try:
+        yield peer.jobs
+    finally:
+        Transport.stand_in = outer
+
+
+class _InlinePeer:
+    """Answers the calls that the clients make."""
+
+    def __init__(self) -> None:
+        self.jobs: list[dict[str, Any]] = []
+        self._states: dict[str, dict[str, Any]] = {}
+        self._results: dict[str, Body] = {}
+
+    def answer(self, request: httpx.Request) -> httpx.Response:
+        content = request.read()
+        match request.url.path.partition("/api/v1/")[2].split("/"):
+            case ["jobs"]:
+                return httpx.Response(202, json=self._submit_json(json.loads(content)))
+            case ["jobs", "bulk"]:
+                return httpx.Response(
+                    202, json={"items": list(map(self._submit_json, json.loads(content)["jobs"]))}
+                )
+            case ["queues", type, "jobs"]:
+                payload = Body(request.headers["Content-Type"], [content])
+                return httpx.Response(
+                    202, json=self._submit(type, payload, request.url.params.get_list("after"))
+                )
+            case ["jobs", id] if id in self._states:
+                return httpx.Response(200, json=self._states[id])
+            case ["jobs", id, "result"] if id in self._results:
+                return httpx.Response(200, content=b"".join(self._results[id]))
+            case ["jobs", _, "cancel"]:
+                return httpx.Response(409, json={"detail": "The job has ended already."})
+            case ["jobs", _, "log"] | ["schedules", _]:
+                return httpx.Response(200)
+        return httpx.Response(404, json={"detail": "No such job has ended within inline()."})
+
+    def _submit_json(self, request: dict[str, Any]) -> dict[str, Any]:
+        source = request.get("payloadFrom")
+        payload = self._results.get(source or "") or Body(JSON, [json.dumps(request.get("payload")).encode()])
+        state = self._submit(
+            request["type"], payload, request.get("after", []) + ([source] if source else [])
+        )
+        state["payloadFrom"] = source
+        return state
+
+    def _submit(self, type: str, payload: Body, after: list[str]) -> dict[str, Any]:
+        if type not in declared:
+            raise LookupError(
+                f"No task is named {type}. Import its module before you submit its jobs inline."
+            )
+        id = str(uuid.uuid4())
+        state: dict[str, Any] = {"id": id, "type": type, "status": "RUNNING", "attempts": []}
+        state |= dict.fromkeys(("result", "failure", "progress", "waitsFor", "payloadFrom", "finishedAt"))
+        self.jobs.append(state)
+        self._states[id] = state
+        if any(self._states.get(it, {}).get("failure") for it in after):
+            state.update(
+                status="CANCELLED", failure={"code": "CANCELLED", "detail": "A predecessor has failed."}
+            )
+        elif isinstance(outcome := _run(id, type, payload), Failure):
+            code = "INPUT_REJECTED" if outcome.cause in (Cause.BAD_INPUT, Cause.MISMATCH) else "WORK_FAILED"
+            state.update(status="FAILED", failure={"code": code, "detail": outcome.error})
+            state["attempts"].append({"number": 1, "stackTrace": outcome.trace})
+        else:
+            self._results[id] = outcome
+            state.update(status="SUCCEEDED", result={"mediaType": outcome.media_type})
+        state["finishedAt"] = datetime.now(timezone.utc).isoformat()
+        return state
+
+
+def _run(id: str, type: str, payload: Body) -> Body | Failure:
+    with tempfile.TemporaryDirectory(prefix="grapevine-") as folder:
+        call = Call(type, id, 1, Path(folder), payload)
+        outcome = run(declared[type]._signature(), call, _finish)
+        return outcome if isinstance(outcome, Failure) else Body(outcome.media_type, [b"".join(outcome)])
+
+
+def _finish(awaitable: Awaitable[Any]) -> Any:
+    """Uses another thread, because this one may have a running event loop."""
+    with ThreadPoolExecutor(1) as thread:
+        return thread.submit(
+            contextvars.copy_context().run, asyncio.run, asyncio.wait_for(awaitable, None)
+        ).result()
