@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path, PurePath
 from typing import Any
 
-from pydantic import BaseModel, PydanticInvalidForJsonSchema, TypeAdapter, ValidationError
+from pydantic import BaseModel, PydanticInvalidForJsonSchema, PydanticUserError, TypeAdapter, ValidationError
 
 from grapevine._content import USUAL_SUFFIXES
 from grapevine._errors import Mismatch
@@ -54,6 +54,9 @@ class Decoder:
         are_files = [it.get("format") in {"binary", *_PATHS} for it in self._alternatives([self.schema])]
         self.may_be_file, self.is_file = any(are_files), all(are_files)
         self._has_paths = any(sign in repr(self.adapter.core_schema) for sign in ("pathlib", "PathLike"))
+        if self._has_paths and "'type': 'generator'" in repr(self.adapter.core_schema):
+            # Pydantic validates it only while it is read, so `paths_in` could not check it.
+            raise PydanticUserError("A value with files needs a list in place of an Iterable", code=None)
 
     def takes_raw(self, body: Body) -> bool:
         """Whether this content is a file for the annotation, and not a value to be parsed."""
