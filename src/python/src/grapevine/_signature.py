@@ -113,6 +113,8 @@ class Signature:
         value: Any = parse(payload, folder) if payload.size() else None
         if value is None and not self._required:
             return {}
+        if value == {} and not self._required and first and not _fits(first, value, is_json):
+            return {}  # The job is from the time when the task had no parameter.
         if first and self._is_single and is_json:
             return {self._first: first.decode(value, "payload", is_json)}
         if not first or self._looks_named(value):
