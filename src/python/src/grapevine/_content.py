@@ -29,10 +29,8 @@ def encode(value: Any, as_form: bool = False) -> Body:
     """Raises ValueError for a value that would not arrive whole, and OSError for an unreadable file."""
     splitter = _Splitter()
     rest = splitter.split(value, ())
-    if isinstance(value, Path):
-        return Body(_media_type(value), [splitter.files[()]])
-    if () in splitter.files:
-        return Body(BINARY, [splitter.files[()]])
+    if (lone := splitter.files.get(())) is not None:
+        return Body(_media_type(lone) if isinstance(lone, Path) else BINARY, [lone])
     text = _dump(rest)
     return write_form(text, splitter.files) if splitter.files or as_form else Body(JSON, [text])
 
@@ -104,7 +102,8 @@ class _Splitter:
         return self.split(value.tolist(), place) if _is_array(value) else value
 
     def _split_mapping(self, value: Mapping[Any, Any], place: Place) -> dict[str, Any]:
-        if any(isinstance(key, PurePath | bytes) for key in value):
+        parts = (part for key in value for part in (key if isinstance(key, tuple) else [key]))
+        if any(isinstance(part, PurePath | bytes) for part in parts):
             raise ValueError("files and bytes cannot be the keys of a dict")
         names = to_jsonable_python(dict.fromkeys(value), fallback=_as_list)
         if len(names) < len(value):
