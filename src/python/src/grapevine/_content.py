@@ -14,7 +14,7 @@ from collections.abc import Iterator, Mapping, Set, ValuesView
 from pathlib import Path, PurePath
 from typing import Any
 
-from pydantic import BaseModel
+from pydantic import AliasChoices, BaseModel
 from pydantic_core import to_jsonable_python
 
 from grapevine._forms import BINARY, JSON, Body, Place, suffix_of, write_form
@@ -88,7 +88,8 @@ class _Splitter:
         if isinstance(value, BaseModel):
             return self._split_model(value, place)
         if dataclasses.is_dataclass(value) and not isinstance(value, type):
-            value = {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+            names = _written_names(value)
+            value = {names.get(it.name, it.name): getattr(value, it.name) for it in dataclasses.fields(value)}
         if isinstance(value, Mapping):
             return self._split_mapping(value, place)
         if isinstance(value, Set | Iterator):
@@ -112,6 +113,7 @@ class _Splitter:
 
     def _split_model(self, model: BaseModel, place: Place) -> Any:
         """Leaves a model as it is if it can, so that its own serializers for JSON apply."""
+        _check_aliases(model)
         changes = self._changes
         try:
             fields = model.model_dump(by_alias=True)
@@ -120,6 +122,32 @@ class _Splitter:
         fields = self.split(fields, place)
         json.dumps(fields, allow_nan=False, default=repr)  # The model itself would turn NaN into null.
         return model if changes == self._changes else fields
+
+
+def _written_names(value: Any) -> dict[str, str]:
+    """Returns the keys of Pydantic's fields, and refuses a field that would arrive as its default."""
+    kind, names = type(value), {}
+    config = getattr(kind, "model_config", None) or getattr(kind, "__pydantic_config__", {})
+    fields = getattr(kind, "model_fields", None) or getattr(kind, "__pydantic_fields__", {})
+    for name, field in fields.items():
+        names[name], alias = field.serialization_alias or name, field.validation_alias or name
+        read = list(alias.choices) if isinstance(alias, AliasChoices) else [alias]
+        read += [name] if config.get("populate_by_name") or config.get("validate_by_name") else []
+        if names[name] not in read and not field.is_required() and not field.exclude:
+            raise ValueError(f"{kind.__name__}.{name} would be read under another name; give it one alias")
+    return names
+
+
+def _check_aliases(value: Any) -> None:
+    if isinstance(value, BaseModel):
+        value = [getattr(value, name, None) for name in _written_names(value)]
+    elif dataclasses.is_dataclass(value):
+        _written_names(value)
+        value = [getattr(value, it.name) for it in dataclasses.fields(value)]
+    if isinstance(value, Mapping | list | tuple | deque | Set):
+        for member in value.values() if isinstance(value, Mapping) else value:
+            if type(member) not in _SCALARS:
+                _check_aliases(member)
 
 
 def _readable(file: Path) -> Path:
