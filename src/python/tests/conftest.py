@@ -1,9 +1,10 @@
 import socket
 from collections.abc import Iterator
+from typing import Any
 
 import pytest
 
-from grapevine import Client
+from grapevine import Client, _running, _tasks, testing
 from support import ON_LOOPBACK, TESTS, Gate, Program, grapevine
 
 
@@ -13,13 +14,25 @@ def gate() -> Iterator[Gate]:
         yield Gate(server)
 
 
+@pytest.fixture
+def inline() -> Iterator[list[dict[str, Any]]]:
+    """Runs jobs in this process, with only the tasks and hooks that the test declares."""
+    _tasks.declared.clear()
+    with testing.inline() as jobs:
+        yield jobs
+    _tasks.declared.clear()
+    _running.hooks.clear()
+
+
 @pytest.fixture(scope="session")
 def peer(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Program]:
     """The peer that all tests share. It accepts jobs, and does those of peer_tasks.py."""
     folder, tasks = tmp_path_factory.mktemp("peer"), str(TESTS / "peer_tasks.py")
     # On loopback, a peer can invite others only if it is given a network key.
     settings = "--server.port=0", "--grapevine.network.key-file=data/network.key"
-    with grapevine(folder, "work", tasks, *settings, *ON_LOOPBACK) as program:
+    with grapevine(
+        folder, "work", tasks, "--concurrency=2", *settings, *ON_LOOPBACK, DEBUG="True"
+    ) as program:
         program.expect("The web UI is at")
         yield program
 

@@ -19,7 +19,7 @@ def reverse(file: Path) -> bytes:
     return file.read_bytes()[::-1]
 
 
-@task
+@task(keep_slot=True)
 def invert(number: float) -> float:
     print("attempt", job.attempt, "of", job.id)
     if number < 0:
@@ -34,3 +34,8 @@ def wait(port: int) -> str:
     wait_at(port)
     print("after")
     return "released"
+
+
+@task(attempt_timeout="30m", max_attempts=5)
+def read_page(page: Path, lang: str = "eng") -> str:
+    return f"{page.read_text()} {page.suffix} {lang}"

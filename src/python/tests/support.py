@@ -1,4 +1,4 @@
-"""Starts the processes under test, and waits for them without sleeping."""
+"""Starts the processes under test, and waits for them."""
 
 import contextlib
 import json
@@ -7,12 +7,16 @@ import socket
 import subprocess
 import sys
 import threading
+import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 import httpx
+
+from grapevine import Client
+from grapevine._client import complete
 
 TESTS = Path(__file__).parent
 PATIENCE = 180  # seconds for anything
@@ -109,12 +113,12 @@ class Answer:
 class Supervisor(Program):
     """The supervisor alone. The test takes the part of the peer."""
 
-    def __init__(self, folder: Path, source: str) -> None:
+    def __init__(self, folder: Path, source: str, *arguments: str, **variables: str) -> None:
         self.file = folder / "tasks.py"
         self.file.write_text(source)
         self.http = httpx.Client(timeout=PATIENCE, trust_env=False, verify=False)
-        command = [sys.executable, "-m", "grapevine._supervisor", str(self.file)]
-        super().__init__(command, folder, TMPDIR=str(folder))
+        command = [sys.executable, "-m", "grapevine._supervisor", str(self.file), *arguments]
+        super().__init__(command, folder, TMPDIR=str(folder), **variables)
 
     def connect(self) -> "Supervisor":
         ready = json.loads(self.expect('{"port"'))
@@ -125,9 +129,21 @@ class Supervisor(Program):
         )
         return self
 
+    def await_slots(self, task: str) -> None:
+        """Asks as the peer does, until no slot of the task is being replaced."""
+        deadline = time.monotonic() + PATIENCE
+        while "Grapevine-Slots" in self.http.options(self.tasks[task]["path"]).headers:
+            assert time.monotonic() < deadline
+            time.sleep(0.02)
+
     def post(self, task: str, payload: Any = None, media_type: str = "application/json") -> httpx.Response:
+        self.await_slots(task)
+        return self.post_now(task, payload, media_type)
+
+    def post_now(self, task: str, payload: Any, media_type: str = "application/json") -> httpx.Response:
         content = payload if isinstance(payload, bytes) else json.dumps(payload)
-        return self.http.post(task, content=content, headers={"Content-Type": media_type})
+        headers = {"Content-Type": media_type, "Grapevine-Task": task}
+        return self.http.post(self.tasks[task]["path"], content=content, headers=headers)
 
     def polls(self, response: httpx.Response) -> Iterator[httpx.Response]:
         for _ in range(2 * PATIENCE):
@@ -144,8 +160,10 @@ class Supervisor(Program):
     def call(self, task: str, payload: Any = None, media_type: str = "application/json") -> Answer:
         return self.finish(self.post(task, payload, media_type))
 
-    def cancel(self, response: httpx.Response) -> None:
-        self.http.delete(response.headers["Location"]).raise_for_status()
+    def cancel(self, response: httpx.Response) -> str:
+        """Returns what the answer says about where the function was."""
+        answer = self.http.delete(response.headers["Location"]).raise_for_status().json()
+        return f"{answer['trace']}{answer['log']}"
 
     def reload(self, source: str) -> None:
         self.file.write_text(source)
@@ -159,6 +177,11 @@ class Supervisor(Program):
             self.await_end()
         finally:
             self.process.kill()
+
+
+def api(client: Client, method: str, path: str, **request: Any) -> httpx.Response:
+    """Makes a call for which the client has no method."""
+    return complete(client._calls._send(method, path, **request))
 
 
 @contextlib.contextmanager

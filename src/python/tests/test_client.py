@@ -1,16 +1,42 @@
 """Tests of both clients against a real peer."""
 
+import asyncio
+import json
+import multiprocessing
+import os
 import pickle
+import socket
 import subprocess
+from collections.abc import Iterator
 from datetime import timedelta
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import httpx
 import pytest
 
-from grapevine import Client, GrapevineError, JobFailed, _client
-from support import PATIENCE, TESTS, Gate
+from grapevine import AsyncClient, Client, GrapevineError, JobFailed, _async_client
+from grapevine._forms import JSON, Body
+from peer_tasks import read_page
+from support import PATIENCE, TESTS, Gate, api
+
+
+def connections_of(client: Client) -> httpx.Client:
+    return client._calls._io._pool(None, httpx.Client, httpx.HTTPTransport)
+
+
+@pytest.fixture
+def page(tmp_path: Path) -> Path:
+    (tmp_path / "1.webp").write_text("text")
+    return tmp_path / "1.webp"
+
+
+@pytest.fixture
+def closed_port() -> Iterator[int]:
+    with socket.socket() as reserved:
+        reserved.bind(("127.0.0.1", 0))
+        yield reserved.getsockname()[1]
 
 
 @pytest.mark.parametrize(
@@ -28,7 +54,7 @@ def test_file_is_sent_with_its_media_type_and_the_result_is_saved(client: Client
     assert job.log() == "input.pdf\n"
 
 
-@pytest.mark.parametrize("payload", ["json", b"raw"])
+@pytest.mark.parametrize("payload", ["json", b"raw", {"file": b"form"}])
 def test_options_reach_the_peer(client: Client, payload: Any) -> None:
     first = client.submit("mirror")
     job = client.submit(
@@ -63,7 +89,7 @@ def test_pipe_raises_its_own_error_if_its_source_has_none(client: Client) -> Non
     with pytest.raises(JobFailed, match=piped.id):
         piped.result(PATIENCE)
     source.cancel()
-    client._send("DELETE", f"jobs/{source.id}")
+    api(client, "DELETE", f"jobs/{source.id}")
     with pytest.raises(JobFailed, match=piped.id):
         piped.result(PATIENCE)
 
@@ -76,7 +102,7 @@ def test_submit_many_keeps_the_order_of_mixed_payloads(client: Client) -> None:
 def test_map_yields_in_order_with_a_progress_bar(
     client: Client, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr(_client, "BULK_JOBS", 4)
+    monkeypatch.setattr(_async_client, "BULK_JOBS", 4)
     monkeypatch.setattr("sys.stderr.isatty", lambda: True)
     assert list(client.map("mirror", range(15))) == list(range(15))
     assert "15/15" in capsys.readouterr().err
@@ -85,8 +111,8 @@ def test_map_yields_in_order_with_a_progress_bar(
 def test_map_cancels_the_other_jobs_when_one_fails(client: Client, gate: Gate) -> None:
     with pytest.raises(JobFailed):
         list(client.map("wait", ["no port", gate.port], labels={"test": "map"}, concurrency_key="in-order"))
-    jobs = client._send("GET", "jobs?label=test=map").json()["items"]
-    ended = [client._send("GET", f"jobs/{job['id']}", headers={"Prefer": "wait=20"}).json() for job in jobs]
+    jobs = api(client, "GET", "jobs?label=test=map").json()["items"]
+    ended = [api(client, "GET", f"jobs/{job['id']}", headers={"Prefer": "wait=20"}).json() for job in jobs]
     assert sorted(job["status"] for job in ended) == ["CANCELLED", "FAILED"]
 
 
@@ -98,9 +124,11 @@ def test_exception_is_retried_and_raised_with_the_remote_trace(client: Client) -
     assert job.log() == f"attempt 1 of {job.id}\n--- attempt 2 ---\nattempt 2 of {job.id}\n"
 
 
-@pytest.mark.parametrize("payload", [-1, "text"])
-def test_bad_input_is_not_retried(client: Client, payload: Any) -> None:
-    with pytest.raises(JobFailed, match="^BadInput") as raised:
+@pytest.mark.parametrize(
+    ("payload", "error"), [(-1, "^BadInput"), ("text", "^payload: "), (5e-324, "result cannot be sent")]
+)
+def test_final_failure_is_not_retried(client: Client, payload: Any, error: str) -> None:
+    with pytest.raises(JobFailed, match=error) as raised:
         client.submit("invert", payload).result(PATIENCE)
     assert len(raised.value.job["attempts"]) == 1
 
@@ -134,18 +162,20 @@ def test_finished_job_cannot_be_cancelled(client: Client) -> None:
     assert not job.cancel()
 
 
-def test_attempt_timeout_interrupts_the_function(client: Client, gate: Gate) -> None:
-    job = client.submit("wait", gate.port, attempt_timeout="2s", max_attempts=25)
+def test_attempt_timeout_interrupts_the_function_and_says_where(client: Client, gate: Gate) -> None:
+    job = client.submit("wait", gate.port, attempt_timeout="2s", max_attempts=1)
     gate.accept().await_end()
-    job.cancel()
+    with pytest.raises(JobFailed, match="attemptTimeout of 2s") as raised:
+        job.result(PATIENCE)
+    assert "in wait_at" in raised.value.trace + job.log()
 
 
 def test_schedule_is_created_and_deleted(client: Client) -> None:
     client.schedule("yearly", "0 3 1 1 *", "mirror", 1, zone="Europe/Paris", max_attempts=2)
-    assert client._send("GET", "schedules/yearly").json()["zone"] == "Europe/Paris"
+    assert api(client, "GET", "schedules/yearly").json()["zone"] == "Europe/Paris"
     client.unschedule("yearly")
     with pytest.raises(GrapevineError) as raised:
-        client._send("GET", "schedules/yearly")
+        api(client, "GET", "schedules/yearly")
     assert raised.value.status == 404
 
 
@@ -159,9 +189,110 @@ def test_submission_whose_answer_is_lost_stays_one_job(client: Client, payload: 
             lost.extend(response.json().get("items", [response.json()]))
             raise httpx.ReadError("lost")
 
-    client._http.event_hooks["response"].append(lose_first)
+    connections_of(client).event_hooks["response"].append(lose_first)
     assert client.submit("reverse", payload).id == lost.pop()["id"]
     assert client.submit_many("reverse", [payload])[0].id == lost.pop()["id"]
+
+
+def test_task_submits_with_its_options_and_the_default_client(client: Client, page: Path) -> None:
+    job = read_page.options(priority="HIGH", max_attempts=2).submit(page, lang="deu")
+    assert job.result(PATIENCE) == "text .webp deu"
+    assert [job.state()[it] for it in ("attemptTimeout", "maxAttempts", "priority")] == ["PT30M", 2, "HIGH"]
+    assert read_page.submit(page).state()["maxAttempts"] == 5
+    with Client(key="wrong") as other, pytest.raises(GrapevineError, match="GRAPEVINE_KEY"):
+        read_page.options(client=other).submit(page)
+
+
+def test_idempotency_key_works_with_a_form(client: Client, page: Path) -> None:
+    once = read_page.options(idempotency_key="page-1")
+    assert once.submit(page, "deu").id == once.submit(lang="deu", page=page).id
+    with pytest.raises(GrapevineError):
+        once.submit(page, "fra")
+
+
+def test_form_from_curl_runs_with_the_defaults_of_its_queue(client: Client, page: Path) -> None:
+    api(client, "PUT", "queues/read-page", body=Body(JSON, [b'{"defaults": {"maxAttempts": 7}}']))
+    curl = ["curl", "-sf", "--noproxy", "*", "--oauth2-bearer", os.environ["GRAPEVINE_KEY"].strip()]
+    form = [f"{client.url}/api/v1/queues/read-page/jobs", "-F", f"page=@{page}", "-F", "lang=deu"]
+    job = client.job(json.loads(subprocess.check_output(curl + form))["id"])
+    assert (job.result(PATIENCE), job.state()["maxAttempts"]) == ("text .webp deu", 7)
+    assert read_page.submit(page).state()["maxAttempts"] == 5
+
+
+def test_pipe_passes_forms_and_suffixes_on(client: Client, page: Path) -> None:
+    assert (
+        client.submit("mirror", {"page": page, "lang": "fra"}).pipe("read-page").result(PATIENCE)
+        == "text .webp fra"
+    )
+    assert client.submit("mirror", {"value": page}).pipe("read-page").result(PATIENCE) == "text .webp eng"
+
+
+@pytest.mark.parametrize("suffix", [".json", ".tar.gz", ".JPG"])
+def test_lone_file_keeps_its_suffix_and_its_bytes(client: Client, tmp_path: Path, suffix: str) -> None:
+    (file := tmp_path / f"a{suffix}").write_text(" [1.0, 2]")
+    job = client.submit("reverse", file)
+    assert (job.result(PATIENCE), job.log()) == (b"]2 ,0.1[ ", f"input{suffix}\n")
+
+
+def test_both_clients_work_in_one_event_loop_after_another(client: Client, page: Path) -> None:
+    large = {"parts": [bytes(range(256)) * 5000, b""]}
+
+    async def main() -> None:
+        assert await (await read_page.submit_async(page)).result(PATIENCE) == "text .webp eng"
+        async with AsyncClient() as other:
+            jobs = await asyncio.gather(other.submit("mirror", large), other.submit("reverse", b"ab"))
+            assert [await job.result(PATIENCE) for job in jobs] == [large, b"ba"]
+            assert "".join([it async for it in jobs[1].follow_log()]) == "input.bin\n"
+        assert list(client.map("mirror", [1, [b"a"]])) == [1, [b"a"]]
+        assert "".join(client.job(jobs[1].id).follow_log()) == "input.bin\n"
+
+    asyncio.run(main())
+    asyncio.run(main())
+
+
+def test_forked_client_has_its_own_connection(client: Client) -> None:
+    def local_address() -> Any:
+        return api(client, "GET", "queues").extensions["network_stream"].get_extra_info("client_addr")
+
+    def ask(number: int) -> None:
+        assert local_address() != of_parent
+        assert client.submit("mirror", number).result(PATIENCE) == number
+
+    of_parent = local_address()
+    children = [
+        multiprocessing.get_context("fork").Process(target=ask, args=[it], daemon=True) for it in range(4)
+    ]
+    for child in children:
+        child.start()
+    for child in children:
+        child.join(PATIENCE)
+    assert [child.exitcode for child in children] == [0] * 4
+    assert client.submit("mirror", "parent").result(PATIENCE) == "parent"
+
+
+@pytest.mark.parametrize(("variable", "scheme"), [("http_proxy", "http"), ("all_proxy", "socks5")])
+@pytest.mark.parametrize("host", ["localhost", "127.0.0.1"])
+def test_proxy_gets_no_call_to_loopback(
+    client: Client, monkeypatch: pytest.MonkeyPatch, closed_port: int, variable: str, scheme: str, host: str
+) -> None:
+    monkeypatch.setenv("no_proxy", "")
+    monkeypatch.setenv(variable, f"{scheme}://127.0.0.1:{closed_port}")
+    with Client(f"http://{host}:{httpx.URL(client.url).port}") as direct:
+        assert direct.submit("mirror", 1).result(PATIENCE) == 1
+
+
+def test_timeout_bounds_the_retries(monkeypatch: pytest.MonkeyPatch, closed_port: int) -> None:
+    pauses: list[float] = []
+    clock = SimpleNamespace(monotonic=lambda: sum(pauses), sleep=pauses.append)
+    monkeypatch.setattr("grapevine._async_client.time", clock)
+    monkeypatch.setattr("grapevine._transport.time", clock)
+    with pytest.raises(TimeoutError, match="cannot be reached"):
+        Client(f"http://127.0.0.1:{closed_port}").job("a").result(timeout=2)
+    assert sum(pauses) == pytest.approx(2)
+    pauses.clear()
+    with pytest.raises(GrapevineError, match="cannot be reached"):
+        Client(f"http://127.0.0.1:{closed_port}", timeout=2).submit("mirror")
+    assert 0 < sum(pauses) <= 2
 
 
 def test_wrong_key_is_explained(client: Client) -> None:

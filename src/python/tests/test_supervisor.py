@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import shutil
 import socket
 import textwrap
 from collections.abc import Callable, Iterator
@@ -13,7 +14,7 @@ import pytest
 from grapevine import job, task
 from support import Answer, Gate, Supervisor
 
-# Each task costs a process, so most tests send the body of their function to the one task `script`.
+# A supervisor is slow to start, so most tests send the body of their function to the one task `script`.
 SCRIPT = """
 from __future__ import annotations
 import asyncio, ctypes, logging, multiprocessing, os, signal, subprocess, sys
@@ -58,9 +59,13 @@ def copy(file: Path):
 @task
 def reverse(data: bytes):
     return data[::-1]
+
+@task(keep_slot=True)
+def kept():
+    raise OSError
 '''
 
-Start = Callable[[str], Supervisor]
+Start = Callable[..., Supervisor]
 
 
 def function(body: str, keyword: str = "def") -> str:
@@ -80,7 +85,7 @@ def shared(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Supervisor]:
 @pytest.fixture
 def start(tmp_path: Path) -> Iterator[Start]:
     with contextlib.ExitStack() as stack:
-        yield lambda source: stack.enter_context(contextlib.closing(Supervisor(tmp_path, source)))
+        yield lambda *args, **env: stack.enter_context(contextlib.closing(Supervisor(tmp_path, *args, **env)))
 
 
 def test_task_can_be_called_directly() -> None:
@@ -92,15 +97,15 @@ def test_task_can_be_called_directly() -> None:
     assert direct(1) == 2
 
 
-def test_type_has_hyphens_one_slot_a_description_and_a_schema(shared: Supervisor) -> None:
+def test_type_has_hyphens_shared_slots_a_description_and_a_schema(shared: Supervisor) -> None:
     described = shared.tasks["double-price"]
-    assert (described["concurrency"], described["description"]) == (1, "Doubles the price of an order.")
+    assert (described["concurrency"], described["description"]) == (0, "Doubles the price of an order.")
     assert json.loads(described["schema"])["required"] == ["price"]
 
 
 @pytest.mark.parametrize("shown", [b"", b"Bearer wrong", b"Bearer \xff"])
 def test_request_without_the_secret_is_refused(shared: Supervisor, shown: bytes) -> None:
-    assert shared.http.post("reverse", headers={b"Authorization": shown}).status_code == 401
+    assert shared.http.post("shared", headers={b"Authorization": shown}).status_code == 401
 
 
 def test_malformed_request_does_no_harm(shared: Supervisor) -> None:
@@ -114,11 +119,11 @@ def test_async_task_gets_and_returns_a_model(shared: Supervisor) -> None:
     assert shared.call("double-price", {"price": 2}).result == {"price": 4, "note": None}
 
 
-@pytest.mark.parametrize(
-    ("payload", "error"), [({"price": "x"}, "payload.price: "), (b"\xff", "Invalid JSON")]
-)
-def test_mismatch_is_bad_input(shared: Supervisor, payload: Any, error: str) -> None:
-    assert error in shared.call("double-price", payload).error(422)
+@pytest.mark.parametrize(("payload", "error"), [({"price": "x"}, "payload.price: "), (b"\xff", "not JSON")])
+def test_mismatch_is_marked_for_the_peer(shared: Supervisor, payload: Any, error: str) -> None:
+    answer = shared.call("double-price", payload)
+    assert error in answer.error(422)
+    assert answer.response.json()["mismatch"] is True
 
 
 @pytest.mark.parametrize("size", [0, 10_000])
@@ -153,24 +158,11 @@ def test_numpy_result_becomes_json(shared: Supervisor, value: str, expected: Any
     assert run(shared, f"import numpy; return {value}").result == expected
 
 
-@pytest.mark.parametrize(
-    "value",
-    [
-        "nan",
-        "{'a': [inf]}",
-        "array([nan])",
-        "Order(price=nan)",
-        "[Order(price=1, note={'a': nan})]",
-        "Order(price=1, note=array([nan]))",
-        "object()",
-        "Order(price=1, note=object())",
-        "[bytes([255])]",
-        "chr(0xD800)",
-    ],
-)
-def test_result_that_is_not_json_fails_clearly(shared: Supervisor, value: str) -> None:
-    error = run(shared, f"from numpy import array, inf, nan; return {value}").error()
-    assert error.startswith("The result is not valid JSON")
+@pytest.mark.parametrize("value", ["object()", "{'mean': float('nan')}", "[job.folder / 'missing']"])
+def test_result_that_cannot_be_sent_forbids_a_retry(shared: Supervisor, value: str) -> None:
+    answer = run(shared, f"return {value}")
+    assert "its result cannot be sent" in answer.error()
+    assert answer.response.json()["retry"] is False
 
 
 def test_bad_input_is_final(shared: Supervisor) -> None:
@@ -195,7 +187,9 @@ def test_task_cannot_read_the_commands_of_the_supervisor(shared: Supervisor) -> 
     ("body", "log"),
     [
         ("print('ä', end=''); print('b', file=sys.stderr)", "äb\n"),
-        ("logging.getLogger('model').info('loaded')", "INFO model: loaded\n"),
+        ("logging.getLogger(__name__).info('loaded')", "INFO tasks: loaded\n"),
+        ("logging.getLogger('httpx').info('POST /hooks/token')", ""),
+        ("logging.getLogger('httpx').warning('slow')", "WARNING httpx: slow\n"),
         ("ctypes.CDLL(None).printf(b'native')", "native"),
         ("subprocess.run(['echo', 'child'])", "child\n"),
         ("os.write(2, bytes([255]))", "\ufffd"),
@@ -279,11 +273,10 @@ def test_slots_import_once_each_and_crash_alone(start: Start, gate: Gate) -> Non
         "@task", "with open('imports', 'a') as f: print(os.getpid(), file=f)\n@task(concurrency=2)"
     )
     supervisor = start(source).connect()
-    pids = {run(supervisor, "return str(os.getpid())").result for _ in range(4)}
-    assert len(pids) == 2
-    assert sorted((supervisor.folder / "imports").read_text().split()) == sorted(pids)
-
     neighbour = supervisor.post("script", function(f"wait_at({gate.port}); return 'unharmed'"))
+    pids = {run(supervisor, "return str(os.getpid())").result for _ in range(4)}
+    imports = (supervisor.folder / "imports").read_text().split()
+    assert (len(imports), pids) == (2, {imports[1]})
     assert "SIGABRT" in run(supervisor, "os.abort()").error()
     gate.accept().release()
     assert supervisor.finish(neighbour).result == "unharmed"
@@ -292,7 +285,7 @@ def test_slots_import_once_each_and_crash_alone(start: Start, gate: Gate) -> Non
 @pytest.mark.parametrize(
     ("keyword", "wait"), [("def", "held.recv(1)"), ("async def", "await asyncio.Future()")]
 )
-def test_cancellation_interrupts_the_function_and_keeps_its_process(
+def test_cancellation_interrupts_the_function_and_replaces_its_process(
     shared: Supervisor, gate: Gate, keyword: str, wait: str
 ) -> None:
     pid = run(shared, "return os.getpid()").result
@@ -306,9 +299,9 @@ def test_cancellation_interrupts_the_function_and_keeps_its_process(
     """
     running, waiter = shared.post("script", function(body, keyword)), gate.accept()
     waiter.connection.recv(1)
-    shared.cancel(running)
+    assert "in body" in shared.cancel(running)
     assert waiter.await_end() == b"cleaned up"
-    assert shared.call("script", function("return os.getpid()", keyword)).result == pid
+    assert shared.call("script", function("return os.getpid()", keyword)).result != pid
 
 
 @pytest.mark.parametrize("handler", ["signal.SIG_IGN", "usual"])
@@ -322,7 +315,7 @@ def test_cancellation_kills_what_ignores_the_interrupt(shared: Supervisor, gate:
     """
     running, waiter = shared.post("script", function(body)), gate.accept()
     waiter.connection.recv(1)
-    shared.cancel(running)
+    assert "in body" in shared.cancel(running)
     waiter.await_end()
     assert run(shared, "return 1").result == 1
 
@@ -337,9 +330,10 @@ def test_closed_connection_cancels_the_job(shared: Supervisor, gate: Gate) -> No
     waiter.await_end()
 
 
-def test_job_that_is_cancelled_before_it_has_a_slot_never_runs(shared: Supervisor, gate: Gate) -> None:
+def test_job_without_a_free_slot_is_refused_and_never_runs(shared: Supervisor, gate: Gate) -> None:
     running, waiter = shared.post("script", function(f"wait_at({gate.port})")), gate.accept()
-    shared.cancel(shared.post("script", function("Path('ran').touch()")))
+    assert shared.post("script", function("Path('ran').touch()")).json()["started"] is False
+    assert shared.post("reverse", b"another task").json()["started"] is False
     waiter.release()
     shared.finish(running)
     assert run(shared, "return Path('ran').exists()").result is False
@@ -359,7 +353,7 @@ def test_supervisor_offers_nothing_during_the_import_and_can_end_then(start: Sta
         ("import missing_library", 'tasks.py", line 1'),
         ("import os; os.abort()", "SIGABRT"),
         ("", "has no tasks"),
-        ("from grapevine import task\n@task\ndef add(a, b): ...", "must have one parameter"),
+        ("from grapevine import task\n@task\ndef add(*a): ...", "Use a list"),
         ("from grapevine import task\n@task\ndef Add(a): ...", "Rename the task Add"),
     ],
 )
@@ -370,7 +364,7 @@ def test_failed_import_ends_the_supervisor(start: Start, source: str, error: str
 
 
 def test_reload_gives_new_jobs_to_new_code_while_old_ones_finish(start: Start, gate: Gate) -> None:
-    supervisor = start(SCRIPT).connect()
+    supervisor = start(SCRIPT, "--concurrency=2").connect()
     body = f"sys.held = connect({gate.port}); wait_at({gate.port}); return VERSION"
     old, process, waiter = supervisor.post("script", function(body)), gate.accept(), gate.accept()
     supervisor.reload(SCRIPT.replace('"old"', '"new"'))
@@ -391,18 +385,107 @@ def test_failed_reload_keeps_the_old_code(start: Start) -> None:
     assert run(supervisor, "return VERSION").result == "old"
 
 
-def test_path_inside_a_payload_is_refused_at_the_start(start: Start) -> None:
-    supervisor = start(SCRIPT + "\nimport pathlib\n@task\ndef read(files: list[pathlib.Path]): ...\n")
-    assert supervisor.await_end() == 1
-    supervisor.expect("could name any file")
+def test_replacement_takes_no_job_until_its_import_has_succeeded(start: Start, gate: Gate) -> None:
+    supervisor = start(f"{SCRIPT}\nassert connect({gate.port}).recv(1), 'no database'")
+    gate.accept().release()
+    assert run(supervisor.connect(), "os._exit(1)").response.headers["Grapevine-Slots"] == "0"
+
+    importing, refusal = gate.accept(), supervisor.post_now("script", function("pass"))
+    assert (refusal.status_code, refusal.json()["started"]) == (503, False)
+    importing.connection.close()
+    supervisor.expect("AssertionError: no database")
+    importing = gate.accept()
+    assert "could not be imported" in supervisor.http.options("shared").json()["error"]
+    importing.release()
+    assert run(supervisor, "return 1").result == 1
 
 
-def test_slot_that_cannot_be_replaced_ends_the_supervisor(start: Start) -> None:
-    supervisor = start(SCRIPT + "\ncompile(open(__file__).read(), 'dependency', 'exec')\n").connect()
-    supervisor.file.write_text("def (")
-    run(supervisor, "os._exit(1)")
+def test_slot_is_replaced_after_an_exception_unless_that_is_harmless(shared: Supervisor) -> None:
+    pid = run(shared, "return os.getpid()").result
+    run(shared, "raise BadInput").error(422)
+    shared.call("double-price", "mismatch").error(422)
+    shared.call("kept").error()
+    assert run(shared, "return os.getpid()").result == pid
+    run(shared, "raise OSError").error()
+    assert run(shared, "return os.getpid()").result != pid
+
+
+def test_threads_end_with_their_cancelled_job(shared: Supervisor, gate: Gate) -> None:
+    body = f"""
+        from concurrent.futures import ThreadPoolExecutor
+        ThreadPoolExecutor().submit(wait_at, {gate.port}).result()
+    """
+    running, waiter = shared.post("script", function(body)), gate.accept()
+    shared.cancel(running)
+    waiter.await_end()
+    assert run(shared, "pass").log == ""
+
+
+def test_slots_have_numbers_in_each_pool_which_outlast_max_jobs(start: Start, gate: Gate) -> None:
+    source = f"{SCRIPT}\nSLOT = os.environ['GRAPEVINE_SLOT']\n"
+    source += "@task(concurrency=1)\ndef own(source): return script(source)"
+    supervisor = start(source, "--concurrency=2", "--max-jobs=2").connect()
+    waiting = function(f"wait_at({gate.port}); return SLOT")
+    running = [supervisor.post(name, waiting) for name in ("script", "own")]
+    assert supervisor.post("own", waiting).status_code == 503
+
+    first, second, third = (run(supervisor, "return SLOT, os.getpid()").result for _ in range(3))
+    assert first == second != third
+    assert first[0] == third[0] == "1"
+    for _ in running:
+        gate.accept().release()
+    assert [supervisor.finish(it).result for it in running] == ["0", "0"]
+
+
+@pytest.mark.parametrize("module", ["shop.tasks", "shop/tasks.py"])
+def test_module_has_its_dotted_name_and_only_selects_its_task(
+    start: Start, tmp_path: Path, module: str
+) -> None:
+    (shop := tmp_path / "shop").mkdir()
+    (shop / "__init__.py").write_text("PRICE = 7")
+    (shop / "tasks.py").write_text(
+        "from grapevine import task\nfrom . import PRICE\n@task\ndef add_up(n): return n * PRICE, __name__"
+    )
+    supervisor = start(SCRIPT, module, "--only=add_up").connect()
+    assert list(supervisor.tasks) == ["add-up"]
+    assert supervisor.call("add-up", 2).result == [14, "shop.tasks"]
+    supervisor.expect("add-up job-1 attempt 2 succeeded after")
+
+
+def test_only_refuses_an_unknown_task(start: Start) -> None:
+    supervisor = start(SCRIPT, "--only=scrip")
     assert supervisor.await_end() == 1
-    supervisor.expect("SyntaxError")
+    supervisor.expect("There is no task scrip. The tasks are script.")
+
+
+def test_cleaner_of_temporary_files_does_no_harm(shared: Supervisor) -> None:
+    run(shared, "pass")
+    for folder in shared.folder.glob("grapevine-*"):
+        shutil.rmtree(folder, ignore_errors=True)
+    assert shared.call("copy", b"abc", "text/plain").response.content == b"abc"
+    assert run(shared, "return (job.folder / 'note').write_text('abc')").result == 3
+
+
+def test_django_is_set_up_and_a_dead_connection_is_replaced(start: Start, tmp_path: Path) -> None:
+    database = {"ENGINE": "django.db.backends.sqlite3", "NAME": "db", "CONN_MAX_AGE": None}
+    (tmp_path / "settings.py").write_text(
+        f"DATABASES = dict(default={database})\nINSTALLED_APPS = ['django.contrib.contenttypes']"
+    )
+    source = f"{SCRIPT}\nimport django.contrib.contenttypes.models\nfrom django.db import connection"
+    supervisor = start(source, DJANGO_SETTINGS_MODULE="settings").connect()
+    body = """
+        row = connection.cursor().execute("SELECT 1").fetchone()
+        connection.connection.close()
+        connection.is_usable = lambda: False  # A driver for a database server finds this out by itself.
+        return row
+    """
+    assert [run(supervisor, body).result for _ in range(2)] == [[1], [1]]
+
+
+def test_hook_ends_before_its_slot_is_killed(start: Start) -> None:
+    hook = "from grapevine import around_job\n@around_job\ndef hook():\n try: yield\n finally: print(job.id)"
+    answer = run(start(SCRIPT + hook).connect(), "raise OSError")
+    assert (answer.error(), answer.log) == ("OSError", "job-1\n")
 
 
 @pytest.mark.parametrize("victim", ["peer", "supervisor"])

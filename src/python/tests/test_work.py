@@ -1,10 +1,13 @@
 """Tests of the command `grapevine work`. A peer is slow to start, so one worker goes through all signals."""
 
 import signal
+import subprocess
 from pathlib import Path
 
-from grapevine import Client
-from support import ON_LOOPBACK, PATIENCE, Gate, Program, grapevine
+import pytest
+
+from grapevine import Client, JobFailed
+from support import ON_LOOPBACK, PATIENCE, Gate, Program, api, grapevine
 
 TASKS = """
 import os, subprocess
@@ -13,18 +16,45 @@ from grapevine import task
 
 @task(concurrency=3)
 def remote(port: int | None):
-    assert not [name for name in os.environ if name.startswith("GRAPEVINE_")]
+    assert [name for name in os.environ if name.startswith("GRAPEVINE_")] == ["GRAPEVINE_SLOT"]
     if port:
         with connect(port) as connection:
             subprocess.run(["head", "-c1"], stdin=connection)
     return "old"
+
+@task
+def invert(number: float | list[float]):
+    return "newer schema"
+
+@task
+def left_out(): ...
 """
 
 
 def test_peer_offers_only_the_types_of_its_file(client: Client) -> None:
-    types = {each["name"]: each for each in client._send("GET", "work-types").json()["items"]}
+    types = {each["name"]: each for each in api(client, "GET", "work-types").json()["items"]}
     assert types["mirror"]["description"] == "Returns its ${payload}."
-    assert set(types) - {"remote"} == {"mirror", "reverse", "invert", "wait"}
+    assert set(types) - {"remote"} == {"mirror", "reverse", "invert", "wait", "read-page"}
+
+
+def test_peer_keeps_its_data_from_git_and_ignores_debug(peer: Program, client: Client) -> None:
+    client.submit("mirror").result(PATIENCE)
+    subprocess.run(["git", "init", "-q"], cwd=peer.folder, check=True)
+    assert (peer.folder / "data/access.key").exists()
+    assert subprocess.check_output(["git", "add", "-An", "data"], cwd=peer.folder, text=True) == ""
+    assert " DEBUG " not in "".join(peer.lines)
+
+
+def test_error_of_a_node_script_is_its_message(tmp_path: Path) -> None:
+    script = "throw new Error('no template in slot ' + process.env.GRAPEVINE_SLOT)"
+    work = "work", "--type=render", "--server.port=0", *ON_LOOPBACK, "--", "node", "-e", script
+    with grapevine(tmp_path, *work) as worker:
+        worker.expect("The web UI is at")
+        with Client(*((tmp_path / "data" / it).read_text() for it in ("address", "access.key"))) as client:
+            job = client.submit("render", max_attempts=1)
+            with pytest.raises(JobFailed, match="^Error: no template in slot 0"):
+                job.result(PATIENCE)
+        worker.expect(f"render {job.id} attempt 1 failed")
 
 
 def test_failed_import_ends_the_command_with_its_traceback(tmp_path: Path) -> None:
@@ -40,12 +70,17 @@ def test_worker_joins_reloads_drains_hands_back_and_leaves_no_process(
     with grapevine(peer.folder, "invite") as invite:
         invitation = invite.expect("grapevine-").strip()
     (tmp_path / "tasks.py").write_text(TASKS)
-    work = ("work", "tasks.py", *ON_LOOPBACK)
+    work = ("work", "tasks", "--only=remote,invert", "--max-jobs=100", *ON_LOOPBACK)
 
     with grapevine(tmp_path, *work, "--join", GRAPEVINE_INVITATION=invitation) as worker:
         worker.expect("is ready as peer")
         short, short_waiter = client.submit("remote", gate.port), gate.accept()
         long, long_waiter = client.submit("remote", gate.port, max_attempts=2), gate.accept()
+
+        assert "left-out" not in api(client, "GET", "work-types").text
+        # The first peer has an older version of this task, which takes no list.
+        jobs = client.submit_many("invert", [[1]] * 20, max_attempts=1)
+        assert {job.result(PATIENCE) for job in jobs} == {"newer schema"}
 
         (tmp_path / "tasks.py").write_text(TASKS.replace("old", "new"))
         worker.process.send_signal(signal.SIGHUP)

@@ -29,6 +29,48 @@ test('a blob is sent with its media type, and a raw result is a blob', async () 
   assert.equal(await job.log(), 'input.pdf\n');
 });
 
+test('files within a value reach Python and come back', async () => {
+  for (const key of ['pages', '', '$', 'a/b', '"\r\n', '%22', "ä'*", '__proto__']) {
+    const job = await client.submit('mirror', { [key]: [new File(['\r\n--'], 'a.tar.gz'), Buffer.from([255]), new Blob([]), null] });
+    const [file, bytes, empty, nothing] = (await job.result())[key];
+    assert.deepEqual([file.name, await file.text(), empty.size, nothing], ['file.tar.gz', '\r\n--', 0, null], key);
+    assert.deepEqual(Buffer.from(await bytes.arrayBuffer()), Buffer.from([255]));
+  }
+});
+
+test('a file keeps its suffix, alone and beside other arguments', async () => {
+  const page = new File(['text'], '1.WebP');
+  const jobs = await client.submitMany('read-page', [page, { page, lang: 'deu' }]);
+  assert.deepEqual(await Promise.all(jobs.map(job => job.result())), ['text .WebP eng', 'text .WebP deu']);
+});
+
+test('an idempotency key works with a form', async () => {
+  const submit = text => client.submit('read-page', { page: new File([text], '1.png') }, { idempotencyKey: 'form' });
+  assert.equal((await submit('a')).id, (await submit('a')).id);
+  await assert.rejects(submit('b'), { name: 'GrapevineError' });
+});
+
+test('a value that would not arrive whole is refused', async () => {
+  const values = [NaN, Infinity, 1n, new Map([[1, 2]]), new Set([1]), [undefined], () => 1, Symbol(), new Date(NaN), /a/,
+    new Error('a'), Promise.resolve(), new Float32Array([NaN]), new DataView(new ArrayBuffer(1)), new ReadableStream(), new FormData()];
+  for (const value of values) {
+    await assert.rejects(client.submit('mirror', value), TypeError);
+    await assert.rejects(client.submitMany('mirror', [{ a: value }]), { name: 'TypeError', message: /^payload\.a/ });
+  }
+  await assert.rejects(client.schedule('files', '0 3 1 1 *', 'mirror', [new Blob(['a'])]), TypeError);
+});
+
+test('dates and typed arrays become JSON', async () => {
+  const job = await client.submit('mirror', { day: new Date(0), vector: new Float32Array([0.5]), absent: undefined, large: 1e300 });
+  assert.deepEqual(await job.result(), { day: '1970-01-01T00:00:00.000Z', vector: [0.5], large: 1e300 });
+});
+
+test('a whole number in a result is never rounded', async () => {
+  const job = await client.submit('mirror', new Blob(['[9007199254740993]'], { type: 'application/json' }));
+  await assert.rejects(job.result(), RangeError);
+  assert.equal(await (await job.download()).text(), '[9007199254740993]');
+});
+
 test('options reach the peer with both kinds of payload', async () => {
   const first = await client.submit('mirror');
   for (const payload of ['json', Buffer.from('raw')]) {

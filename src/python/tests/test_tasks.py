@@ -1,0 +1,114 @@
+"""Tests of declaring and submitting tasks, without a peer. mypy checks each `assert_type` and `ignore`."""
+
+import asyncio
+import contextlib
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+from typing_extensions import assert_type
+
+from grapevine import AsyncClient, BadInput, Client, GrapevineError, JobFailed, around_job, job, task
+
+pytestmark = pytest.mark.usefixtures("inline")
+
+
+def test_submit_and_result_have_the_types_of_the_function(inline: list[Any]) -> None:
+    @task(attempt_timeout="30m")
+    def repeat(text: str, times: int = 2) -> str:
+        return text * times
+
+    assert assert_type(repeat.options(priority="HIGH").submit("a", times=3).result(), str) == "aaa"
+    with pytest.raises(JobFailed, match="^text: "):
+        repeat.submit(1).result()  # type: ignore[arg-type]
+    with pytest.raises(TypeError, match="colour"):
+        repeat.submit("a", colour=1)  # type: ignore[call-arg]
+    with pytest.raises(TypeError, match="retries is no option"):
+        repeat.options(retries=1)  # type: ignore[call-arg]
+    assert [(it["type"], it["status"]) for it in inline] == [("repeat", "SUCCEEDED"), ("repeat", "FAILED")]
+
+
+def test_async_task_runs_inline_within_an_event_loop() -> None:
+    @task
+    async def double(number: int) -> int:
+        assert job.type == "double"
+        return 2 * number
+
+    async def main() -> None:
+        assert assert_type(await (await double.submit_async(1)).result(), int) == 2
+        assert assert_type(double.submit(2).result(), int) == 4
+        assert [it async for it in AsyncClient().map("double", [1, 2])] == [2, 4]
+
+    asyncio.run(main())
+
+
+def test_task_can_submit_another_inline() -> None:
+    inner = task(name="inner")(lambda: job.type)
+    outer = task(name="outer")(lambda: [inner.submit().result(), job.type])
+    assert (outer.submit().result(), job.type) == (["inner", "outer"], "")
+
+
+def test_failure_cancels_its_successors_inline(inline: list[Any]) -> None:
+    with pytest.raises(JobFailed, match="(?s)^ZeroDivisionError.*test_tasks.py"):
+        task(name="invert")(lambda number: 1 / number).submit(0).pipe("invert").result()
+    assert [it["status"] for it in inline] == ["FAILED", "CANCELLED"]
+
+
+def test_unknown_task_is_an_error_inline() -> None:
+    with pytest.raises(LookupError, match="Import its module"):
+        Client().submit("unknown")
+
+
+def test_result_that_contradicts_its_annotation_is_an_error() -> None:
+    @task
+    def count() -> int:
+        return 1.5  # type: ignore[return-value]
+
+    with pytest.raises(GrapevineError, match="not as declared"):
+        count.submit().result()
+
+
+def test_two_functions_cannot_have_one_name() -> None:
+    @task
+    def taken() -> None: ...
+
+    with pytest.raises(ValueError, match="Two functions"):
+        task(name="taken")(lambda: None)
+
+
+def test_hook_surrounds_each_job_and_cannot_suppress_its_error() -> None:
+    seen = []
+
+    @around_job
+    def session() -> Iterator[None]:
+        seen.append(job.type)
+        try:
+            yield
+            seen.append("commit")
+        except ZeroDivisionError:
+            seen.append("rollback")
+
+    invert = task(name="invert")(lambda number: 1 / number)
+    assert invert.submit(2).result() == 0.5
+    with pytest.raises(JobFailed, match="^ZeroDivisionError"):
+        invert.submit(0).result()
+    assert seen == ["invert", "commit", "invert", "rollback"]
+
+
+@pytest.mark.parametrize(("is_bad", "error"), [(False, "^OSError: no commit"), (True, "^BadInput")])
+def test_failing_hook_fails_the_job_but_hides_no_error(is_bad: bool, error: str) -> None:
+    @around_job
+    @contextlib.contextmanager
+    def session() -> Iterator[None]:
+        try:
+            yield
+        finally:
+            raise OSError("no commit")
+
+    @task
+    def check() -> None:
+        if is_bad:
+            raise BadInput
+
+    with pytest.raises(JobFailed, match=error):
+        check.submit().result()
