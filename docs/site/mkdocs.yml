@@ -51,6 +51,7 @@ nav:
           - guides/jobs.md
           - guides/clients.md
           - guides/python-tasks.md
+          - guides/celery.md
           - guides/commands.md
           - guides/work-types.md
           - guides/schedules.md

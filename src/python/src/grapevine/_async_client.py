@@ -25,7 +25,7 @@ from grapevine._content import encode, to_json
 from grapevine._decoding import Decoder, as_upload, parse, paths_in
 from grapevine._errors import GrapevineError, JobFailed, Mismatch
 from grapevine._forms import FORM, JSON, Body
-from grapevine._options import as_members, as_query
+from grapevine._options import Declared, as_members, as_query, resolve
 from grapevine._running import job as running
 from grapevine._transport import Transport
 
@@ -52,16 +52,23 @@ class AsyncClient:
         self._io = Transport(self.url)
 
     async def submit(
-        self, type: str, payload: Any = None, *, idempotency_key: str | None = None, **options: Any
+        self, type: str | Declared, payload: Any = None, *, idempotency_key: str | None = None, **options: Any
     ) -> AsyncJob[Any]:
+        type, options = resolve(type, options)
         is_piped = "payload_from" in options and payload is None
         body = None if is_piped else await self._io.compute(encode, payload)
         return await self._submit(type, body, idempotency_key, options)
 
-    async def submit_many(self, type: str, payloads: Iterable[Any], **options: Any) -> list[AsyncJob[Any]]:
+    async def submit_many(
+        self, type: str | Declared, payloads: Iterable[Any], **options: Any
+    ) -> list[AsyncJob[Any]]:
+        type, options = resolve(type, options)
         return [job async for jobs in self._submit_in_bulk(type, payloads, options) for job in jobs]
 
-    async def map(self, type: str, payloads: Iterable[Any], **options: Any) -> AsyncGenerator[Any, None]:
+    async def map(
+        self, type: str | Declared, payloads: Iterable[Any], **options: Any
+    ) -> AsyncGenerator[Any, None]:
+        type, options = resolve(type, options)
         pending: deque[AsyncJob[Any]] = deque()
         calls = self._submit_in_bulk(type, payloads, options)
         total = len(payloads) if isinstance(payloads, Sized) else None
@@ -79,8 +86,16 @@ class AsyncClient:
                     await job.cancel()
 
     async def schedule(
-        self, name: str, cron: str, type: str, payload: Any = None, *, zone: str = "UTC", **options: Any
+        self,
+        name: str,
+        cron: str,
+        type: str | Declared,
+        payload: Any = None,
+        *,
+        zone: str = "UTC",
+        **options: Any,
     ) -> None:
+        type, options = resolve(type, options)
         job = {"type": type, "payload": payload, **as_members(options)}
         body = Body(JSON, [to_json({"cron": cron, "zone": zone, "job": job})])
         await self._send("PUT", f"schedules/{quote(name, safe='')}", body)
@@ -212,7 +227,7 @@ class AsyncJob(Generic[R]):
     async def state(self) -> dict[str, Any]:
         return dict((await self._client._send("GET", self._path)).json())
 
-    async def pipe(self, type: str, **options: Any) -> AsyncJob[Any]:
+    async def pipe(self, type: str | Declared, **options: Any) -> AsyncJob[Any]:
         return await self._client.submit(type, payload_from=self.id, **options)
 
     async def result(

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, Generic, TypeVar, cast
 
 from grapevine._async_client import AsyncClient, AsyncJob, OnProgress
+from grapevine._options import Declared
 from grapevine._transport import BlockingTransport
 
 R = TypeVar("R")
@@ -38,7 +39,8 @@ class Client:
     While the peer is away or busy, a call is repeated for a minute or for `timeout` seconds, and then raises
     `GrapevineError`. A submission keeps its idempotency key meanwhile, so it stays one job.
 
-    The options of a job are those of `Options`, such as `max_attempts=5` or `delay="10m"`.
+    The options of a job are those of `Options`, such as `max_attempts=5` or `delay="10m"`. Where a type is
+    asked for, a task can stand in, and brings the options that it declares.
     """
 
     def __init__(
@@ -49,7 +51,7 @@ class Client:
         self._calls._io = BlockingTransport(self.url)
 
     def submit(
-        self, type: str, payload: Any = None, *, idempotency_key: str | None = None, **options: Any
+        self, type: str | Declared, payload: Any = None, *, idempotency_key: str | None = None, **options: Any
     ) -> Job[Any]:
         """Submits a job. The content of a `Path` or of `bytes` is sent, also from within other values.
 
@@ -57,11 +59,13 @@ class Client:
         """
         return Job(complete(self._calls.submit(type, payload, idempotency_key=idempotency_key, **options)))
 
-    def submit_many(self, type: str, payloads: Iterable[Any], **options: Any) -> list[Job[Any]]:
+    def submit_many(self, type: str | Declared, payloads: Iterable[Any], **options: Any) -> list[Job[Any]]:
         """Submits a job for each payload, hundreds in one call. If a call fails, the earlier jobs stay."""
         return [Job(job) for job in complete(self._calls.submit_many(type, payloads, **options))]
 
-    def map(self, type: str, payloads: Iterable[Any], **options: Any) -> Generator[Any, None, None]:
+    def map(
+        self, type: str | Declared, payloads: Iterable[Any], **options: Any
+    ) -> Generator[Any, None, None]:
         """Yields the result for each payload in order, with a progress bar if stderr is a terminal.
 
         Up to a thousand jobs are submitted ahead. They are cancelled if one fails or the iterator is closed.
@@ -69,7 +73,14 @@ class Client:
         return _iterate(self._calls.map(type, payloads, **options))
 
     def schedule(
-        self, name: str, cron: str, type: str, payload: Any = None, *, zone: str = "UTC", **options: Any
+        self,
+        name: str,
+        cron: str,
+        type: str | Declared,
+        payload: Any = None,
+        *,
+        zone: str = "UTC",
+        **options: Any,
     ) -> None:
         """Creates or replaces a schedule, which submits a job with a JSON payload at each tick."""
         complete(self._calls.schedule(name, cron, type, payload, zone=zone, **options))
@@ -108,7 +119,7 @@ class Job(Generic[R]):
         """Returns the job as the REST API shows it, with its `status`, `progress` and `attempts`."""
         return complete(self._calls.state())
 
-    def pipe(self, type: str, **options: Any) -> Job[Any]:
+    def pipe(self, type: str | Declared, **options: Any) -> Job[Any]:
         """Submits a job whose payload is the result of this one, without waiting for that.
 
         If this job fails, the new one is cancelled, and its `result` raises the error of this one.

@@ -77,6 +77,9 @@ def _django_connections() -> Iterator[None]:
     for connection in db.connections.all():
         if connection.connection is not None and not connection.is_usable():
             connection.close()
+        # Django's pool hands out dead connections. Its public attribute would open a pool that no task uses.
+        if pool := getattr(connection, "_connection_pools", {}).get(connection.alias):
+            getattr(pool, "check", lambda: None)()
     try:
         yield
     finally:

@@ -17,6 +17,18 @@ class Submitted(Protocol):
     duplicate: bool
 
 
+class Declared(Protocol):
+    """A `Task`."""
+
+    name: str
+    _options: dict[str, Any]
+
+
+def resolve(type: str | Declared, options: dict[str, Any]) -> tuple[str, dict[str, Any]]:
+    """Returns the name of a type, and the options together with those that its task declares."""
+    return (type, options) if isinstance(type, str) else (type.name, {**type._options, **options})
+
+
 class Options(TypedDict, total=False):
     """The options of the REST API in snake case. A duration is a `timedelta`, or a text such as "30s"."""
 

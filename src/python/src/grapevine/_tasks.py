@@ -86,6 +86,11 @@ def _checked(options: Options) -> dict[str, Any]:
         raise TypeError(
             f"{min(unknown)} is no option of a job. Those are {', '.join(Options.__annotations__)}."
         )
+    for name in ("timeout", "attempt_timeout", "delay", "priority"):
+        if isinstance(options.get(name), int | float):
+            raise TypeError(
+                f"{name} is no number, but a text such as {'HIGH' if name == 'priority' else '30s'}."
+            )
     return dict(options)
 
 
@@ -136,12 +141,14 @@ def task(
     All tasks of a worker share its slots, each of which is a process. With `concurrency`, a task has so many
     slots of its own instead. A slot is replaced after any exception but `BadInput`, unless `keep_slot` is
     set, as for a model that takes long to load. The other options go with each job that `submit` makes.
+
+    By default a job has three attempts of ten minutes. A timeout raises `KeyboardInterrupt` in the function.
     """
     if concurrency is not None and (not isinstance(concurrency, int) or concurrency < 1):
         raise ValueError("The concurrency of a task must be a whole number of at least 1.")
 
     def declare(function: Callable[..., Any]) -> Task[..., Any, Any]:
-        type = name or function.__name__.replace("_", "-")
+        type = (name or function.__name__).replace("_", "-")
         if not re.fullmatch(r"[a-z][a-z0-9.-]{0,63}(?<![.-])", type):
             raise ValueError(
                 f"Rename the task {function.__name__}, or use @task(name=...): a work type has up to 64"
