@@ -62,8 +62,6 @@ final class FailureDetector {
   /** A silence of so many leases is told to clients. By then a usual fail-over has happened. */
   private static final int LEASES_UNTIL_SILENT = 2;
 
-  
-
   private final JobSpec spec;
   private final SchedulerConfig config;
   private final AttemptBudget attempts;
@@ -152,8 +150,9 @@ final class FailureDetector {
 
   /** The worker has confirmed the award, which starts its lease. */
   void confirmed(Attempt attempt) {
-    // A worker that is heard applies the timeout itself, since only it knows when the handler began.
-attempt.timesOutAt = spec.isPlain() ? Instant.MAX : timeoutOf(attempt);
+    // A worker that is heard applies the timeout itself, since only it knows when the handler
+    // began.
+    attempt.timesOutAt = spec.isPlain() ? Instant.MAX : timeoutOf(attempt);
     if (attempt.isLost()) {
       // The worker may have finished meanwhile, and gets the time to send its result.
       attempt.timesOutAt = max(attempt.timesOutAt, now().plus(config.reconnect().grace()));

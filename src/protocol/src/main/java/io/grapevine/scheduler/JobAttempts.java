@@ -609,7 +609,8 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
       failOver(attempt, AttemptEnd.NOT_BEGUN, failure.detail(), false);
     } else if (failure.schema() != null && spec.isPlain()) {
       failOver(attempt, AttemptEnd.NOT_BEGUN, failure.detail(), false);
-    } else if (failure.code() == FailureCode.DEADLINE_EXCEEDED && spec.options().attemptTimeout() != null) {
+    } else if (failure.code() == FailureCode.DEADLINE_EXCEEDED
+        && spec.options().attemptTimeout() != null) {
       attempt.failure =
           Failure.timedOut(spec.options().attemptTimeout())
               .with(requireNonNullElse(failure.stackTrace(), ""));

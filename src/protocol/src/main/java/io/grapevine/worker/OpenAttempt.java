@@ -37,7 +37,9 @@ final class OpenAttempt {
   final Assignment assignment;
   final Reservation bid;
 
-  /** When a handler that the runner has not reported is given up. Its time counts from its start. */
+  /**
+   * When a handler that the runner has not reported is given up. Its time counts from its start.
+   */
   Instant endsAt = Instant.MAX;
 
   /** The client that submitted the job; null if the requester did not name one. */
@@ -71,7 +73,7 @@ final class OpenAttempt {
   OpenAttempt(Assignment assignment, Reservation bid, @Nullable Client submitter) {
     this.assignment = assignment;
     this.bid = bid;
-    
+
     this.submitter = submitter;
   }
 

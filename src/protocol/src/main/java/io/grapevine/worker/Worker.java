@@ -293,7 +293,7 @@ public final class Worker {
   /** Accepts an award that has a slot. */
   private OpenAttempt accept(WorkerEvent.AwardReceived award, Reservation bid) {
     Assignment assignment = award.assignment();
-    
+
     String name = award.submitter();
     Client submitter = name == null ? null : new Client(name, assignment.requester());
     OpenAttempt attempt = new OpenAttempt(assignment, bid, submitter);
@@ -334,7 +334,7 @@ public final class Worker {
     attempt.startedAt = context.now();
     attempt.heard(context.now());
     Duration limit = min(award.timeLeft(), OpenAttempt.MAX_TIME_LEFT);
-attempt.endsAt = context.now().plus(limit).plus(OpenAttempt.STOP_TIME);
+    attempt.endsAt = context.now().plus(limit).plus(OpenAttempt.STOP_TIME);
     context.emit(
         new WorkerEffect.StartRun(
             attempt.assignment, attempt.type(), payload, limit, attempt.submitter, award.number()));
@@ -423,7 +423,8 @@ attempt.endsAt = context.now().plus(limit).plus(OpenAttempt.STOP_TIME);
 
   /** Sends a heartbeat or check that is due, or ends an attempt whose time is over. */
   private void timeUp(OpenAttempt attempt) {
-    if (!attempt.isRunning() ) { failBeforeStart(attempt, "the payload did not come within the lease");
+    if (!attempt.isRunning()) {
+      failBeforeStart(attempt, "the payload did not come within the lease");
     } else if (context.isPast(attempt.endsAt)) {
       stop(attempt);
       Failure late =
