@@ -168,7 +168,9 @@ final class FailureDetector {
   void renewLease(Attempt attempt) {
     attempt.heardAt = now();
     heardAt = now();
-    attempt.dueAt = now().plus(patience(attempt));
+    // The timeout limits the wait for a silent worker, but leaves one that is heard its lease.
+    Instant latest = max(timeoutOf(attempt), now().plus(config.lease()));
+    attempt.dueAt = min(now().plus(patience(attempt)), latest);
   }
 
   /**
