@@ -31,7 +31,7 @@ def peer(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Program]:
     # On loopback, a peer can invite others only if it is given a network key.
     settings = "--server.port=0", "--grapevine.network.key-file=data/network.key"
     with grapevine(
-        folder, "work", tasks, "--concurrency=2", *settings, *ON_LOOPBACK, DEBUG="True"
+        folder, "work", tasks, "--concurrency=2", *settings, *ON_LOOPBACK, DEBUG="True", TRACE="1"
     ) as program:
         program.expect("The web UI is at")
         yield program

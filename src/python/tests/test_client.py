@@ -18,7 +18,7 @@ import pytest
 
 from grapevine import AsyncClient, Client, GrapevineError, JobFailed, _async_client
 from grapevine._forms import JSON, Body
-from peer_tasks import read_page
+from peer_tasks import mirror, read_page
 from support import PATIENCE, TESTS, Gate, api
 
 
@@ -68,6 +68,18 @@ def test_options_reach_the_peer(client: Client, payload: Any) -> None:
     options = job.state()
     assert (options["maxAttempts"], options["attemptTimeout"], options["after"]) == (5, "PT2H", [first.id])
     assert options["labels"] == {"a_b": "c"}
+
+
+def test_task_stands_for_its_type_and_brings_its_options(client: Client) -> None:
+    task = mirror.options(max_attempts=5, attempt_timeout="2h")
+    first = client.submit(task, 1, max_attempts=2)
+    jobs = [first, first.pipe(task, max_attempts=2), *client.submit_many(task, [1], max_attempts=2)]
+    client.schedule("of-task", "0 3 1 1 *", task, 1, max_attempts=2)
+    scheduled = api(client, "GET", "schedules/of-task").json()["job"]
+    client.unschedule("of-task")
+    for state in [scheduled, *(job.state() for job in jobs)]:
+        assert (state["type"], state["maxAttempts"], state["attemptTimeout"]) == ("mirror", 2, "PT2H")
+    assert list(client.map(task, [1, 2])) == [1, 2]
 
 
 def test_pipe_passes_json_and_raw_results_on(client: Client) -> None:

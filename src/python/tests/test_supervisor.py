@@ -482,6 +482,20 @@ def test_django_is_set_up_and_a_dead_connection_is_replaced(start: Start, tmp_pa
     assert [run(supervisor, body).result for _ in range(2)] == [[1], [1]]
 
 
+def test_pool_of_django_is_checked_before_each_job(start: Start, tmp_path: Path) -> None:
+    database = {"ENGINE": "django.db.backends.sqlite3", "NAME": "db"}
+    (tmp_path / "settings.py").write_text(f"DATABASES = dict(default={database})")
+    supervisor = start(SCRIPT, DJANGO_SETTINGS_MODULE="settings").connect()
+    body = """
+        from unittest.mock import Mock
+        from django.db import connections
+        # SQLite has no pool, so this one is put where the backend for PostgreSQL keeps its own.
+        pools = vars(connections["default"]).setdefault("_connection_pools", {"default": Mock()})
+        return pools["default"].check.call_count
+    """
+    assert [run(supervisor, body).result for _ in range(3)] == [0, 1, 2]
+
+
 def test_hook_ends_before_its_slot_is_killed(start: Start) -> None:
     hook = "from grapevine import around_job\n@around_job\ndef hook():\n try: yield\n finally: print(job.id)"
     answer = run(start(SCRIPT + hook).connect(), "raise OSError")

@@ -68,6 +68,19 @@ def test_result_that_contradicts_its_annotation_is_an_error() -> None:
         count.submit().result()
 
 
+def test_underscores_of_a_given_name_become_hyphens() -> None:
+    assert task(name="encode_media")(lambda: job.type).submit().result() == "encode-media"
+
+
+@pytest.mark.parametrize("name", ["timeout", "attempt_timeout", "delay", "priority"])
+def test_number_is_refused_where_an_option_is_a_text(name: str) -> None:
+    options: dict[str, Any] = {name: 30}
+    with pytest.raises(TypeError, match=f"^{name} is no number"):
+        task(name="declared", **options)(lambda: None)
+    with pytest.raises(TypeError, match=f"^{name} is no number"):
+        task(name="submitted")(lambda: None).options(**options)
+
+
 def test_two_functions_cannot_have_one_name() -> None:
     @task
     def taken() -> None: ...

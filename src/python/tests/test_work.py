@@ -42,7 +42,7 @@ def test_peer_keeps_its_data_from_git_and_ignores_debug(peer: Program, client: C
     subprocess.run(["git", "init", "-q"], cwd=peer.folder, check=True)
     assert (peer.folder / "data/access.key").exists()
     assert subprocess.check_output(["git", "add", "-An", "data"], cwd=peer.folder, text=True) == ""
-    assert " DEBUG " not in "".join(peer.lines)
+    assert not [line for line in peer.lines if " DEBUG " in line or " TRACE " in line]
 
 
 def test_error_of_a_node_script_is_its_message(tmp_path: Path) -> None:

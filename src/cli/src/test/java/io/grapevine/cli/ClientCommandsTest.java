@@ -37,6 +37,7 @@ class ClientCommandsTest {
 
   private final List<String> calls = new CopyOnWriteArrayList<>();
   private final List<String> credentials = new CopyOnWriteArrayList<>();
+  private final List<String> mediaTypes = new CopyOnWriteArrayList<>();
   private final Path home;
   private final FakeTerminal user;
   private final HttpServer peer;
@@ -258,6 +259,23 @@ class ClientCommandsTest {
 
   @ParameterizedTest
   @CsvSource({
+    "a.blend, application/octet-stream;suffix=.blend",
+    "a.tar.gz, application/gzip;suffix=.tar.gz",
+    "a.v2.json, application/json",
+    "a.pdf, application/pdf",
+    "a, application/octet-stream"
+  })
+  void submitSendsAnUnusualSuffixWithTheMediaType(String name, String mediaType) throws Exception {
+    answer(202, Map.of("id", JOB));
+    Files.writeString(home.resolve(name), "1");
+
+    assertThat(run("submit x @" + name)).isZero();
+
+    assertThat(mediaTypes).containsExactly(mediaType);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
     "delete",
     "cancel ID --type x",
     "delete --dead --status succeeded",
@@ -321,6 +339,7 @@ class ClientCommandsTest {
         exchange -> {
           calls.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
           credentials.add(String.valueOf(exchange.getRequestHeaders().getFirst("Authorization")));
+          mediaTypes.add(String.valueOf(exchange.getRequestHeaders().getFirst("Content-Type")));
           Object body = bodies.apply(exchange.getRequestURI());
           byte[] bytes =
               body instanceof String text

@@ -12,6 +12,7 @@ import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MemberList;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -68,9 +69,11 @@ class GrapevineCommandTest {
         "serve server.port=1",
         "serve --join grapevine-secret",
         "work",
-        "work a.txt",
-        "work a.py b.py",
-        "work a.py --concurrency 2",
+        "work ./a.sh",
+        "work a.py --max-jobs=-1",
+        "work --type zip --only a -- gzip",
+        "work --type zip --max-jobs 1 -- gzip",
+        "work a.py --concurrency 0",
         "work a.py --join grapevine-secret",
         "work --type zip",
         "work --type Zip -- gzip",
@@ -158,6 +161,46 @@ class GrapevineCommandTest {
     user.run("work", "--type", "zip", "--", "gzip");
 
     assertThat(user.starts).hasSize(2).allMatch(it -> it.contains("--grapevine.roles=worker"));
+  }
+
+  @Test
+  void workPassesItsModulesAndOptionsOnToPython() throws Exception {
+    Path python =
+        Files.writeString(user.folder.resolve("python"), "#!/bin/sh\necho \"$@\" > words");
+    assertThat(python.toFile().setExecutable(true)).isTrue();
+    user.environment.put("GRAPEVINE_PYTHON", python.toString());
+
+    user.run("work", "shop.tasks", "mail", "--only=a,b", "--max-jobs=5", "--concurrency=3");
+
+    assertThat(user.folder.resolve("words"))
+        .hasContent(
+            "-m grapevine._supervisor shop.tasks mail --concurrency=3 --max-jobs=5 --only=a"
+                + " --only=b");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"serve", "work --type zip -- gzip"})
+  void keysAndStoreAreHiddenFromGit(String words) throws Exception {
+    var _ = KeyFile.loadOrCreate(keyFile);
+
+    user.run(words.split(" "));
+
+    assertThat(Files.readAllLines(keyFile.resolveSibling(".gitignore")))
+        .contains("*.key", "/network.keys*", "/grapevine.db*", "/.gitignore")
+        .doesNotContain("*");
+  }
+
+  @Test
+  void gitignoreOfTheProjectKeepsItsRulesAndIsExtendedOnce() throws Exception {
+    var _ = KeyFile.loadOrCreate(keyFile);
+    Path file = Files.writeString(keyFile.resolveSibling(".gitignore"), "*.csv");
+
+    user.run("serve");
+    user.run("serve");
+
+    assertThat(Files.readAllLines(file))
+        .containsOnlyOnce("*.csv", "*.key")
+        .doesNotContain("/.gitignore");
   }
 
   private int join(Digest network, Digest secret) {

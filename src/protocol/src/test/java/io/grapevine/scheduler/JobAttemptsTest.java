@@ -320,31 +320,27 @@ class JobAttemptsTest {
   // Time for one attempt
 
   @Test
-  void attemptTimesOutAlthoughItsWorkerIsAlive() {
+  void workerThatIsHeardAppliesTheTimeoutItself() {
     JobFixture fixture = JobFixture.of(limited()).award(1).confirmed(1);
-    assertThat(fixture.dial().timeLeft()).isEqualTo(LIMIT.plus(fixture.config.dialTimeout()));
-    while (fixture.now.isBefore(START.plus(LIMIT).minusSeconds(1))) {
-      fixture.after(Duration.ofSeconds(1)).heartbeat(1);
+    assertThat(fixture.dial().timeLeft()).isEqualTo(LIMIT);
+    while (fixture.now.isBefore(START.plus(LIMIT).plusSeconds(3))) {
+      assertThat(fixture.after(Duration.ofSeconds(1)).lines()).isEmpty();
+      fixture.heartbeat(1);
     }
-    assertThat(fixture.whenDue().lines()).containsExactly("ended #1 TIMED_OUT", "abandon #1");
-    assertThat(fixture.now).isEqualTo(START.plus(LIMIT));
-    assertThat(fixture.isWaiting()).isTrue();
-  }
 
-  @Test
-  void lostConnectionDoesNotExtendTheTimeout() {
-    JobFixture fixture = JobFixture.of(limited()).award(1).confirmed(1);
-    fixture.now = START.plusSeconds(4);
-    fixture.connectionLost(1).confirmed(1);
-    assertThat(fixture.attempts.nextDeadline()).contains(START.plus(LIMIT));
+    Failure late = Failure.transientFailure(FailureCode.DEADLINE_EXCEEDED, "late").with("line 7");
+
+    assertThat(fixture.workFailed(1, late, true).lines()).containsExactly("ended #1 TIMED_OUT");
+    assertThat(((JobEvent.AttemptEnded) fixture.history().getLast()).verdict())
+        .isEqualTo(Failure.timedOut(LIMIT).with("line 7"));
+    assertThat(fixture.isWaiting()).isTrue();
   }
 
   @Test
   void resultThatWaitedForTheRequesterIsAcceptedAfterTheTimeout() {
     JobFixture fixture = JobFixture.of(limited()).award(1).confirmed(1);
     fixture = fixture.restarted(Duration.ofSeconds(20)).confirmed(1);
-    assertThat(fixture.attempts.nextDeadline())
-        .contains(fixture.now.plus(fixture.config.reconnect().grace()));
+    assertThat(fixture.attempts.nextDeadline()).contains(fixture.now.plus(fixture.config.lease()));
     assertThat(fixture.result(1, 1).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
   }
 

@@ -131,6 +131,7 @@ final class SchedulerFixture {
     private Predicate<Kind> kinds = _ -> true;
     private Duration bidTime = LATENCY;
     private long maxPayloadSize = MAX_PAYLOAD_SIZE;
+    private Attributes attributes = Attributes.NONE;
     private boolean isGone;
     private boolean isStalled;
     private Supplier<@Nullable Failure> failure = () -> null;
@@ -149,6 +150,11 @@ final class SchedulerFixture {
     /** The worker ignores the offers of other kinds. */
     void only(Predicate<Kind> wanted) {
       kinds = wanted;
+    }
+
+    Machine withSchema(String version) {
+      attributes = new Attributes(new TreeMap<>(Map.of(Failure.SCHEMA_ATTRIBUTE, version)));
+      return this;
     }
 
     Machine biddingAfter(Duration time) {
@@ -199,10 +205,11 @@ final class SchedulerFixture {
   }
 
   static Bid bid(long offer, int worker, int slots, Load load) {
-    return bid(offer, worker, slots, load, MAX_PAYLOAD_SIZE);
+    return bid(offer, worker, slots, load, MAX_PAYLOAD_SIZE, Attributes.NONE);
   }
 
-  private static Bid bid(long offer, int worker, int slots, Load load, long maxPayloadSize) {
+  private static Bid bid(
+      long offer, int worker, int slots, Load load, long maxPayloadSize, Attributes attributes) {
     return new Bid(
         offer,
         peer(worker),
@@ -213,7 +220,7 @@ final class SchedulerFixture {
         maxPayloadSize,
         load,
         null,
-        Attributes.NONE);
+        attributes);
   }
 
   static int number(PeerId worker) {
@@ -448,7 +455,13 @@ final class SchedulerFixture {
       Load load = new Load(machine.used, free, machine.slots, 0, 0);
       handle(
           new SchedulerEvent.BidReceived(
-              bid(offer.id(), machine.number, free, load, machine.maxPayloadSize)));
+              bid(
+                  offer.id(),
+                  machine.number,
+                  free,
+                  load,
+                  machine.maxPayloadSize,
+                  machine.attributes)));
     } else {
       Refusal busy = new Refusal(offer.id(), peer(machine.number), RefusalReason.BUSY, "");
       handle(new SchedulerEvent.RefusalReceived(busy));

@@ -46,10 +46,10 @@ class HeldJobsTest {
   }
 
   @Test
-  void timeThatAJobIsHeldCountsTowardsItsLimit() {
+  void timeThatAJobIsHeldDoesNotCountTowardsItsLimit() {
     Duration wait = Duration.ofMillis(300);
     fixture.hold(2).payload(2, 1).after(wait).completed(1);
-    assertThat(fixture.only(WorkerEffect.StartRun.class).limit()).isEqualTo(TIME_LEFT.minus(wait));
+    assertThat(fixture.only(WorkerEffect.StartRun.class).limit()).isEqualTo(TIME_LEFT);
   }
 
   @Test

@@ -142,8 +142,7 @@ class WorkerAwardTest {
     WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1).award(1);
     fixture.after(Duration.ofSeconds(1)).payload(1, 1);
     assertThat(fixture.lines()).containsExactly("start #1");
-    assertThat(fixture.only(WorkerEffect.StartRun.class).limit())
-        .isEqualTo(TIME_LEFT.minusSeconds(1));
+    assertThat(fixture.only(WorkerEffect.StartRun.class).limit()).isEqualTo(TIME_LEFT);
     assertThat(fixture.payload(1, 1).lines()).as("a second payload").isEmpty();
   }
 

@@ -121,13 +121,23 @@ class WorkerRunTest {
   }
 
   @Test
-  void runStopsAtTheDeadline() {
+  void runThatIsNotReportedIsGivenUpSixSecondsAfterItsLimit() {
     WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1);
     fixture.award(1, Duration.ofSeconds(1), LEASE).payload(1, 1);
-    assertThat(fixture.worker.nextDeadline()).contains(START.plusSeconds(1));
+    assertThat(fixture.after(Duration.ofMillis(6_999)).lines()).doesNotContain("stop #1");
+    assertThat(fixture.worker.nextDeadline()).contains(START.plusSeconds(7));
     assertThat(fixture.whenDue().lines())
         .containsExactly("stop #1", "failure #1 DEADLINE_EXCEEDED");
     assertThat(fixture.completed(1).runs()).isZero();
+  }
+
+  @Test
+  void lostConnectionDoesNotExtendTheLimit() {
+    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1);
+    fixture.award(1, Duration.ofSeconds(2), LEASE).payload(1, 1).after(Duration.ofSeconds(1));
+    fixture.lost(1).award(1, Duration.ofSeconds(2), LEASE);
+    assertThat(fixture.after(Duration.ofSeconds(7)).lines())
+        .containsExactly("stop #1", "failure #1 DEADLINE_EXCEEDED");
   }
 
   // Lost requesters

@@ -460,6 +460,8 @@ class JobQueueTest {
         "'reward':1000001 | /reward",
         "'reward':1.5 | /reward",
         "'reward':null | /reward",
+        "'defaults':{'maxAttempts':0} | /defaults/maxAttempts",
+        "'defaults':{'attemptTimeout':'soon'} | /defaults/attemptTimeout",
         "'rateLimit':{'jobs':0,'per':'1m'} | /rateLimit/jobs",
         "'rateLimit':{'jobs':1} | /rateLimit/per",
         "'rateLimit':{'jobs':1,'per':'0s'} | /rateLimit/per"
@@ -467,6 +469,33 @@ class JobQueueTest {
   void wrongMemberOfAQueueIsNamed(String members, String pointer) {
     JsonNode problem = call(ADMIN, "PUT", "queues/wrong", "{" + members + "}", 400);
     assertThat(problem.findValuesAsString("pointer")).containsExactly(pointer);
+  }
+
+  @Test
+  void defaultsOfAQueueFillInWhatAJobLeavesOut() {
+    String path = "queues/preset";
+    call(
+        ADMIN,
+        "PUT",
+        path,
+        "{'defaults':{'attemptTimeout':'2h','maxAttempts':5,'backoff':{'initial':'1m'}}}",
+        200);
+    call(ADMIN, "PUT", path, "{'reward':1}", 200);
+
+    await().atMost(PATIENCE).until(() -> presetOptions(""), "PT2H 5 PT1M"::equals);
+    assertThat(presetOptions(",'maxAttempts':2")).isEqualTo("PT2H 2 PT1M");
+
+    call(ADMIN, "PUT", path, "{'defaults':{}}", 200);
+    await().atMost(PATIENCE).until(() -> presetOptions(""), "PT10M 3 "::equals);
+  }
+
+  private static String presetOptions(String members) {
+    JsonNode job = call(ADA, "POST", "jobs", "{'type':'preset','payload':1" + members + "}", 202);
+    return String.join(
+        " ",
+        text(job, "/attemptTimeout"),
+        text(job, "/maxAttempts"),
+        text(job, "/backoff/initial"));
   }
 
   @Test

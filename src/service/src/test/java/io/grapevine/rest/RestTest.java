@@ -197,6 +197,9 @@ public abstract class RestTest {
         public void setRateLimit(WorkType type, @Nullable Rate limit) {}
 
         @Override
+        public void setDefaults(WorkType type, Defaults defaults) {}
+
+        @Override
         public void setReward(WorkType type, long reward) {}
 
         @Override

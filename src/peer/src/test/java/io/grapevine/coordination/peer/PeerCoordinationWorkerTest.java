@@ -296,6 +296,18 @@ class PeerCoordinationWorkerTest {
         .isEqualTo(DeclineReason.NO_CAPACITY);
   }
 
+  @Test
+  void workerThatLosesSlotsAfterItsBidDeclinesTheAward() {
+    bench.network.events().offerHeard(offer());
+    Bid bid = bench.network.sent(Bid.class);
+    bench.runner.readiness = Readiness.READY.withSlots(1);
+
+    tell(award(new Assignment(REQUESTER, ATTEMPT, bid.reservation())));
+
+    assertThat(bench.network.sent(WorkerEffect.DeclineAward.class).reason())
+        .isEqualTo(DeclineReason.NO_CAPACITY);
+  }
+
   private FakeRunner.Run startRun() throws InterruptedException {
     bench.network.events().offerHeard(offer());
     Bid bid = bench.network.sent(Bid.class);

@@ -55,6 +55,12 @@ class CodecsTest {
   }
 
   @Test
+  void mismatchKeepsItsSchema() throws MalformedException {
+    var mismatch = io.grapevine.job.Failure.mismatch("v2", "size is missing");
+    assertThat(WireFields.failure(WireFields.failure(mismatch)).schema()).isEqualTo("v2");
+  }
+
+  @Test
   void bidMessagesSurviveEncodingAndDecoding() {
     Randomised.runs(300)
         .check(

@@ -141,6 +141,25 @@ class HandlerRunnerTest {
   }
 
   @Test
+  void runThatTimesOutKeepsTheTraceOfItsHandler() throws Exception {
+    TestHandler handler =
+        TestHandler.of(
+            _ -> {
+              try {
+                return blockHeedingInterrupts();
+              } catch (InterruptedException _) {
+                throw WorkException.retryable("stopped").withTrace("line 7");
+              }
+            });
+
+    start(runner(handler, LONG, LONG), FIRST, Duration.ofSeconds(1));
+
+    assertThat(heard.awaitFailure())
+        .returns(FailureCode.DEADLINE_EXCEEDED, Failure::code)
+        .returns("line 7", Failure::stackTrace);
+  }
+
+  @Test
   void outputOfAnOrdinaryJobIsItsResult() throws Exception {
     HandlerRunner runner =
         runner(

@@ -5,7 +5,7 @@ CREATE TABLE callbacks ( job BLOB NOT NULL PRIMARY KEY, owner TEXT NOT NULL, cli
 CREATE TABLE content_parts ( content BLOB NOT NULL, place INTEGER NOT NULL, checksum BIGINT NOT NULL, part BLOB NOT NULL, PRIMARY KEY (content, place) );
 CREATE TABLE content_users ( content BLOB NOT NULL, job BLOB NOT NULL, PRIMARY KEY (content, job) ) WITHOUT ROWID;
 CREATE TABLE grapevine_migrations (module TEXT NOT NULL, version INTEGER NOT NULL, oldest INTEGER NOT NULL, checksum TEXT NOT NULL, applied_by TEXT NOT NULL, PRIMARY KEY (module, version));
-INSERT INTO "grapevine_migrations" VALUES('storage',1,1,'bd8cee141f051a770291e1f48a69352a4ce15d07de0a10edcc157f9d49197051','development');
+INSERT INTO "grapevine_migrations" VALUES('storage',1,1,'99fdadc1e36009f9f6b3eb6de5b44c4c48aed0cc202f00440b1dff2b2ebc0320','development');
 CREATE TABLE job_arrivals ( job BLOB NOT NULL PRIMARY KEY, key_name TEXT, fingerprint BLOB, concurrency_key TEXT, tried_at BIGINT NOT NULL ) WITHOUT ROWID;
 CREATE TABLE job_keys ( name TEXT NOT NULL PRIMARY KEY, fingerprint BLOB NOT NULL, job BLOB NOT NULL, client TEXT NOT NULL, submitted_at BIGINT NOT NULL, outcome TEXT, finished_at BIGINT ) WITHOUT ROWID;
 CREATE TABLE job_labels ( name TEXT NOT NULL, value TEXT NOT NULL, job BLOB NOT NULL, PRIMARY KEY (name, value, job) ) WITHOUT ROWID;
@@ -33,11 +33,11 @@ CREATE TABLE ledger_horizons ( requester TEXT NOT NULL, job BLOB NOT NULL, PRIMA
 CREATE TABLE ledger_jobs ( scope BIGINT NOT NULL, job BLOB NOT NULL, envelope BIGINT NOT NULL, PRIMARY KEY (scope, job) ) WITHOUT ROWID;
 CREATE TABLE ledger_totals ( role TEXT NOT NULL, peer TEXT NOT NULL, jobs BIGINT NOT NULL, run_time BIGINT NOT NULL, payload_bytes BIGINT NOT NULL, result_bytes BIGINT NOT NULL, PRIMARY KEY (role, peer) );
 CREATE TABLE owners ( peer TEXT NOT NULL PRIMARY KEY, epoch BIGINT NOT NULL, lease_until BIGINT NOT NULL, fenced INTEGER NOT NULL, network TEXT, schedules TEXT, addresses TEXT );
-INSERT INTO "owners" VALUES('12CyoMSHDH3yWgFpJqFoMocJ3SdcK8StRBWjqtzJuiURfvQzTkMm',1798702678587,0,1,NULL,NULL,NULL);
+INSERT INTO "owners" VALUES('12CyoMSHDH3yWgFpJqFoMocJ3SdcK8StRBWjqtzJuiURfvQzTkMm',1798704160221,0,1,NULL,NULL,NULL);
 CREATE TABLE peer_names ( peer TEXT NOT NULL PRIMARY KEY, name TEXT NOT NULL, last_seen BIGINT NOT NULL ) WITHOUT ROWID;
 CREATE TABLE queue_starts ( type TEXT NOT NULL, at BIGINT NOT NULL, starts INTEGER NOT NULL, PRIMARY KEY (type, at) ) WITHOUT ROWID;
-CREATE TABLE queues ( type TEXT NOT NULL PRIMARY KEY, paused INTEGER NOT NULL DEFAULT 0, changed_at BIGINT, rate_jobs INTEGER, rate_per BIGINT, reward BIGINT NOT NULL DEFAULT 0 ) WITHOUT ROWID;
-INSERT INTO "queues" VALUES('echo',0,NULL,NULL,NULL,7);
+CREATE TABLE queues ( type TEXT NOT NULL PRIMARY KEY, paused INTEGER NOT NULL DEFAULT 0, changed_at BIGINT, rate_jobs INTEGER, rate_per BIGINT, reward BIGINT NOT NULL DEFAULT 0, attempt_timeout BIGINT, max_attempts INTEGER, backoff_initial BIGINT, backoff_max BIGINT ) WITHOUT ROWID;
+INSERT INTO "queues" VALUES('echo',0,NULL,NULL,NULL,7,NULL,NULL,NULL,NULL);
 CREATE TABLE rewards ( worker TEXT NOT NULL, requester TEXT NOT NULL, reward BIGINT NOT NULL, PRIMARY KEY (worker, requester) ) WITHOUT ROWID;
 INSERT INTO "rewards" VALUES('12CyoMMBdpuCdoHvMsZBpkTg1qzepWMwmoEAbpkEh3MsGNXJczTH','12CyoMSHDH3yWgFpJqFoMocJ3SdcK8StRBWjqtzJuiURfvQzTkMm',7);
 CREATE TABLE schedules ( name TEXT NOT NULL, client TEXT NOT NULL, origin TEXT NOT NULL, paused INTEGER NOT NULL, next_run_at BIGINT NOT NULL, planned_at BIGINT NOT NULL, last_job BLOB, last_outcome TEXT, skipped BIGINT NOT NULL DEFAULT 0, skipped_in_row BIGINT NOT NULL DEFAULT 0, skipped_at BIGINT, skip_reason TEXT, cron TEXT NOT NULL, zone TEXT NOT NULL, version INTEGER NOT NULL, template TEXT NOT NULL, payload BLOB NOT NULL, PRIMARY KEY (name, client) );

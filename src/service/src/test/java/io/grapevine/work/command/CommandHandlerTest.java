@@ -53,7 +53,7 @@ class CommandHandlerTest {
 
   @ParameterizedTest
   @CsvSource({
-    "echo first >&2; echo last >&2; exit 3, last (exit code 3)",
+    "echo last >&2; exit 3, last (exit code 3)",
     "exit $GRAPEVINE_ATTEMPT, The command exited with code 3.",
     "true {output}, 'The command exited with code 0, but wrote no file to {output}.'"
   })
@@ -62,6 +62,39 @@ class CommandHandlerTest {
             catchThrowableOfType(WorkException.class, () -> handler("sh", "-c", script).run(job))
                 .failure())
         .isEqualTo(Failure.transientFailure(FailureCode.WORK_FAILED, detail));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "first|last, last",
+    "Error: early|TypeError: late|  at onError|Node.js 22, TypeError: late"
+  })
+  void failureNamesTheLastLineWithAnErrorAndHasAllLinesAsItsTrace(String lines, String named) {
+    String output = lines.replace('|', '\n');
+    CommandHandler handler = handler("sh", "-c", "echo \"$0\" >&2; exit 3", output);
+
+    assertThat(catchThrowableOfType(WorkException.class, () -> handler.run(job)).failure())
+        .isEqualTo(
+            Failure.transientFailure(FailureCode.WORK_FAILED, named + " (exit code 3)")
+                .with(output));
+  }
+
+  @Test
+  void commandGetsTheLowestFreeSlot() throws Exception {
+    CommandHandler handler = handler("sh", "-c", "echo $GRAPEVINE_SLOT >&2; exec sleep $(cat)");
+    TestContext lasting = TestContext.of("600");
+    TestContext brief = TestContext.of("0");
+    Thread thread = Thread.ofPlatform().start(new FutureTask<>(() -> handler.run(lasting)));
+    try {
+      await().until(lasting.logged()::toString, "0\n"::equals);
+      handler.run(brief);
+    } finally {
+      thread.interrupt();
+      thread.join();
+    }
+    handler.run(brief);
+
+    assertThat(brief.logged()).hasToString("1\n0\n");
   }
 
   @Test

@@ -2,11 +2,13 @@ package io.grapevine.work.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Progress;
+import io.grapevine.job.selection.Readiness;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.RawServer;
 import io.grapevine.work.JobContext;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
@@ -35,6 +38,7 @@ class EndpointCallTest {
   private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
 
   private final CountDownLatch polled = new CountDownLatch(2);
+  private volatile String deleted = "200 OK";
   private RawServer server;
   private BoundedHttpClient client;
 
@@ -52,7 +56,8 @@ class EndpointCallTest {
 
   private void answer(String request, OutputStream out) throws IOException {
     polled.countDown();
-    String answer = answers.size() > 1 ? answers.remove() : answers.element();
+    String next = answers.size() > 1 ? answers.remove() : answers.element();
+    String answer = request.startsWith("DELETE") && !next.isEmpty() ? deleted : next;
     if (!answer.isEmpty()) {
       String[] parts = answer.split("\n\n", 2);
       byte[] body = parts.length < 2 ? new byte[0] : parts[1].getBytes(StandardCharsets.UTF_8);
@@ -63,7 +68,9 @@ class EndpointCallTest {
   private Content run(JobContext job) throws Exception {
     HttpEndpoint endpoint =
         HttpForwardHandlerTest.endpoint(server.url("/a/work?x"), Map.of("X-Api-Key", "secret"));
-    return new HttpForwardHandler(endpoint, client).run(job).content();
+    return new HttpForwardHandler(endpoint, client, new EndpointSlots(endpoint, client))
+        .run(job)
+        .content();
   }
 
   private List<String> requestLines() {
@@ -156,6 +163,57 @@ class EndpointCallTest {
         .isInstanceOfSatisfying(
             WorkException.class, lost -> assertThat(lost.failure().retryable()).isTrue());
     assertThat(requestLines()).hasSize(7).endsWith("GET /runs/1", "DELETE /runs/1");
+  }
+
+  @Test
+  void answerToTheDeleteGivesTheTraceAndTheEndOfTheLog() throws Exception {
+    answers.add("202 Accepted\nLocation: /runs/1");
+    deleted = "200 OK\nContent-Type: application/json\n\n{\"trace\":\"line 7\",\"log\":\"bye\"}";
+    TestContext job = TestContext.of("{}");
+    var call = new FutureTask<>(() -> run(job));
+    Thread thread = Thread.ofVirtual().start(call);
+    polled.await();
+
+    thread.interrupt();
+
+    assertThatThrownBy(call::get)
+        .cause()
+        .isInstanceOfSatisfying(
+            WorkException.class,
+            stopped -> assertThat(stopped.failure().stackTrace()).isEqualTo("line 7"));
+    assertThat(job.logged()).hasToString("bye");
+  }
+
+  @Test
+  void endpointWithFewerSlotsIsAskedUntilAllAreBack() throws Exception {
+    HttpEndpoint endpoint =
+        HttpForwardHandlerTest.endpoint(server.url("/work"), Map.of("X-Api-Key", "secret"));
+    EndpointSlots slots = new EndpointSlots(endpoint, client);
+    answers.add("200 OK\nGrapevine-Slots: 1");
+
+    new HttpForwardHandler(endpoint, client, slots).run(TestContext.of("{}"));
+    assertThat(slots.limit(Readiness.READY).slots()).isOne();
+
+    answers.add(
+        "200 OK\nGrapevine-Slots: 0\nContent-Type: application/json\n\n{\"error\":\"loading\"}");
+    await().until(() -> slots.limit(Readiness.READY).equals(Readiness.unavailable("loading")));
+
+    answers.add("200 OK");
+    await().until(() -> slots.limit(Readiness.READY).equals(Readiness.READY));
+    assertThat(requestLines()).containsOnly("POST /work", "OPTIONS /work");
+    assertThat(server.requests()).allSatisfy(head -> assertThat(head).contains("X-Api-Key:"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"-1", "many", "99999999999"})
+  void malformedNumberOfSlotsIsIgnored(String number) throws Exception {
+    HttpEndpoint endpoint = HttpForwardHandlerTest.endpoint(server.url("/work"), Map.of());
+    EndpointSlots slots = new EndpointSlots(endpoint, client);
+    answers.add("200 OK\nGrapevine-Slots: " + number);
+
+    new HttpForwardHandler(endpoint, client, slots).run(TestContext.of("{}"));
+
+    assertThat(slots.limit(Readiness.READY)).isEqualTo(Readiness.READY);
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.job.Content;
@@ -12,6 +13,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.testing.RawServer;
 import io.grapevine.testing.Runners;
 import io.grapevine.work.Runs;
@@ -32,6 +34,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
@@ -70,7 +73,8 @@ class HttpForwardHandlerTest {
   }
 
   private HttpForwardHandler handler(String url) {
-    return new HttpForwardHandler(endpoint(url, Map.of("X-Api-Key", "secret")), client);
+    HttpEndpoint endpoint = endpoint(url, Map.of("X-Api-Key", "secret"));
+    return new HttpForwardHandler(endpoint, client, new EndpointSlots(endpoint, client));
   }
 
   static HttpEndpoint endpoint(String url, Map<String, String> headers) {
@@ -157,6 +161,39 @@ class HttpForwardHandlerTest {
     assertThat(failure.retryable()).isTrue();
     assertThat(failure.code()).isEqualTo(FailureCode.WORK_FAILED);
     assertThat(failure.detail()).startsWith("the endpoint of summarise answered " + status);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "started, false, DEFERRED, true",
+    "retry, false, WORK_FAILED, false",
+    "retry, true, WORK_FAILED, true",
+    "mismatch, false, WORK_FAILED, true"
+  })
+  void memberOfAnErrorDecidesWhatFollows(
+      String member, boolean value, FailureCode code, boolean retryable) {
+    answer(
+        500, Content.JSON, "{\"error\":\"no\",\"%s\":%s}".formatted(member, value).getBytes(UTF_8));
+
+    assertThat(failureOf(url().toString())).isEqualTo(new Failure(code, "no", retryable));
+  }
+
+  @Test
+  void mismatchNamesTheSchemaThatBidsName() {
+    answer(422, Content.JSON, "{\"error\":\"no\",\"mismatch\":true}".getBytes(UTF_8));
+    HttpForwardHandler handler = handler(url().toString());
+    String schema =
+        await()
+            .until(
+                () ->
+                    handler
+                        .readiness(Requirements.NONE)
+                        .attributes()
+                        .find(Failure.SCHEMA_ATTRIBUTE),
+                Optional::isPresent)
+            .orElseThrow();
+
+    assertThat(failureOf(url().toString())).isEqualTo(Failure.mismatch(schema, "no"));
   }
 
   @Test

@@ -70,8 +70,9 @@ class PythonExampleTest {
   }
 
   private HttpForwardHandler handler(WorkType type, String url) throws Exception {
-    return new HttpForwardHandler(
-        new HttpEndpoint(type, HttpUrl.parse(url), Map.of(), "", "true", true, "1", 4), client);
+    HttpEndpoint endpoint =
+        new HttpEndpoint(type, HttpUrl.parse(url), Map.of(), "", "true", true, "1", 4);
+    return new HttpForwardHandler(endpoint, client, new EndpointSlots(endpoint, client));
   }
 
   @AfterAll
