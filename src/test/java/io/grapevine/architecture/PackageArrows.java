@@ -246,6 +246,7 @@ class PackageArrows {
           WORK,
           "job",
           "coordination.machine",
+          "org.slf4j",
           "org.springframework.http",
           "org.springframework.util");
 

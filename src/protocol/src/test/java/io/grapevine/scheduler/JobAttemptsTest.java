@@ -330,7 +330,8 @@ class JobAttemptsTest {
 
     Failure late = Failure.transientFailure(FailureCode.DEADLINE_EXCEEDED, "late").with("line 7");
 
-    assertThat(fixture.workFailed(1, late, true).lines()).containsExactly("ended #1 TIMED_OUT");
+    assertThat(fixture.workFailed(1, late, true).lines())
+        .containsExactly("ended #1 TIMED_OUT", "abandon #1");
     assertThat(((JobEvent.AttemptEnded) fixture.history().getLast()).verdict())
         .isEqualTo(Failure.timedOut(LIMIT).with("line 7"));
     assertThat(fixture.isWaiting()).isTrue();

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.grapevine.coordination.Queues;
+import io.grapevine.job.BackoffPolicy;
 import io.grapevine.rest.access.AccessRules;
 import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.OptionsView;
@@ -82,7 +84,12 @@ public class ContractAgreementTest extends RestTest {
 
   /** In these, a nullable member is one that a client may leave out. */
   private static final Set<Class<?>> ALSO_SUBMITTED =
-      Set.of(OptionsView.class, OptionsView.BackoffView.class, RequirementsView.class);
+      Set.of(
+          OptionsView.class,
+          OptionsView.BackoffView.class,
+          RequirementsView.class,
+          Queues.Defaults.class,
+          BackoffPolicy.class);
 
   private final SoftAssertions softly = new SoftAssertions();
 
