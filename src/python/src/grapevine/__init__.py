@@ -6,6 +6,7 @@ Mark functions with `task`, serve them with `grapevine work`, and submit jobs wi
 
 from grapevine import testing
 from grapevine._async_client import AsyncClient, AsyncJob
+from grapevine._children import Child, fan_out
 from grapevine._client import Client, Job
 from grapevine._errors import BadInput, GrapevineError, JobFailed
 from grapevine._options import Options
@@ -16,6 +17,7 @@ __all__ = [
     "AsyncClient",
     "AsyncJob",
     "BadInput",
+    "Child",
     "Client",
     "GrapevineError",
     "Job",
@@ -23,6 +25,7 @@ __all__ = [
     "Options",
     "Task",
     "around_job",
+    "fan_out",
     "job",
     "task",
     "testing",

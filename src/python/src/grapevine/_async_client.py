@@ -219,16 +219,27 @@ class AsyncJob(Generic[R]):
     ) -> None:
         self.id, self.duplicate = id, duplicate
         self._client, self._io, self._decoder = client, client._io, result
-        self._path = f"jobs/{quote(id, safe='')}"
+        self._latest = id  # This is the id of the latest retry that is known.
+
+    @property
+    def _path(self) -> str:
+        return f"jobs/{quote(self._latest, safe='')}"
 
     def __repr__(self) -> str:
         return f"AsyncJob({self.id!r})"
 
     async def state(self) -> dict[str, Any]:
-        return dict((await self._client._send("GET", self._path)).json())
+        return await self._state()
+
+    async def _state(self, **request: Any) -> dict[str, Any]:
+        while True:
+            state = dict((await self._client._send("GET", self._path, **request)).json())
+            if not state.get("retriedBy"):
+                return state
+            self._latest = state["retriedBy"]
 
     async def pipe(self, type: str | Declared, **options: Any) -> AsyncJob[Any]:
-        return await self._client.submit(type, payload_from=self.id, **options)
+        return await self._client.submit(type, payload_from=self._latest, **options)
 
     async def result(
         self,
@@ -268,10 +279,10 @@ class AsyncJob(Generic[R]):
             kept = set(paths_in(value))
             return value
         finally:
-            for file in set(folder.iterdir()) - kept:
+            for file in set(filter(Path.is_file, folder.rglob("*"))) - kept:
                 file.unlink()
             if not kept:
-                folder.rmdir()
+                shutil.rmtree(folder)
 
     async def save(
         self, file: str | Path, timeout: float | None = None, on_progress: OnProgress | None = None
@@ -288,9 +299,11 @@ class AsyncJob(Generic[R]):
                     await self._io.compute(output.write, chunk)
 
     async def log(self) -> str:
+        await self._state()
         return (await self._client._send("GET", f"{self._path}/log")).text
 
     async def follow_log(self) -> AsyncGenerator[str, None]:
+        await self._state()
         decoder = codecs.getincrementaldecoder("utf-8")("replace")
         async with self._stream("log", params={"follow": True}, wait=math.inf) as chunks:
             async for chunk in chunks:
@@ -302,7 +315,9 @@ class AsyncJob(Generic[R]):
         except GrapevineError as error:
             if error.status != 409:
                 raise
-            return False
+            ended = self._latest
+            await self._state()
+            return self._latest != ended and await self.cancel()
         return True
 
     @contextlib.asynccontextmanager
@@ -320,13 +335,11 @@ class AsyncJob(Generic[R]):
         while True:
             wait = int(max(0, min(1 if on_progress else WAIT_SECONDS, deadline - time.monotonic())))
             headers = {"Prefer": f"wait={wait}"}
-            state = (
-                await self._client._send("GET", self._path, deadline=deadline, wait=wait, headers=headers)
-            ).json()
+            state = await self._state(deadline=deadline, wait=wait, headers=headers)
             if state["status"] == "SUCCEEDED":
                 return state
             if state["finishedAt"]:
-                raise JobFailed(await self._first_failure(state))
+                raise JobFailed(state)
             if on_progress and state["progress"] not in (None, reported):
                 reported = state["progress"]
                 on_progress(reported["percent"], reported["message"])
@@ -335,17 +348,6 @@ class AsyncJob(Generic[R]):
                     f"Job {self.id} is still {state['status']}. {state['waitsFor'] or ''}".strip()
                 )
             await self._io.sleep(0.05)
-
-    async def _first_failure(self, state: dict[str, Any]) -> dict[str, Any]:
-        """Follows a chain of cancelled jobs back to the job that broke it, as far as the peer has them."""
-        with contextlib.suppress(GrapevineError):
-            while state["status"] == "CANCELLED" and state["payloadFrom"]:
-                source = await self._client.job(state["payloadFrom"]).state()
-                # Of a deleted job, only its public outcome may remain, which has no detail.
-                if not (source["failure"] and source["failure"]["detail"]):
-                    break
-                state = source
-        return state
 
 
 def _deadline(timeout: float | None) -> float:

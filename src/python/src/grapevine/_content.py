@@ -17,12 +17,9 @@ from typing import Any
 from pydantic import AliasChoices, BaseModel
 from pydantic_core import to_jsonable_python
 
-from grapevine._forms import BINARY, JSON, Body, Place, suffix_of, write_form
+from grapevine._forms import BINARY, JSON, USUAL_SUFFIXES, Body, Place, suffix_of, write_form
 
 _SCALARS = {str, int, float, bool, type(None)}
-
-# Other suffixes travel as a parameter of the media type, because each system has its own table of them.
-USUAL_SUFFIXES = {"application/pdf": ".pdf", "image/png": ".png", "image/jpeg": ".jpg", "text/plain": ".txt"}
 
 
 def encode(value: Any, as_form: bool = False) -> Body:
@@ -85,6 +82,8 @@ class _Splitter:
             raise ValueError(f"a {type(value).__name__} cannot be sent; use a Path or bytes for content")
         if hasattr(value, "get_secret_value"):
             raise ValueError(f"a {type(value).__name__} would arrive as asterisks; use get_secret_value()")
+        if isinstance(value, Body):
+            raise ValueError("the value of fan_out has to be returned as it is")
         if isinstance(value, BaseModel):
             return self._split_model(value, place)
         if dataclasses.is_dataclass(value) and not isinstance(value, type):

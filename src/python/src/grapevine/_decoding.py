@@ -6,16 +6,14 @@ The sender is not trusted, so a `Path` is always a file that came with the value
 import contextlib
 import dataclasses
 import json
-import mimetypes
 from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path, PurePath
 from typing import Any
 
 from pydantic import BaseModel, PydanticInvalidForJsonSchema, PydanticUserError, TypeAdapter, ValidationError
 
-from grapevine._content import USUAL_SUFFIXES
 from grapevine._errors import Mismatch
-from grapevine._forms import FORM, JSON, Body, Field, Upload, read_form, suffix_of
+from grapevine._forms import FORM, JSON, Body, Field, Upload, read_form
 
 Schema = dict[str, Any]
 _PATHS = {"path", "file-path", "directory-path"}
@@ -32,8 +30,7 @@ def parse(body: Body, folder: Path) -> Any:
 
 def as_upload(body: Body, folder: Path) -> Upload:
     """Makes raw content a file with its suffix. If it is in a file already, that one is moved."""
-    guess = USUAL_SUFFIXES.get(body.essence) or mimetypes.guess_extension(body.essence) or ""
-    file = folder / f"input{suffix_of(body.parameter('suffix')) or guess}"
+    file = folder / f"input{body.suffix()}"
     folder.mkdir(parents=True, exist_ok=True)
     (content,) = body.pieces
     if isinstance(content, Path):

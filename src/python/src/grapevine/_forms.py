@@ -5,12 +5,16 @@ is a file, and is named after its place, such as `pages/0`, with each step perce
 gives the suffix, and the name `bytes` stands for bytes that were no file.
 
 A form without the part `$`, as from curl or a browser, is an object of its fields.
+
+The peer joins the results of children into such a form. Their parts have the file name `result` and their own
+media type, and may be forms themselves. The part `$arguments` is a form with further members of the value.
 """
 
 import hashlib
 import json
+import mimetypes
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import IO, Any
@@ -21,7 +25,12 @@ from python_multipart.multipart import MultipartParser, parse_options_header
 JSON = "application/json"
 BINARY = "application/octet-stream"
 FORM = "multipart/form-data"
-MAX_FILES = 10_000
+CHILDREN = "application/vnd.grapevine.children"
+MAX_FILES = 100_000
+MAX_DEPTH = 17
+
+# Other suffixes travel as a parameter of the media type, because each system has its own table of them.
+USUAL_SUFFIXES = {"application/pdf": ".pdf", "image/png": ".png", "image/jpeg": ".jpg", "text/plain": ".txt"}
 
 Place = tuple[str, ...]
 """The keys and indexes that lead to a member of a value."""
@@ -40,6 +49,10 @@ class Body:
 
     def parameter(self, name: str) -> str:
         return parse_options_header(self.media_type)[1].get(name.encode(), b"").decode("latin-1")
+
+    def suffix(self) -> str:
+        guess = USUAL_SUFFIXES.get(self.essence) or mimetypes.guess_extension(self.essence) or ""
+        return suffix_of(self.parameter("suffix")) or guess
 
     def size(self) -> int:
         return sum(len(piece) if isinstance(piece, bytes) else piece.stat().st_size for piece in self.pieces)
@@ -75,14 +88,17 @@ def suffix_of(name: str) -> str:
     return found[0] if found else ""
 
 
-def write_form(text: bytes, files: dict[Place, bytes | Path]) -> Body:
+def write_form(text: bytes, files: Mapping[Place, bytes | Path | Body]) -> Body:
     if len(files) > MAX_FILES:
         raise ValueError(f"a value may have {MAX_FILES} files; put them into an archive")
     parts: list[tuple[str, bytes | Path]] = [(f'name="$"\r\nContent-Type: {JSON}', text)]
     for place, content in files.items():
-        name = "/".join(quote(step, safe="") for step in place)
+        name, media_type = "/".join(quote(step, safe="") for step in place), BINARY
         file_name = "file" + suffix_of(content.name) if isinstance(content, Path) else "bytes"
-        parts.append((f'name="{name}"; filename="{file_name}"\r\nContent-Type: {BINARY}', content))
+        if isinstance(content, Body):
+            name, file_name = name or "$arguments", "result"
+            media_type, content = content.media_type, b"".join(content)
+        parts.append((f'name="{name}"; filename="{file_name}"\r\nContent-Type: {media_type}', content))
     # A digest is the same for equal values, and no content can contain its own.
     digest = hashlib.sha256()
     for chunk in Body(BINARY, [content for _, content in parts]):
@@ -98,9 +114,9 @@ def write_form(text: bytes, files: dict[Place, bytes | Path]) -> Body:
     return Body(f"{FORM};boundary={boundary}", [*pieces, f"--{boundary}--\r\n".encode()])
 
 
-def read_form(body: Body, folder: Path) -> Any:
+def read_form(body: Body, folder: Path, depth: int = 0) -> Any:
     """Returns a value with `Upload` and `Field` in it. Raises ValueError if the form is malformed."""
-    parts = _FormReader(folder).read(body)
+    parts = _FormReader(folder, depth).read(body)
     if not parts or parts[0][0] != "$" or not isinstance(parts[0][1], str):
         fields: dict[str, Field] = {}
         for name, content in parts:
@@ -111,6 +127,9 @@ def read_form(body: Body, folder: Path) -> Any:
         parent: Any = root
         key: str | int = 0
         try:
+            if name == "$arguments":
+                root[0] = {**content, **root[0]}
+                continue
             for step in name.split("/"):
                 parent = parent[key]
                 key = int(step) if isinstance(parent, list) else unquote(step)
@@ -125,15 +144,16 @@ def read_form(body: Body, folder: Path) -> Any:
 class _FormReader:
     """Streams the parts of a form into numbered files."""
 
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-        self.parts: list[tuple[str, str | Upload]] = []
+    def __init__(self, folder: Path, depth: int) -> None:
+        self.folder, self.depth = folder, depth
+        self.parts: list[tuple[str, Any]] = []
+        self.part = Body(BINARY, [])
         self.header_name = self.header_value = b""
         self.disposition: dict[bytes, bytes] = {}
         self.output: IO[bytes] | None = None
         self.is_complete = False
 
-    def read(self, body: Body) -> list[tuple[str, str | Upload]]:
+    def read(self, body: Body) -> list[tuple[str, Any]]:
         self.folder.mkdir(parents=True, exist_ok=True)
         callbacks: Any = {name: getattr(self, name) for name in dir(self) if name.startswith("on_")}
         parser = MultipartParser(body.parameter("boundary"), callbacks)
@@ -156,12 +176,15 @@ class _FormReader:
     def on_header_end(self) -> None:
         if self.header_name.lower() == b"content-disposition":
             self.disposition = parse_options_header(self.header_value)[1]
+        elif self.header_name.lower() == b"content-type":
+            self.part.media_type = self.header_value.decode("latin-1")
         self.header_name = self.header_value = b""
 
     def on_headers_finished(self) -> None:
-        if len(self.parts) > MAX_FILES or b"name" not in self.disposition:
+        if len(self.parts) > MAX_FILES + 1 or b"name" not in self.disposition:
             raise ValueError(f"a form may have {MAX_FILES} parts, and each needs a name")
-        suffix = suffix_of(self.disposition.get(b"filename", b"").decode("latin-1"))
+        file_name = self.disposition.get(b"filename", b"").decode("latin-1")
+        suffix = self.part.suffix() if file_name == "result" else suffix_of(file_name)
         self.output = (self.folder / f"input-{len(self.parts):05}{suffix}").open("wb")
 
     def on_part_data(self, data: bytes, start: int, end: int) -> None:
@@ -172,12 +195,19 @@ class _FormReader:
         assert self.output
         self.output.close()
         file, name = Path(self.output.name), self.disposition[b"name"].decode()
-        if b"filename" in self.disposition:
-            self.parts.append((name, Upload(file, self.disposition[b"filename"] == b"bytes")))
+        file_name = self.disposition.get(b"filename")
+        if file_name == b"result" and self.part.essence == FORM:
+            if self.depth == MAX_DEPTH:
+                raise ValueError(f"forms may be nested {MAX_DEPTH} times")
+            inner = Body(self.part.media_type, [file])
+            self.parts.append((name, read_form(inner, self.folder / str(len(self.parts)), self.depth + 1)))
+            file.unlink()
+        elif file_name is not None:
+            self.parts.append((name, Upload(file, file_name in (b"bytes", b"result"))))
         else:
             self.parts.append((name, file.read_bytes().decode()))
             file.unlink()
-        self.disposition = {}
+        self.disposition, self.part = {}, Body(BINARY, [])
 
     def on_end(self) -> None:
         self.is_complete = True

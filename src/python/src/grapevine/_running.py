@@ -115,7 +115,7 @@ def run(signature: Signature, call: Call, finish: Callable[[Awaitable[Any]], Any
 
 def _result(value: Any) -> Body:
     try:
-        return encode(value)
+        return value if isinstance(value, Body) else encode(value)
     except Exception as error:
         raise UnsendableResult(f"The task has returned, but its result cannot be sent: {error}.") from error
 

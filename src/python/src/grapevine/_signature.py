@@ -77,9 +77,7 @@ class Signature:
 
     def payload(self, /, *args: Any, **kwargs: Any) -> Body:
         """Encodes a call. Defaults are left out, so that a worker which lacks a new parameter accepts it."""
-        named: dict[str, Any] = {}
-        for name, value in self._signature.bind(*args, **kwargs).arguments.items():
-            named.update({name: value} if name in self._decoders else sorted(value.items()))
+        named = self._named(*args, **kwargs)
         if not named or not self._is_single:
             return encode(named or None)
         value, only = named[self._first], self._decoders[self._first]
@@ -92,6 +90,21 @@ class Signature:
         # A form always names the parameter. That keeps these values from being read as something else.
         is_ambiguous = only.is_file or self._looks_named(plain) or (plain is None and not self._required)
         return encode({self._first: plain}, as_form=True) if is_ambiguous else encode(plain)
+
+    def further_arguments(self, /, *args: Any, **kwargs: Any) -> tuple[Body, str | None]:
+        """Encodes the arguments after the first, and if there are any, also returns the name of the first."""
+        first = self._signature.parameters.get(self._first)
+        if not first or first.kind is first.KEYWORD_ONLY:
+            raise TypeError(f"The task {self._function.__name__} needs a first parameter for the results.")
+        named = self._named(None, *args, **kwargs)
+        del named[self._first]
+        return encode(named or None), self._first if named else None
+
+    def _named(self, /, *args: Any, **kwargs: Any) -> dict[str, Any]:
+        named: dict[str, Any] = {}
+        for name, value in self._signature.bind(*args, **kwargs).arguments.items():
+            named.update({name: value} if name in self._decoders else sorted(value.items()))
+        return named
 
     def call(self, payload: Body, folder: Path) -> Callable[[], Any]:
         """Returns the function with its arguments, whose files are put into the folder. Raises `Mismatch`."""

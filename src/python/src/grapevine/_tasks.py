@@ -11,6 +11,7 @@ from collections.abc import Callable, Coroutine
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, overload
 
 from grapevine._async_client import AsyncClient, AsyncJob
+from grapevine._children import Child
 from grapevine._client import Client, Job, complete
 from grapevine._options import Options
 from grapevine._signature import Signature
@@ -63,6 +64,10 @@ class Task(Generic[P, Returned, R]):
         other._options = {**self._options, **_checked(options)}
         other._client, other._key = client or self._client, idempotency_key or self._key
         return other
+
+    def job(self, /, *args: P.args, **kwargs: P.kwargs) -> Child[R]:
+        """Prepares a call as a child for `fan_out`. Its files are read once the parent task has returned."""
+        return Child(self, self._signature().payload(*args, **kwargs), lambda: self(*args, **kwargs))
 
     def submit(self, /, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
         """Submits a job. Raises TypeError or ValueError at once if the arguments cannot be sent."""

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import contextvars
+import io
 import json
 import tempfile
 import uuid
@@ -14,7 +15,7 @@ from typing import Any
 
 import httpx
 
-from grapevine._forms import JSON, Body
+from grapevine._forms import CHILDREN, JSON, Body, Place, write_form
 from grapevine._messages import Call, Cause, Failure
 from grapevine._running import run
 from grapevine._tasks import declared
@@ -89,11 +90,11 @@ class _InlinePeer:
         state |= dict.fromkeys(("result", "failure", "progress", "waitsFor", "payloadFrom", "finishedAt"))
         self.jobs.append(state)
         self._states[id] = state
-        if any(self._states.get(it, {}).get("failure") for it in after):
+        if failed := [it for it in after if self._states.get(it, {}).get("failure")]:
             state.update(
-                status="CANCELLED", failure={"code": "CANCELLED", "detail": "A predecessor has failed."}
+                status="CANCELLED", failure=self._states[failed[0]]["failure"] | {"code": "CANCELLED"}
             )
-        elif isinstance(outcome := _run(id, type, payload), Failure):
+        elif isinstance(outcome := self._with_children(_run(id, type, payload)), Failure):
             code = "INPUT_REJECTED" if outcome.cause in (Cause.BAD_INPUT, Cause.MISMATCH) else "WORK_FAILED"
             state.update(status="FAILED", failure={"code": code, "detail": outcome.error})
             state["attempts"].append({"number": 1, "stackTrace": outcome.trace})
@@ -102,6 +103,44 @@ class _InlinePeer:
             state.update(status="SUCCEEDED", result={"mediaType": outcome.media_type})
         state["finishedAt"] = datetime.now(timezone.utc).isoformat()
         return state
+
+    def _with_children(self, outcome: Body | Failure) -> Body | Failure:
+        if isinstance(outcome, Failure) or outcome.media_type != CHILDREN:
+            return outcome
+        entries = io.BytesIO(b"".join(outcome))
+        outcomes: list[Body | Failure] = []
+        for entry in map(json.loads, entries):
+            payload = Body(entry["mediaType"], [entries.read(entry["size"] + 1)[:-1]])
+            if entry.get("last"):
+                joined = _joined(outcomes, entry.get("resultsIn"), payload)
+                return joined if isinstance(joined, Failure) else self._child(entry["type"], joined)
+            outcomes.append(self._child(entry["type"], payload))
+        return _joined(outcomes, None, outcome)
+
+    def _child(self, type: str, payload: Body) -> Body | Failure:
+        state = self._submit(type, payload, [])
+        if state["failure"]:
+            return Failure(state["failure"]["detail"], state["attempts"][-1]["stackTrace"])
+        return self._results[state["id"]]
+
+
+def _joined(outcomes: list[Body | Failure], member: str | None, arguments: Body) -> Body | Failure:
+    """Joins the results of children as a peer does, or returns the first failure."""
+    parts: dict[Place, Body] = {}
+
+    def value_of(body: Body, *place: str) -> Any:
+        if body.media_type == JSON:
+            return json.loads(b"".join(body))
+        parts[place] = body
+        return None
+
+    results = []
+    for index, outcome in enumerate(outcomes):
+        if isinstance(outcome, Failure):
+            return outcome
+        results.append(value_of(outcome, *filter(None, [member, str(index)])))
+    text = json.dumps({member: results, **(value_of(arguments) or {})} if member else results).encode()
+    return write_form(text, parts) if parts else Body(JSON, [text])
 
 
 def _run(id: str, type: str, payload: Body) -> Body | Failure:

@@ -39,7 +39,7 @@ public interface JobNetwork extends AutoCloseable {
    * @param position the offset of the piece in the result
    * @throws IOException if the stream that carried the earlier pieces has ended
    */
-  void sendOutput(Assignment assignment, String mediaType, long position, Bytes piece)
+  void sendOutput(Assignment assignment, String mediaType, Bytes piece)
       throws IOException, InterruptedException;
 
   /** Broadcasts the work types and the load of this peer. */

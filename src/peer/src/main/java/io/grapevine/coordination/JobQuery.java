@@ -59,7 +59,7 @@ public record JobQuery(
     record Batches() implements Scope {}
 
     /** The shares of one batch. */
-    record SharesOf(JobId batch) implements Scope {}
+    record ChildrenOf(JobId parent) implements Scope {}
   }
 
   /** All jobs of one kind that are older than the given one. */
@@ -109,12 +109,14 @@ public record JobQuery(
 
   private boolean isInScope(JobSpec spec) {
     return switch (scope) {
-      case Scope.Jobs() -> spec.batch() == null;
+      case Scope.Jobs() -> !spec.isBatch() && (spec.parent() == null || worker != null);
       case Scope.OldestFirst oldest ->
-          spec.batch() == null
+          !spec.isBatch()
+              && spec.parent() == null
               && (oldest.after() == null || spec.id().compareTo(oldest.after()) > 0);
       case Scope.Batches() -> spec.isBatch();
-      case Scope.SharesOf(JobId batch) -> spec.isShareOf(batch);
+      // A child that a retry has adopted still names its first parent.
+      case Scope.ChildrenOf _ -> spec.parent() != null;
     };
   }
 }

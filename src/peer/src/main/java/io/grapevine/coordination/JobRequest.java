@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.Requirement;
@@ -64,7 +64,7 @@ public record JobRequest(
 
   /** Whether the request is for a batch: its payload has one item per line. */
   public boolean isBatch() {
-    return ShareFormat.isBatch(payload);
+    return ListTypes.isBatch(payload.mediaType());
   }
 
   /** The idempotency key as the journal knows it, with a digest of the request. */

@@ -78,12 +78,6 @@ public interface JobRunner extends AutoCloseable {
   void stop(Assignment assignment);
 
   /**
-   * Reports that the requester has reconnected and presented the award again. The new channel has
-   * carried no output yet.
-   */
-  default void reconnected(Assignment assignment) {}
-
-  /**
    * Stops all runs, and waits a limited time until each has been reported as failed, so that other
    * workers can retry it. Any later start fails.
    */
@@ -101,14 +95,12 @@ public interface JobRunner extends AutoCloseable {
     }
 
     /**
-     * A live run or a share has written a piece of its result. Waits while the requester reads
-     * slowly.
+     * A live run has written a piece of its result. Waits while the requester reads slowly.
      *
-     * @param position of the piece in the result
      * @param piece at most {@link #MAX_PIECE} bytes
      * @throws IOException if the requester does not read any more
      */
-    default void written(Assignment assignment, String mediaType, long position, Bytes piece)
+    default void written(Assignment assignment, String mediaType, Bytes piece)
         throws IOException, InterruptedException {}
 
     /** The handler has written to its log. */

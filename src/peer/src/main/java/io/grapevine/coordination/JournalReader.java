@@ -37,6 +37,11 @@ public interface JournalReader {
     return StoredQueue.NONE;
   }
 
+  /** The children of jobs and batches. */
+  default JobTrees trees() {
+    return JobTrees.NONE;
+  }
+
   /** The logs of the attempts. */
   default JobLogs logs() {
     return JobLogs.NONE;

@@ -6,10 +6,18 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.StringJoiner;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * one keeps its outcome.
  *
  * <p>A retry keeps the order of the jobs. For example, a charge fails, so the shipment that waited
- * for it is cancelled. A retry of the shipment is refused until the charge has been retried, and
- * then waits for that retry.
+ * for it is cancelled. A retry of the shipment is refused until the charge has been retried. That
+ * also retries the shipment, which waits for the new charge.
  */
 public record Retries(CoordinationService service, JournalReader journal) {
   /** Says why a job cannot be retried, and what to do instead. */
@@ -28,16 +36,105 @@ public record Retries(CoordinationService service, JournalReader journal) {
     }
   }
 
-  /** The request for a retry. Submitting it again gives the same job. Waits for the store. */
-  public JobRequest requestFor(Job dead) throws NotRetriedException {
+  private static final String CAUSED_BY_PREDECESSOR =
+      "\nThe job was cancelled, because its predecessor ";
+  private static final int PAGE = 100;
+
+  /**
+   * Why a successor is cancelled. The first line is the error that broke the chain, so it passes
+   * from job to job.
+   */
+  public static String cancellationBy(JobId predecessor, JobStatus outcome, String error) {
+    return "%s%s%s ended as %s.".formatted(error, CAUSED_BY_PREDECESSOR, predecessor, outcome);
+  }
+
+  /**
+   * Retries a job, and the successors that its failure has cancelled. Repeating the call gives the
+   * same jobs, and so completes one that was cut off. Waits for the store.
+   *
+   * @param changes the options for time and attempts that the retry of this job gets in place of
+   *     its own
+   * @param submit submits a request, or throws if that is refused
+   * @return what that has returned for this job
+   */
+  public <T> T retry(Job dead, JobOptions changes, Function<JobRequest, T> submit)
+      throws NotRetriedException {
+    JobRequest request = requestFor(dead);
+    JobOptions own = request.options();
+    T retry =
+        submit.apply(
+            request.withOptions(
+                own.toBuilder()
+                    .timeout((changes.timeout() == null ? own : changes).timeout())
+                    .attemptTimeout(
+                        (changes.attemptTimeout() == null ? own : changes).attemptTimeout())
+                    .maxAttempts((changes.maxAttempts() == null ? own : changes).maxAttempts())
+                    .backoff((changes.backoff() == null ? own : changes).backoff())
+                    .build()));
+    Set<JobId> retried = new HashSet<>();
+    Deque<JobId> open = new ArrayDeque<>(List.of(dead.id()));
+    while (!open.isEmpty()) {
+      JobId predecessor = open.remove();
+      JobId after = null;
+      do {
+        JobPage page =
+            journal.list(
+                new JobQuery(
+                    Set.of(JobStatus.CANCELLED),
+                    null,
+                    null,
+                    Map.of(),
+                    null,
+                    null,
+                    null,
+                    null,
+                    PAGE,
+                    new JobQuery.Scope.OldestFirst(after),
+                    Caller.ADMINISTRATOR,
+                    null,
+                    null,
+                    null,
+                    null,
+                    predecessor));
+        for (Job successor : page.jobs()) {
+          if (!retried.contains(successor.id()) && retrySuccessor(successor, submit)) {
+            retried.add(successor.id());
+            open.add(successor.id());
+          }
+        }
+        after = page.next();
+      } while (after != null);
+    }
+    return retry;
+  }
+
+  private boolean retrySuccessor(Job job, Function<JobRequest, ?> submit) {
+    if (Optional.ofNullable(job.outcome())
+        .map(Outcome::failure)
+        .filter(it -> it.detail().contains(CAUSED_BY_PREDECESSOR))
+        .isEmpty()) {
+      return false;
+    }
+    try {
+      var _ = submit.apply(requestFor(job));
+      return true;
+    } catch (NotRetriedException _) {
+      return false; // If another of its predecessors is still dead, the retry of that one comes
+      // here again.
+    }
+  }
+
+  private JobRequest requestFor(Job dead) throws NotRetriedException {
     JobSpec job = dead.spec();
     require(
         dead.status().isDead(),
         "The job is %s. Only a job that has ended without success can be retried."
             .formatted(dead.status()));
     require(
-        job.batch() == null && !job.isLive(),
-        "A batch or a live job cannot be retried. Submit the work again.");
+        job.parent() == null,
+        "The job is a child of %s. Retry that one, which reuses the children that have succeeded."
+            .formatted(job.parent()));
+    require(!job.isLive(), "A live job cannot be retried. Submit the work again.");
     Content payload =
         service
             .payload(job.id())

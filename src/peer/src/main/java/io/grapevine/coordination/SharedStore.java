@@ -1,7 +1,6 @@
 package io.grapevine.coordination;
 
 import io.grapevine.job.JobId;
-import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -17,14 +16,6 @@ public interface SharedStore {
 
   /** The other requester that runs a job; empty if the job is over, unknown, or runs here. */
   default Optional<PeerId> requesterOf(JobId job) {
-    return Optional.empty();
-  }
-
-  /** Lets the other requesters read the progress of a batch, within a second. Does not block. */
-  default void publishProgress(JobId batch, BatchProgress progress) {}
-
-  /** What the requester of an unfinished batch has last published about it. */
-  default Optional<BatchProgress> progress(JobId batch) {
     return Optional.empty();
   }
 

@@ -32,7 +32,9 @@ public interface StoredQueue {
     /** Other jobs currently hold its concurrency key. */
     KEY,
     /** It is due, and no requester has had a slot for it yet. */
-    WORKER
+    WORKER,
+    /** It is a parent whose children have not all ended. */
+    CHILDREN
   }
 
   /**

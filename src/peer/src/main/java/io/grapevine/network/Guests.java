@@ -44,7 +44,7 @@ public final class Guests implements AutoCloseable {
     }
   }
 
-  boolean mayDo(PeerId worker, WorkType type) {
+  public boolean mayDo(PeerId worker, WorkType type) {
     return types.contains(type) || !isGuest(worker);
   }
 

@@ -6,11 +6,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.Progress;
-import io.grapevine.job.Receipt;
-import io.grapevine.job.ShareFormat;
-import io.grapevine.job.Usage;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.job.data.Digest;
 import io.grapevine.job.data.KeyedDigest;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
@@ -109,9 +105,6 @@ final class IncomingAttempt implements WorkStream.Receiver {
   /** When the arriving payload has last renewed the lease. */
   private volatile long renewedAt = System.nanoTime();
 
-  /** When the handler got the payload, by {@link System#nanoTime}. */
-  private volatile long startedAt = System.nanoTime();
-
   IncomingAttempt(
       NetworkContext context,
       Assignment assignment,
@@ -157,10 +150,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
         WireFields.require(
             payload.size() == award.payloadSize(),
             "the payload has another size than in the award");
-        WireFields.require(
-            payload.size() <= ShareFormat.MAX_SIZE
-                || !payload.mediaType().equals(ShareFormat.MEDIA_TYPE),
-            "the share is too large");
+
         received(payload, readPayload());
       }
       case WorkMessage.Acknowledgement _ -> {
@@ -205,7 +195,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
     if (payload.trace() != null) {
       context.tracing().awarded(assignment, payload.trace());
     }
-    startedAt = System.nanoTime();
+
     report(new WorkerEvent.PayloadReceived(assignment, content));
   }
 
@@ -328,42 +318,14 @@ final class IncomingAttempt implements WorkStream.Receiver {
   /**
    * Sends a piece of the result. Waits while the requester reads slowly.
    *
-   * @throws IOException if the attempt is over, or the earlier pieces went on another channel
+   * @throws IOException if the attempt is over
    */
-  void sendOutput(String mediaType, long position, Bytes written)
-      throws IOException, InterruptedException {
-    if (!confirmed || position > digest.size()) {
+  void sendOutput(String mediaType, Bytes piece) throws IOException, InterruptedException {
+    if (!confirmed) {
       throw new IOException("the output began on another stream");
     }
-    // After a reconnect, a share resends from its first line. Skip what this stream has already
-    // sent.
-    long known = Math.min(digest.size() - position, written.size());
-    if (known > 0 && known == written.size()) {
-      return;
-    }
-    Bytes piece = known == 0 ? written : written.slice(known, written.size());
-    channel.sendOutput(
-        new WorkMessage.Output(mediaType, piece, isLive() ? null : receiptAfter(piece)));
+    channel.sendOutput(new WorkMessage.Output(mediaType, piece));
     digest.add(piece);
-  }
-
-  /**
-   * Signs a receipt for the lines of a share up to this piece, so that the ledger counts them even
-   * if this worker is lost. Null if the piece ends within a line.
-   */
-  private @Nullable Bytes receiptAfter(Bytes piece) {
-    byte[] bytes = piece.array();
-    if (bytes.length == 0 || bytes[bytes.length - 1] != '\n') {
-      return null;
-    }
-    Duration runTime = Duration.ofNanos(System.nanoTime() - startedAt);
-    Usage usage = new Usage(runTime, award.payloadSize(), digest.size() + bytes.length);
-    return sign(digest.peek(piece), usage).envelope();
-  }
-
-  private Receipt sign(Digest result, Usage usage) {
-    return ReceiptCodec.seal(
-        context.host().keyPair(), assignment.attempt(), requester, result, usage);
   }
 
   /**

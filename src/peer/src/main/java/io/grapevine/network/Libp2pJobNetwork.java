@@ -183,13 +183,13 @@ public final class Libp2pJobNetwork implements JobNetwork {
   }
 
   @Override
-  public void sendOutput(Assignment assignment, String mediaType, long position, Bytes piece)
+  public void sendOutput(Assignment assignment, String mediaType, Bytes piece)
       throws IOException, InterruptedException {
     parts()
         .incoming()
         .find(assignment)
         .orElseThrow(() -> new IOException("the attempt is over"))
-        .sendOutput(mediaType, position, piece);
+        .sendOutput(mediaType, piece);
   }
 
   @Override

@@ -13,14 +13,12 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.data.KeyedDigest;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.transport.Sockets;
-import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
@@ -29,8 +27,6 @@ import java.io.UncheckedIOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,8 +95,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   private boolean confirmed;
   private long nextLogAt = System.nanoTime() - SPARE_LOG_PIECES * LogTail.SEND_INTERVAL.toNanos();
   private boolean lastReceived;
-  private KeyedDigest digest = new KeyedDigest(digestKey);
-  private volatile @Nullable ShareOutput lines;
+  private final KeyedDigest digest = new KeyedDigest(digestKey);
 
   /** Present once the worker has said that its result needs a side stream. */
   private WorkMessage.@Nullable LargeResult largeResult;
@@ -239,7 +234,6 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       sharedChannel.abort(new WorkMessage.Reset());
     }
     owner.forget(award.attempt(), this);
-    discardLines();
   }
 
   private synchronized boolean isOver() {
@@ -263,7 +257,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
           reportLast(new AttemptEvent.AwardDeclined(award.attempt(), reason, detail));
       case WorkMessage.Progressed(Progress progress) when confirmed -> receiveProgress(progress);
       case WorkMessage.Output output when confirmed && job.isLive() -> receiveOutput(output);
-      case WorkMessage.Output output when confirmed && job.batch() != null -> receiveLines(output);
+
       case WorkMessage.Log(LogPiece piece) when confirmed -> receiveLog(piece);
       case WorkMessage.Result result when confirmed -> receiveResult(open, result);
       case WorkMessage.LargeResult it when confirmed && !needsSideStream() -> fetch(open, it);
@@ -306,9 +300,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   private synchronized void fetch(WorkStream.Channel open, WorkMessage.LargeResult result) {
     open.deliverTo(null);
     sharedChannel = open;
-    discardLines();
-    lines = null;
-    digest = new KeyedDigest(digestKey);
+
     confirmed = false;
     largeResult = result;
     payload = null;
@@ -329,43 +321,11 @@ final class OutgoingAttempt implements WorkStream.Receiver {
     }
   }
 
-  private void receiveLines(WorkMessage.Output output) throws IOException {
-    if (lines == null) {
-      lines = new ShareOutput(spool(), ShareFormat.count(job.payload()));
-    }
-    Bytes signed = output.receipt();
-    Digest expected = digest.peek(output.piece());
-    digest.add(output.piece());
-    Bytes all = lines.add(output.piece().array()).orElse(null);
-    if (all != null) {
-      Supplier<Optional<Receipt>> receipt =
-          signed == null ? null : () -> open(signed, expected, all.size());
-      report(new AttemptEvent.LinesReceived(award.attempt(), all, receipt));
-    }
-  }
-
-  /**
-   * Verifies the receipt for a share's lines so far. Returns empty if it is forged or does not
-   * match.
-   */
-  private Optional<Receipt> open(Bytes signed, Digest lines, long size) {
-    try {
-      return Optional.ofNullable(ReceiptCodec.open(signed.array()).get(job.id()))
-          .filter(one -> one.result().equals(lines) && one.usage().resultSize() == size);
-    } catch (MalformedException _) {
-      return Optional.empty();
-    }
-  }
-
   private void receiveResult(WorkStream.Channel open, WorkMessage.Result result)
       throws IOException {
     lastReceived = true;
     try {
-      long maxSize =
-          job.batch() == null ? Long.MAX_VALUE : ShareFormat.MAX_RESULT_SIZE - digest.size();
-      require(
-          result.size() <= maxSize,
-          "the result has " + result.size() + " bytes, the limit is " + maxSize);
+
       require(
           !job.isLive() || digest.size() == 0 || result.size() == 0,
           "the output is followed by more bytes");
@@ -380,8 +340,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
         report(new AttemptEvent.ResultAnnounced(award.attempt(), true));
       }
       Bytes bytes = open.readContent(spool());
-      Bytes whole = lines == null ? bytes : lines.finish().followedBy(bytes);
-      Content content = Content.of(result.mediaType(), whole, this::heard);
+      Content content = Content.of(result.mediaType(), bytes, this::heard);
       Receipt receipt = receipt(open);
       digest.add(bytes, this::heard);
       require(
@@ -433,13 +392,6 @@ final class OutgoingAttempt implements WorkStream.Receiver {
 
   private Spool.Scope spool() {
     return context.config().spool().of(job.id());
-  }
-
-  /** Frees the file of a share's output. */
-  private void discardLines() {
-    if (lines != null) {
-      lines.discard();
-    }
   }
 
   /**

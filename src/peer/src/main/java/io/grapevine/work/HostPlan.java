@@ -5,8 +5,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The default plan of a batch. It groups items by the host of a {@code url} member near their
- * start. The groups take turns, so that one slow site does not hold up the others.
+ * A plan that groups items by the host of a {@code url} member near their start. Only a few items
+ * of a group run at once, so that one slow site does not hold up the others.
  */
 public class HostPlan implements BatchPlan {
   /** How many leading characters of an item are searched. An item may be megabytes long. */

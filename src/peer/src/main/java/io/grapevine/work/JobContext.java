@@ -26,11 +26,6 @@ public interface JobContext {
   /** The peer that awarded the job and gets its result. */
   PeerId requester();
 
-  /** Whether this is an item of a batch. */
-  default boolean isItem() {
-    return false;
-  }
-
   /**
    * The payload as the client sent it. It may have any size: read it by {@code bytes().stream()}.
    */
@@ -76,19 +71,6 @@ public interface JobContext {
    * stores the last 64 KiB of each attempt, except for live jobs.
    */
   void log(String text);
-
-  /**
-   * Waits before the work begins, for example until a rate limit allows it. An item of a batch does
-   * not keep its slot meanwhile: this throws, and the handler runs again after the pause. The other
-   * items of its {@linkplain io.grapevine.job.batch.BatchPlan#group group} wait with it.
-   *
-   * @param time how long to wait. In a batch it is capped at a minute, so the handler may have to
-   *     wait again
-   * @throws WorkException in a batch; the handler must let it propagate
-   */
-  default void pause(Duration time) throws InterruptedException {
-    Thread.sleep(time);
-  }
 
   /**
    * Opens a stream to which the handler writes its result; return {@link WorkResult#WRITTEN}

@@ -53,10 +53,7 @@ public final class WorkException extends RuntimeException {
     return new WorkException(Failure.transientFailure(FailureCode.THROTTLED, detail));
   }
 
-  /**
-   * Like {@link #throttled}, but only this job pauses, or the {@linkplain
-   * io.grapevine.job.batch.BatchPlan#group group} of this item.
-   */
+  /** Like {@link #throttled}, but only this job pauses. */
   public static WorkException deferred(String detail) {
     return new WorkException(Failure.transientFailure(FailureCode.DEFERRED, detail));
   }

@@ -1,38 +1,21 @@
 package io.grapevine.job;
 
-import io.grapevine.job.data.Bytes;
-import java.util.AbstractList;
 import java.util.Arrays;
-import java.util.List;
-import java.util.RandomAccess;
 
 /**
- * The items of a batch whose first line holds the JSON members that all items share. For example,
- * the lines {@code {"a":1}}, {@code {"b":2}} and {@code {}} are the two items {@code {"a":1,"b":2}}
- * and {@code {"a":1}}. An item is put together when it is asked for, so the list takes no more
- * memory than the lines. Lines that are not JSON objects produce invalid JSON, which is rejected
- * when the items are validated.
+ * The JSON members that all items of a batch share, which are its first line. For example, the
+ * lines {@code {"a":1}}, {@code {"b":2}} and {@code {}} are the two items {@code {"a":1,"b":2}} and
+ * {@code {"a":1}}. Lines that are not JSON objects produce invalid JSON, which is rejected when the
+ * items are validated.
  */
-public final class CommonMembers extends AbstractList<Bytes> implements RandomAccess {
+public final class CommonMembers {
   /**
    * The maximum total size of the expanded items in bytes, which bounds the cost of processing
    * them.
    */
   public static final int MAX_TOTAL_SIZE = 128 << 20;
 
-  private final byte[] common;
-  private final List<Bytes> own;
-
-  /**
-   * @throws IllegalArgumentException if the items are too large together
-   */
-  CommonMembers(byte[] common, List<Bytes> own) {
-    this.common = common;
-    this.own = own;
-    if (own.stream().mapToLong(line -> common.length + line.size()).sum() > MAX_TOTAL_SIZE) {
-      throw new IllegalArgumentException("its items have more than " + MAX_TOTAL_SIZE + " bytes");
-    }
-  }
+  private CommonMembers() {}
 
   /**
    * Merges the members of two JSON objects into one object. Neither may begin or end with white
@@ -55,15 +38,5 @@ public final class CommonMembers extends AbstractList<Bytes> implements RandomAc
       }
     }
     return true;
-  }
-
-  @Override
-  public Bytes get(int index) {
-    return Bytes.wrap(join(common, own.get(index).array()));
-  }
-
-  @Override
-  public int size() {
-    return own.size();
   }
 }

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param outcome absent until the job is over
  * @param finishedAt absent until the job is over
+ * @param isParent whether it has a list of children
  */
 public record Job(
     JobSpec spec,
@@ -24,7 +25,8 @@ public record Job(
     List<Refusal> refusals,
     List<Attempt> attempts,
     @Nullable Outcome outcome,
-    @Nullable Instant finishedAt) {
+    @Nullable Instant finishedAt,
+    boolean isParent) {
 
   /** The maximum number of bids recorded with an award, and of refusals recorded for a job. */
   public static final int MAX_BIDS = 16;
@@ -41,7 +43,8 @@ public record Job(
         List.of(),
         List.of(),
         null,
-        null);
+        null,
+        false);
   }
 
   /** The state of the job after its history, which begins with the submission. */
@@ -140,16 +143,37 @@ public record Job(
     return switch (event) {
       case JobEvent.Submitted submitted -> submitted(submitted);
       case JobEvent.Resumed(var _, var _, PeerId next) ->
-          new Job(spec, next, submittedAt, status, refusals, attempts, outcome, finishedAt);
+          new Job(
+              spec, next, submittedAt, status, refusals, attempts, outcome, finishedAt, isParent);
       case JobEvent.Released(var _, var _, PeerId next, var _) ->
           new Job(
-              spec, next, submittedAt, JobStatus.QUEUED, refusals, attempts, outcome, finishedAt);
+              spec,
+              next,
+              submittedAt,
+              JobStatus.QUEUED,
+              refusals,
+              attempts,
+              outcome,
+              finishedAt,
+              isParent);
+      case JobEvent.FannedOut _ ->
+          new Job(
+              spec,
+              requester,
+              submittedAt,
+              JobStatus.RUNNING,
+              refusals,
+              attempts,
+              outcome,
+              finishedAt,
+              true);
       case JobEvent.Deferred _ -> with(JobStatus.SCHEDULED, attempts);
       case JobEvent.OfferAnnounced offer ->
           offer.recipients() > 0 ? with(JobStatus.SOLICITING, attempts) : this;
       case JobEvent.BidRefused refused -> {
         List<Refusal> more = plus(refusals, refused.refusal());
-        yield new Job(spec, requester, submittedAt, status, more, attempts, outcome, finishedAt);
+        yield new Job(
+            spec, requester, submittedAt, status, more, attempts, outcome, finishedAt, isParent);
       }
       case JobEvent.Awarded awarded ->
           with(JobStatus.DIALING, plus(attempts, Attempt.of(awarded, nextNumber())));
@@ -166,7 +190,8 @@ public record Job(
         yield with(waits ? JobStatus.QUEUED : status, all);
       }
       case JobEvent.Concluded(var _, Instant at, Outcome end) ->
-          new Job(spec, requester, submittedAt, end.status(), refusals, attempts, end, at);
+          new Job(
+              spec, requester, submittedAt, end.status(), refusals, attempts, end, at, isParent);
     };
   }
 
@@ -189,7 +214,8 @@ public record Job(
   }
 
   private Job with(JobStatus next, List<Attempt> changed) {
-    return new Job(spec, requester, submittedAt, next, refusals, changed, outcome, finishedAt);
+    return new Job(
+        spec, requester, submittedAt, next, refusals, changed, outcome, finishedAt, isParent);
   }
 
   private List<Attempt> change(AttemptId id, UnaryOperator<Attempt> change) {

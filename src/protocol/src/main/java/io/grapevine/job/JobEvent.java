@@ -1,5 +1,6 @@
 package io.grapevine.job;
 
+import io.grapevine.job.data.Bytes;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.job.selection.SlotOrigin;
@@ -140,6 +141,17 @@ public sealed interface JobEvent {
       AttemptEnd end,
       String detail,
       @Nullable Failure verdict)
+      implements JobEvent {}
+
+  /**
+   * The job has a list of children, and waits for them in the store.
+   *
+   * @param delivery the outcome that the job would have had if the list were its result; absent if
+   *     no worker has made the list for this job
+   * @param signature the envelope of that outcome's receipt, which a history does not keep
+   *     otherwise
+   */
+  record FannedOut(JobId job, Instant at, @Nullable Outcome delivery, @Nullable Bytes signature)
       implements JobEvent {}
 
   /** The job is over. */

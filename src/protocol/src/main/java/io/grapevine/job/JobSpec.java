@@ -11,16 +11,15 @@ import org.jspecify.annotations.Nullable;
  * @param type which handler is needed
  * @param payload the handler's input
  * @param options those of the client, completed with the defaults of the requester
- * @param batch the batch whose share this job is, or its own id if it is the batch as a whole;
- *     absent for a single job
- * @param client name of the client that submitted the job, or the batch of a share
+ * @param parent the job or batch whose child this is; absent for one that a client has submitted
+ * @param client name of the client that submitted the job, or the root of its tree
  */
 public record JobSpec(
     JobId id,
     WorkType type,
     Content payload,
     JobOptions options,
-    @Nullable JobId batch,
+    @Nullable JobId parent,
     String client) {
 
   /**
@@ -47,28 +46,31 @@ public record JobSpec(
     return options.delivery() == Delivery.LIVE;
   }
 
-  /** Whether this is a single stored job, as opposed to a live job, a batch or a share. */
+  /** Whether the job is in the store, as all but live ones are. */
   public boolean isPlain() {
-    return batch == null && !isLive();
+    return !isLive();
   }
 
-  /** Whether this is a batch as a whole. Workers get its shares only. */
+  /** Whether its payload is a list of children, so that no worker gets the job itself. */
   public boolean isBatch() {
-    return id.equals(batch);
+    return ListTypes.isBatch(payload.mediaType());
   }
 
-  /** Whether this is one of the shares of that batch. */
-  public boolean isShareOf(JobId other) {
-    return other.equals(batch) && !isBatch();
+  /**
+   * Whether the store has to look at the job before it may wait for a worker. The retry of a parent
+   * needs none.
+   */
+  public boolean needsPromotion() {
+    return options.isScheduled() || options.retryOf() != null || isBatch();
   }
 
   /** The same job or batch with another id. */
   public JobSpec withId(JobId other) {
-    return new JobSpec(other, type, payload, options, isBatch() ? other : batch, client);
+    return new JobSpec(other, type, payload, options, parent, client);
   }
 
   /** The same job with another payload. */
   public JobSpec withPayload(Content bytes) {
-    return new JobSpec(id, type, bytes, options, batch, client);
+    return new JobSpec(id, type, bytes, options, parent, client);
   }
 }

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param worker that delivered, or whose failure was final; absent if no worker had the job last
  * @param attempts number of awards
  * @param failure absent exactly on success
- * @param receipt signed by the worker; present with a result, and for the items that a share had
- *     finished before it failed
+ * @param receipt signed by the worker; present with a result, and for the list of a parent whose
+ *     children have failed
  * @param reward what the worker has earned by the rules of the queue; a record, and no payment
  */
 public record Outcome(
@@ -73,7 +73,7 @@ public record Outcome(
     return receipt != null && failure == null;
   }
 
-  /** Returns this outcome with the worker's receipt for the part of the work that it finished. */
+  /** Returns this outcome with the worker's receipt in place of its own. */
   public Outcome withReceipt(Receipt part) {
     return new Outcome(job, type, status, requester, worker, attempts, failure, part, reward);
   }

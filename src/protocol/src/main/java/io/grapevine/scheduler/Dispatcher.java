@@ -191,7 +191,7 @@ final class Dispatcher {
   }
 
   private boolean isAllowed(WaitingJob job) {
-    return allowances.of(job.spec()).allows(job.items());
+    return allowances.of(job.spec()).allows(1);
   }
 
   /** The workers for a kind of job. */
@@ -419,7 +419,7 @@ final class Dispatcher {
       boolean isBehind =
           !job.spec().isLive() && (claiming.contains(kind) || stopped.contains(kind.type()));
       if (!isAllowed(job)) {
-        // Later jobs wait too, or they would use up the starts that a large share is waiting for.
+
         stopped.add(kind.type());
       } else if (job instanceof Lane lane && lane.room() == 0) {
         // The lane keeps its turn until the store has answered its claim.
@@ -487,8 +487,8 @@ final class Dispatcher {
     backlog.granted(lane, grant(lane, worker, count, now));
     allowances.started(lane.spec(), count);
     granted.add(lane);
-    // Only the scheduler can cut a batch into shares, or pace the starts at a throttled worker.
-    if (lane.spec().isBatch() || registry.throttle().isLimited(worker.id(), now)) {
+    // Only the scheduler can pace the starts at a throttled worker.
+    if (registry.throttle().isLimited(worker.id(), now)) {
       claim(lane, false, now);
     }
   }
@@ -655,13 +655,6 @@ final class Dispatcher {
   /** The number of jobs of this one's kind that wait for credit. */
   int waiting(JobSpec job) {
     return fairQueue.size(Kind.of(job));
-  }
-
-  /** Whether a new batch may expect a slot, and overtakes no stored one. */
-  boolean mayStartSoon(JobSpec batch, Instant now) {
-    return allowances.of(batch).allows(1)
-        && mayGetBids(Kind.of(batch), now)
-        && !backlog.hasJobsAhead(batch);
   }
 
   /** Whether peers announce the type of a job, and have not been asked for it lately. */

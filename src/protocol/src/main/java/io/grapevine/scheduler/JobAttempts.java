@@ -17,6 +17,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Refusal;
@@ -57,18 +58,25 @@ import org.jspecify.annotations.Nullable;
  * state from those entries after a restart. Workers that may have the job are then dialled before
  * any other one gets it, since they may have finished meanwhile.
  *
- * <p>This class is the whole story of an ordinary job. {@link LiveAttempts} and {@link
- * ShareAttempts} override the steps in which other jobs differ.
+ * <p>This class is the whole story of an ordinary job. {@link LiveAttempts} overrides the steps in
+ * which a live one differs.
  */
-sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
+sealed class JobAttempts implements WaitingJob permits LiveAttempts {
   /** How long a job waits for new bidders when all known workers pause until after its deadline. */
   static final Duration LAST_CHANCE = Duration.ofSeconds(1);
 
   /** The time that a job is held counts towards its attempt's timeout, which must leave room. */
   private static final Duration MIN_HELD_TIMEOUT = Duration.ofSeconds(5);
 
-  final SchedulerConfig config;
-  final WorkerRegistry registry;
+  final JobSpec spec;
+  final WriteAhead writeAhead;
+  private final Dispatcher dispatcher;
+  private final Effects effects;
+  private final SchedulerConfig config;
+  private final WorkerRegistry registry;
+
+  /** When its timeout ends. */
+  private Instant deadline;
 
   final AttemptBudget attempts;
   final FailureDetector detector;
@@ -103,7 +111,11 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
       Dispatcher dispatcher,
       Effects effects,
       Runnable finished) {
-    super(spec, dueAt, dispatcher, effects, finished);
+    this.spec = spec;
+    this.deadline = dueAt.plus(spec.timeout());
+    this.dispatcher = dispatcher;
+    this.effects = effects;
+    this.writeAhead = new WriteAhead(spec, effects, finished);
     this.config = config;
     this.registry = dispatcher.registry(Kind.of(spec));
     registry.countJobs(1);
@@ -129,7 +141,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
   }
 
   /**
-   * Creates the state machine that suits a job which is not a batch.
+   * Creates the state machine that suits a job.
    *
    * @param dueAt when its timeout started
    * @param finished runs when the job leaves this scheduler
@@ -141,9 +153,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
       Dispatcher dispatcher,
       Effects effects,
       Runnable finished) {
-    if (spec.batch() != null) {
-      return new ShareAttempts(spec, dueAt, config, dispatcher, effects, finished);
-    }
+
     if (spec.isLive()) {
       return new LiveAttempts(spec, dueAt, config, dispatcher, effects, finished);
     }
@@ -158,7 +168,6 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
   static boolean mayBeHeld(JobSpec job) {
     JobOptions options = job.options();
     return mayRunTwice(job)
-        && job.batch() == null
         && !job.isLive()
         && job.payload().size() <= SchedulerEffect.SendPayload.MAX_EARLY_SIZE
         && options.concurrency() == null
@@ -176,17 +185,29 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
   }
 
   @Override
+  public JobSpec spec() {
+    return spec;
+  }
+
+  boolean isOver() {
+    return writeAhead.isConcluded();
+  }
+
+  /** Lets the timeout of a job without a worker count from the end of its queue's latest pause. */
+  void allowForPause() {
+    dispatcher
+        .allowances()
+        .timeoutStart(spec, now())
+        .filter(_ -> !hasWorker())
+        .ifPresent(start -> deadline = max(deadline, start.plus(spec.timeout())));
+  }
+
   boolean hasWorker() {
     return attempts.has(Attempt::isOpen);
   }
 
-  @Override
-  int slotsWanted() {
-    return wantsSlot() ? 1 : 0;
-  }
-
   /** Whether the job needs a slot now. */
-  private boolean wantsSlot() {
+  boolean wantsSlot() {
     boolean isWaiting = hasWorker() ? attempts.has(each -> each.isOverdue) : !attempts.isUsedUp();
     return isWaiting && !isOver() && isTimeLeft() && !backoff.isPausing(now());
   }
@@ -213,7 +234,9 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
         each -> each.worker.equals(worker) && !(hasFailed && each.end == AttemptEnd.DECLINED));
   }
 
-  @Override
+  /**
+   * The workers that must not get this job now, because it recently failed or was declined there.
+   */
   Set<PeerId> pausing() {
     Set<PeerId> pausing = new LinkedHashSet<>(backoff.pausing(now()));
     attempts.open().forEach(overdue -> pausing.add(overdue.worker));
@@ -223,7 +246,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
     return pausing;
   }
 
-  @Override
+  /** The rate limit that this job is waiting for, if any. */
   Optional<Refusal> limit(Instant at) {
     return limit().filter(met -> backoff.isPausing(met.worker(), at));
   }
@@ -236,13 +259,13 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
         : Optional.empty();
   }
 
-  @Override
+  /** Called when the job is removed from this scheduler. Its workers are not stopped. */
   void detach() {
     registry.countJobs(-1);
     attempts.open().forEach(each -> registry.ended(spec, each, now()));
   }
 
-  @Override
+  /** When to call {@link #deadlineReached}; empty if no timer is set. */
   Optional<Instant> nextDeadline() {
     if (isOver() || isDeadlineWaiting) {
       return Optional.empty();
@@ -285,8 +308,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
     switch (event) {
       case AttemptEvent.ResultReceived result -> resultReceived(attempt, result);
       case AttemptEvent _ when isOver() -> {}
-      case AttemptEvent.OutputBegun _, AttemptEvent.LinesReceived _ ->
-          outputReceived(attempt, event);
+      case AttemptEvent.OutputBegun _ -> outputReceived(attempt);
       case AttemptEvent _ when !attempt.isOpen() -> {}
       case AttemptEvent.AwardConfirmed _ -> confirmed(attempt);
       case AttemptEvent.AwardDeclined it -> declined(attempt, it.reason(), it.detail());
@@ -305,7 +327,6 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
     }
   }
 
-  @Override
   void cancel(String reason) {
     if (!isOver()) {
       end(outcomes.cancelled(endAll(AttemptEnd.CANCELLED, reason), reason), null);
@@ -332,7 +353,6 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
     }
   }
 
-  @Override
   void deadlineReached() {
     isDeadlineWaiting = true;
     writeAhead.afterAwards(this::checkTimers);
@@ -421,22 +441,18 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
    */
   private boolean isHeldBackByRate() {
     Allowance allowance = dispatcher.allowances().of(spec);
-    return !allowance.allows(items())
-        || (allowance.hasRateLimit() && !registry.offers().isRecent(now()));
+    return !allowance.allows(1) || (allowance.hasRateLimit() && !registry.offers().isRecent(now()));
   }
 
   void end(Outcome outcome, @Nullable Content result) {
     long reward = dispatcher.allowances().of(spec).reward();
-    writeAhead.conclude(
-        reward == 0 || result == null || outcome.worker() == null
-            ? outcome
-            : outcome.withReward(reward * successesIn(result)),
-        result);
-  }
-
-  /** The number of rewards that a result earns. */
-  long successesIn(Content result) {
-    return 1;
+    Outcome rewarded =
+        result == null || outcome.worker() == null ? outcome : outcome.withReward(reward);
+    if (result != null && spec.isPlain() && ListTypes.isChildren(result.mediaType())) {
+      writeAhead.fanOut(rewarded, result);
+    } else {
+      writeAhead.conclude(rewarded, result);
+    }
   }
 
   // Time
@@ -471,7 +487,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
     }
     JobEvent.Awarded award =
         grant.award(new AttemptId(spec.id(), attempts.all().size() + 1), now());
-    dispatcher.allowances().started(spec, items());
+    dispatcher.allowances().started(spec, 1);
     writeAhead.record(award);
     begin(award);
   }
@@ -486,7 +502,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
     isOffered = null;
     lastChance = Instant.MAX;
     Attempt attempt = new Attempt(award, config.self());
-    registry.throttle().started(attempt, items(), now());
+    registry.throttle().started(attempt, 1, now());
     attempts.all().add(attempt);
     writeAhead.whileOpen(attempt, () -> present(attempt));
   }
@@ -495,7 +511,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
     if (isTimeLeft()) {
       int waiting = registry.worker(attempt.worker).sent(attempt.token) + dispatcher.waiting(spec);
       detector.dial(attempt, Math.min(waiting, Offer.MAX_JOBS));
-      if (maySendEarly(spec)) {
+      if (maySendEarly()) {
         writeAhead.sendPayload(attempt);
       }
     }
@@ -506,11 +522,9 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
    * times out, the worker may run the job without that being counted as an attempt. So this is done
    * only if the job may run twice, and only until a dial has failed or a held attempt has ended.
    * Either may have been such a run.
-   *
-   * @param job the job whose options decide that
    */
-  boolean maySendEarly(JobSpec job) {
-    return mayRunTwice(job)
+  private boolean maySendEarly() {
+    return mayRunTwice(spec)
         && !attempts.has(
             each -> each.end == AttemptEnd.DIAL_FAILED || (each.isHeld && !each.isOpen()))
         && spec.payload().size() <= SchedulerEffect.SendPayload.MAX_EARLY_SIZE;
@@ -580,7 +594,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
   }
 
   /** Handles output that comes ahead of the result. An ordinary job has none. */
-  void outputReceived(Attempt attempt, AttemptEvent output) {}
+  void outputReceived(Attempt attempt) {}
 
   /** The handler failed, or was stopped, or will not start. */
   private void workFailed(Attempt attempt, AttemptEvent.WorkFailed event) {
@@ -834,7 +848,6 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
    * certain to be written before they take effect. So an award without a start may have been
    * started, and an award that is missing cannot have been.
    */
-  @Override
   void resume(List<JobEvent> history) {
     Optional<Attempt> endedLast = replayAll(history);
     detector.resumed();
@@ -844,7 +857,7 @@ sealed class JobAttempts extends ActiveJob permits LiveAttempts, ShareAttempts {
     proceed(endedLast);
   }
 
-  @Override
+  /** Continues a job that was claimed from the store, where it waited without a worker. */
   void claimed(List<JobEvent> history) {
     proceed(replayAll(history));
   }

@@ -219,12 +219,9 @@ final class KnownWorker {
     return maxPayloadSize;
   }
 
-  /**
-   * Whether the worker accepts the job's client and payload size. The size of a batch is ignored,
-   * since workers get only its shares.
-   */
+  /** Whether the worker accepts the job's client and payload size. */
   boolean accepts(JobSpec job) {
-    return isAllowed(job) && (job.payload().size() <= maxPayloadSize || job.isBatch());
+    return isAllowed(job) && job.payload().size() <= maxPayloadSize;
   }
 
   /** Whether it has answered lately or has a job, so that it makes sense to wait for it. */

@@ -82,8 +82,7 @@ final class Lane implements WaitingJob {
   /** Whether this lane may have payloads on both sides of a limit. */
   boolean isSplitBy(long limit) {
     int own = KindQueue.sizeClass(sample.payload().size());
-    return !sample.isBatch()
-        && number != Lanes.oversized(number)
+    return number != Lanes.oversized(number)
         && KindQueue.sizeClass(limit) == own
         && KindQueue.sizeClass(limit + 1) == own;
   }

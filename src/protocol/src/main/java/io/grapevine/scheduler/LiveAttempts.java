@@ -4,7 +4,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
-import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +28,7 @@ final class LiveAttempts extends JobAttempts {
 
   /** The client is about to see output of this attempt, so no other worker gets the job. */
   @Override
-  void outputReceived(Attempt attempt, AttemptEvent output) {
+  void outputReceived(Attempt attempt) {
     hasOutput = true;
     if (!attempt.isOpen()) {
       // The attempt ended a moment ago, and another worker may have the job already.

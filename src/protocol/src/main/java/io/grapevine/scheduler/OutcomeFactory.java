@@ -6,8 +6,6 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toList;
 
-import io.grapevine.job.AttemptId;
-import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -17,8 +15,6 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
-import io.grapevine.job.Usage;
-import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
@@ -49,38 +45,6 @@ final class OutcomeFactory {
     this.spec = spec;
     this.requester = requester;
     this.attempts = attempts;
-  }
-
-  /**
-   * The outcome of a batch. It is for clients and is not published, because the outcomes of the
-   * shares are. So the receipt names the requester itself and is not signed.
-   *
-   * @param failure absent if the batch succeeded
-   * @param shares that were started
-   * @param result the progress at the end
-   */
-  static Outcome ofBatch(
-      JobSpec batch, PeerId self, @Nullable Failure failure, int shares, Content result) {
-    boolean succeeded = failure == null;
-    @Nullable Receipt receipt =
-        succeeded
-            ? new Receipt(
-                new AttemptId(batch.id(), 1),
-                self,
-                self,
-                result.digest(),
-                new Usage(Duration.ZERO, batch.payload().size(), result.size()),
-                Bytes.wrap(new byte[0]))
-            : null;
-    return new Outcome(
-        batch.id(),
-        batch.type(),
-        status(failure),
-        self,
-        succeeded ? self : null,
-        shares,
-        failure,
-        receipt);
   }
 
   /** The status that follows from a failure that the requester has found itself. */

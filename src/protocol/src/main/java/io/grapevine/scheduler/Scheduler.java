@@ -13,7 +13,6 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.Rejection;
@@ -38,9 +37,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
 import java.util.random.RandomGenerator;
@@ -50,8 +47,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The requester's side of the protocol: it runs all jobs of one peer from submission to outcome.
  * This class admits jobs and routes each event to the job that it concerns. {@link JobAttempts} is
- * the state machine of one job, {@link ActiveBatch} that of a batch, and the {@link Dispatcher}
- * assigns waiting jobs to free slots.
+ * the state machine of one job, and the {@link Dispatcher} assigns waiting jobs to free slots.
  *
  * <p>The scheduler is sans-IO: it has no clock, thread, socket or database. Its driver calls {@link
  * #handle} with an event and the time, carries out the effects that come back, and reports their
@@ -85,7 +81,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe: one thread makes all calls.
  */
 public final class Scheduler {
-  private static final String BATCH_FAULTED = "The batch failed because of a defect of Grapevine.";
 
   /** How long a job waits for a slot in memory before it returns to the store. */
   static final Duration MAX_IDLE_CLAIM = Duration.ofSeconds(3);
@@ -96,8 +91,7 @@ public final class Scheduler {
   private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
 
   private final SchedulerConfig config;
-  private final Supplier<JobId> ids;
-  private final Function<JobSpec, BatchPlan> plans;
+
   private final Effects effects;
   private final JobQueue queue;
   private final FairQueue fairQueue;
@@ -113,7 +107,7 @@ public final class Scheduler {
   /** Submissions that are being written. */
   private final Map<JobId, Admission> admissions = new LinkedHashMap<>();
 
-  private final Map<JobId, ActiveJob> jobs = new LinkedHashMap<>();
+  private final Map<JobId, JobAttempts> jobs = new LinkedHashMap<>();
 
   /**
    * The cancellation of each job whose outcome is not durable yet. A job that is suspended in
@@ -138,25 +132,20 @@ public final class Scheduler {
   /**
    * A scheduler without jobs.
    *
-   * @param ids creates ids for the shares of batches, each later than all before
    * @param random draws the secret tokens of awards
    * @param workDone seconds of work that each worker has done for any requester
    * @param capable number of peers that announce a work type; 0 if none is known
    * @param isAnnounced whether a peer announces the type of a kind, and attributes that meet its
    *     requirements
-   * @param plans the plan of each batch
    */
   public Scheduler(
       SchedulerConfig config,
-      Supplier<JobId> ids,
       RandomGenerator random,
       ToDoubleFunction<PeerId> workDone,
       ToIntFunction<WorkType> capable,
-      Predicate<Kind> isAnnounced,
-      Function<JobSpec, BatchPlan> plans) {
+      Predicate<Kind> isAnnounced) {
     this.config = config;
-    this.ids = ids;
-    this.plans = plans;
+
     this.effects = new Effects(config.maxWrites());
     this.queue = new JobQueue(config.queue());
     this.backlog = new Backlog(queue, effects);
@@ -217,29 +206,24 @@ public final class Scheduler {
       }
       case SchedulerEvent.Duplicate(var job) -> duplicate(job);
       case AttemptEvent news ->
-          step(
-              news.attempt().job(),
-              JobAttempts.class,
-              news.getClass().getSimpleName(),
-              job -> job.handle(news));
+          step(news.attempt().job(), news.getClass().getSimpleName(), job -> job.handle(news));
+
       case SchedulerEvent.OfferPublished offer -> published(offer);
       case SchedulerEvent.BidReceived(var bid) -> dispatcher.bidReceived(bid, now);
       case SchedulerEvent.RefusalReceived(var refusal) -> dispatcher.refusalReceived(refusal, now);
       case SchedulerEvent.Disconnected(var peer) -> dispatcher.disconnected(peer);
       case SchedulerEvent.RunRequested(var job) ->
-          step(job, JobAttempts.class, "the end of its pause", JobAttempts::endPauses);
+          step(job, "the end of its pause", JobAttempts::endPauses);
       case CancelRequested request -> cancel(request);
       case SchedulerEvent.Recovered job -> recovered(job, null);
       case SchedulerEvent.HistoriesRead(var _, var histories) -> recover(histories);
-      case SchedulerEvent.ReadFailed(SchedulerEffect.ReadShares request) ->
-          stepBatch(request.batch(), batch -> batch.readFailed(request));
+
       case SchedulerEvent.ReadFailed _ -> recovery.endRead(now);
-      case SchedulerEvent.SharesRead read ->
-          stepBatch(read.request().batch(), batch -> batch.sharesRead(read));
+
       case SchedulerEvent.EffectFailed(var job, var effect, var fault) -> fault(job, effect, fault);
       case SchedulerEvent.StoodStill(var time) ->
           List.copyOf(jobs.keySet())
-              .forEach(id -> step(id, JobAttempts.class, "a pause", job -> job.stoodStill(time)));
+              .forEach(id -> step(id, "a pause", job -> job.stoodStill(time)));
       case SchedulerEvent.OwnershipLost() -> loseOwnership();
       case SchedulerEvent.OwnershipRegained() -> owned = true;
       case SchedulerEvent.Drain() -> drain();
@@ -253,12 +237,7 @@ public final class Scheduler {
     dispatcher
         .published(offer.offer(), offer.recipients(), offer.subscribers())
         .ifPresent(
-            id ->
-                step(
-                    id,
-                    JobAttempts.class,
-                    "its offer",
-                    job -> job.offered(offer.offer(), offer.recipients())));
+            id -> step(id, "its offer", job -> job.offered(offer.offer(), offer.recipients())));
   }
 
   private void inBacklog(Runnable change) {
@@ -280,24 +259,20 @@ public final class Scheduler {
     return new SchedulerLoad(queue.active(), unfinished, effects.unwritten());
   }
 
-  /** The waiting work that the store cannot count, by its type: live jobs, and items of batches. */
+  /** The waiting live jobs by their type, which the store cannot count. */
   public Map<WorkType, Long> waitingByType() {
     Map<WorkType, Long> waiting = new TreeMap<>();
-    for (ActiveJob job : jobs.values()) {
-      if (!job.isOver() && !job.hasWorker() && (job.spec.isLive() || job.spec.batch() != null)) {
-        long count = job instanceof ActiveBatch batch ? batch.progress().queued() : 1;
-        waiting.merge(job.spec.type(), count, Long::sum);
+    for (JobAttempts job : jobs.values()) {
+      if (!job.isOver() && !job.hasWorker() && job.spec.isLive()) {
+        waiting.merge(job.spec.type(), 1L, Long::sum);
       }
     }
     return waiting;
   }
 
-  /**
-   * What a job or the rest of a batch waits for; empty if it has a worker, or is not an unfinished
-   * job here.
-   */
+  /** What a job waits for; empty if it has a worker, or is not an unfinished job here. */
   public Optional<WaitReason> waitReason(JobId id, Instant now) {
-    ActiveJob job = jobs.get(id);
+    JobAttempts job = jobs.get(id);
     if (job == null || job.hasWorker() || job.isOver()) {
       return Optional.empty();
     }
@@ -306,9 +281,7 @@ public final class Scheduler {
         job.limit(now)
             .map(List::of)
             .orElseGet(() -> fairQueue.has(id) ? dispatcher.limits(job.spec, now) : List.of());
-    return job.spec.isBatch() && !fairQueue.has(id) && limits.isEmpty()
-        ? Optional.empty()
-        : Optional.of(waitReason(id, limits, now));
+    return Optional.of(waitReason(id, limits, now));
   }
 
   /**
@@ -379,11 +352,8 @@ public final class Scheduler {
                 award(spec.id(), grant);
               },
               () -> effects.add(new SchedulerEffect.Enqueue(entry)));
-    } else if (spec.isLive()
-        || (queue.hasRoomToSpare(spec) && dispatcher.mayStartSoon(spec, effects.now()))) {
-      await(admit(entry));
     } else {
-      effects.add(new SchedulerEffect.Enqueue(entry));
+      await(admit(entry));
     }
   }
 
@@ -397,9 +367,9 @@ public final class Scheduler {
   }
 
   /** Takes a new job into memory, and stores it as claimed by this requester. */
-  private ActiveJob admit(JobEvent.Submitted entry) {
+  private JobAttempts admit(JobEvent.Submitted entry) {
     queue.enter(entry.spec());
-    ActiveJob job = add(entry, entry.at());
+    JobAttempts job = addJob(entry.spec(), entry.at());
     admissions.put(entry.job(), new Admission(entry, effects.write(entry, null)));
     return job;
   }
@@ -407,25 +377,6 @@ public final class Scheduler {
   /**
    * @param dueAt when its timeout began
    */
-  private ActiveJob add(JobEvent.Submitted entry, Instant dueAt) {
-    JobSpec spec = entry.spec();
-    if (!spec.isBatch()) {
-      return addJob(spec, dueAt);
-    }
-    ActiveBatch batch =
-        new ActiveBatch(
-            spec,
-            dueAt,
-            plans.apply(spec),
-            config,
-            dispatcher,
-            effects,
-            share -> later.add(() -> cancel(share)),
-            () -> concluded(spec));
-    jobs.put(spec.id(), batch);
-    return batch;
-  }
-
   private JobAttempts addJob(JobSpec spec, Instant dueAt) {
     JobAttempts job =
         JobAttempts.of(spec, dueAt, config, dispatcher, effects, () -> concluded(spec));
@@ -434,24 +385,24 @@ public final class Scheduler {
   }
 
   /** Puts a job into the queue if it needs a slot, and sets its timer. */
-  private void await(ActiveJob job) {
+  private void await(JobAttempts job) {
     JobId id = job.spec.id();
-    int wanted = draining && job.spec.isBatch() ? 0 : job.slotsWanted();
-    if (wanted == 0) {
+    boolean wantsSlot = job.wantsSlot();
+    if (!wantsSlot) {
       fairQueue.remove(id);
     } else {
-      queue.await(id, KindQueue.of(job.spec, job.pausing()), wanted);
+      queue.await(id, KindQueue.of(job.spec, job.pausing()));
     }
     deadlines.set(id, job.nextDeadline());
     setIdle(job, !job.hasWorker() && !job.isOver());
     // A dispatch pass examines every known worker, so skip it if the job merely keeps its slot.
-    if (wanted > 0 || !job.hasWorker()) {
+    if (wantsSlot || !job.hasWorker()) {
       dispatcher.changed();
     }
   }
 
   /** Notes whether a job is without a worker, and starts the time after which it is given back. */
-  private void setIdle(ActiveJob job, boolean isIdle) {
+  private void setIdle(JobAttempts job, boolean isIdle) {
     JobId id = job.spec.id();
     if (isIdle) {
       queue.stop(id);
@@ -485,16 +436,14 @@ public final class Scheduler {
   }
 
   private void stored(JobId id, long write) {
-    if (effects.isBehind()) {
-      dispatcher.changed(); // Batches start no shares while the journal is behind.
-    }
+
     effects.answered(id);
     Admission admission = admissions.get(id);
     if (admission != null && admission.write() == write) {
       admissions.remove(id);
       admitted(admission.entry());
     } else {
-      step(id, ActiveJob.class, "what waited for the journal", job -> job.writeAhead.stored(write));
+      step(id, "what waited for the journal", job -> job.writeAhead.stored(write));
     }
   }
 
@@ -507,10 +456,10 @@ public final class Scheduler {
       return;
     }
     if (!jobs.containsKey(id)) {
-      add(entry, entry.at());
-      step(id, ActiveJob.class, "its admission", this::cancelAgain);
+      addJob(entry.spec(), entry.at());
+      step(id, "its admission", this::cancelAgain);
     }
-    stepBatch(entry.spec().batch(), batch -> batch.admitted(id));
+
     leaveIfDraining(id);
   }
 
@@ -537,21 +486,17 @@ public final class Scheduler {
 
   private void duplicate(JobId id) {
     effects.answered(id);
-    JobId batch = withdraw(id).map(JobSpec::batch).orElse(null);
+    withdraw(id);
     recovery.remove(id);
     cancellations.remove(id);
-    stepBatch(batch, whole -> whole.sharesRejected(Set.of(id)));
   }
 
   /** Removes a job whose submission is not in the journal, and frees its slot. */
-  private Optional<JobSpec> withdraw(JobId id) {
-    Admission admission = admissions.remove(id);
-    if (admission == null) {
-      return Optional.empty();
+  private void withdraw(JobId id) {
+    if (admissions.remove(id) != null) {
+      remove(id);
+      leaveQueue(id);
     }
-    remove(id);
-    leaveQueue(id);
-    return Optional.of(admission.entry().spec());
   }
 
   private void cancel(JobId id, String reason) {
@@ -562,32 +507,24 @@ public final class Scheduler {
     JobId id = request.job();
     if (jobs.containsKey(id)) {
       cancellations.putIfAbsent(id, request);
-      step(id, ActiveJob.class, "its cancellation", this::cancelAgain);
+      step(id, "its cancellation", this::cancelAgain);
     } else if (recovery.has(id) || admissions.containsKey(id)) {
       cancellations.putIfAbsent(id, request);
-      // The shares of a suspended batch may still be active.
-      jobs.values().stream()
-          .filter(job -> id.equals(job.spec.batch()))
-          .map(share -> new CancelRequested(share.spec.id(), request.reason()))
-          .forEach(share -> later.add(() -> cancel(share)));
     }
   }
 
-  /** Cancels a job that has become active, if it or its batch was cancelled before. */
-  private void cancelAgain(ActiveJob job) {
-    Stream.of(job.spec.id(), job.spec.batch())
-        .map(cancellations::get)
-        .filter(Objects::nonNull)
-        .findFirst()
+  /** Cancels a job that has become active, if it was cancelled before. */
+  private void cancelAgain(JobAttempts job) {
+    Optional.ofNullable(cancellations.get(job.spec.id()))
         .ifPresent(request -> job.cancel(request.reason()));
   }
 
   private void deadlineReached() {
     for (JobId id : deadlines.due(effects.now())) {
-      step(id, ActiveJob.class, "its deadline", ActiveJob::deadlineReached);
+      step(id, "its deadline", JobAttempts::deadlineReached);
     }
     for (JobId id : idleClaims.due(effects.now())) {
-      step(id, JobAttempts.class, "its return to the store", this::idleClaimExpired);
+      step(id, "its return to the store", this::idleClaimExpired);
     }
     Set<JobId> unread = recovery.beginRead(effects.now(), id -> owned && !effects.isWriting(id));
     if (!unread.isEmpty()) {
@@ -596,18 +533,18 @@ public final class Scheduler {
   }
 
   /**
-   * Applies a change to one job, if it is of this type, and then updates its place in the queue and
-   * its timer. An exception fails this job only; {@code on} names the occasion for the log.
+   * Applies a change to one job, and then updates its place in the queue and its timer. An
+   * exception fails this job only; {@code on} names the occasion for the log.
    */
-  private <T extends ActiveJob> void step(JobId id, Class<T> type, String on, Consumer<T> change) {
-    ActiveJob job = jobs.get(id);
-    if (!type.isInstance(job)) {
+  private void step(JobId id, String on, Consumer<JobAttempts> change) {
+    JobAttempts job = jobs.get(id);
+    if (job == null) {
       return;
     }
     try {
       requireSoundPayload(job);
       job.allowForPause();
-      change.accept(type.cast(job));
+      change.accept(job);
     } catch (RuntimeException defect) {
       fault(id, on, defect);
     }
@@ -621,15 +558,9 @@ public final class Scheduler {
    * Throws if the stored payload is corrupt. The broken transfer is then not the worker's fault,
    * and a fail-over would not help.
    */
-  private static void requireSoundPayload(ActiveJob job) {
+  private static void requireSoundPayload(JobAttempts job) {
     if (job.spec.payload().bytes().isDamaged() && !job.isOver()) {
       throw new UncheckedIOException(new DamagedDataException("the payload is damaged"));
-    }
-  }
-
-  private void stepBatch(@Nullable JobId id, Consumer<ActiveBatch> change) {
-    if (id != null) {
-      step(id, ActiveBatch.class, "its shares", change);
     }
   }
 
@@ -639,22 +570,15 @@ public final class Scheduler {
     }
   }
 
-  /**
-   * Removes a job from memory, and ends it when its history has been read. The shares of a batch
-   * are cancelled at once.
-   */
+  /** Removes a job from memory, and ends it when its history has been read. */
   private void abort(JobId id, String on, RuntimeException defect) {
-    if (jobs.get(id) instanceof ActiveBatch batch) {
-      batch.cancelShares(BATCH_FAULTED);
-    }
+
     remove(id);
     effects.add(new SchedulerEffect.Faulted(id, on, defect));
     if (!admissions.containsKey(id)) {
       boolean isDamaged = DamagedDataException.isCauseOf(defect);
       recovery.add(
           id, isDamaged ? JobRecovery.Reason.DAMAGED : JobRecovery.Reason.FAULTED, effects.now());
-      // This also cancels shares that the batch has not yet read back after a restart.
-      cancel(id, BATCH_FAULTED);
     }
   }
 
@@ -668,18 +592,16 @@ public final class Scheduler {
    * client of a live job can ask another peer at once.
    */
   private void leaveIfDraining(JobId id) {
-    ActiveJob job = jobs.get(id);
+    JobAttempts job = jobs.get(id);
     if (draining
         && config.durable()
         && job != null
         && !job.hasWorker()
         && !job.isOver()
         && !admissions.containsKey(id)) {
-      if (job instanceof JobAttempts waiting && job.spec.isPlain()) {
-        giveBack(waiting);
+      if (job.spec.isPlain()) {
+        giveBack(job);
         await(job);
-      } else if (needsStore(job.spec())) {
-        finish(job.spec());
       } else {
         later.add(() -> cancel(id, "The peer of this job is about to stop."));
       }
@@ -692,7 +614,11 @@ public final class Scheduler {
   }
 
   private void suspendAll(Predicate<JobSpec> isAffected) {
-    jobs.values().stream().map(ActiveJob::spec).filter(isAffected).toList().forEach(this::suspend);
+    jobs.values().stream()
+        .map(JobAttempts::spec)
+        .filter(isAffected)
+        .toList()
+        .forEach(this::suspend);
   }
 
   /** Suspends a job until its history can be read. Its workers continue. */
@@ -704,7 +630,7 @@ public final class Scheduler {
   }
 
   private void remove(JobId id) {
-    ActiveJob job = jobs.remove(id);
+    JobAttempts job = jobs.remove(id);
     if (job != null) {
       job.detach();
     }
@@ -719,15 +645,11 @@ public final class Scheduler {
     finish(spec);
   }
 
-  /**
-   * Removes a job that is over or is left to the journal. If it is a share, its batch reads the
-   * result.
-   */
+  /** Removes a job that is over or is left to the journal. */
   private void finish(JobSpec spec) {
     dispatcher.registry(Kind.of(spec)).throttle().left(spec.id(), effects.now());
     remove(spec.id());
     leaveQueue(spec.id());
-    stepBatch(spec.batch(), batch -> batch.readShare(spec.id()));
   }
 
   private void leaveQueue(JobId id) {
@@ -737,14 +659,14 @@ public final class Scheduler {
 
   /** Continues the jobs whose histories were read. An exception concerns one job only. */
   private void recover(Map<JobId, List<JobEvent>> histories) {
-    Set<JobId> missing = new LinkedHashSet<>();
+
     for (Map.Entry<JobId, JobRecovery.Reason> read :
         recovery.finishRead(effects.now()).entrySet()) {
       JobId id = read.getKey();
       JobRecovery.Reason reason = read.getValue();
       List<JobEvent> history = histories.getOrDefault(id, List.of());
       if (history.isEmpty()) {
-        missing.add(id);
+
         forget(id);
       } else if (reason.endsJob() && !isOver(history)) {
         fail(id, history, reason);
@@ -753,7 +675,6 @@ public final class Scheduler {
         resume(new SchedulerEvent.Recovered(history), null, reason == JobRecovery.Reason.REFUSED);
       }
     }
-    List.copyOf(jobs.keySet()).forEach(id -> stepBatch(id, batch -> batch.sharesRejected(missing)));
   }
 
   /** Forgets a job that was never stored, or that belongs to another requester now. */
@@ -823,7 +744,7 @@ public final class Scheduler {
       }
       return;
     }
-    ActiveJob resumed;
+    JobAttempts resumed;
     boolean isClaim;
     try {
       JobEvent.Submitted entry = JobEvent.submission(history);
@@ -832,7 +753,7 @@ public final class Scheduler {
           (wasWaiting && before.openAttempt().isEmpty()) || before.status() == JobStatus.SCHEDULED;
       Instant dueAt = dueAt(found);
       queue.enter(entry.spec(), place == null ? fairQueue.newPlace(entry.spec()) : place);
-      resumed = add(entry, dueAt);
+      resumed = addJob(entry.spec(), dueAt);
       if (isClaim && !before.isQueuedAt(config.self())) {
         history.add(new JobEvent.Released(id, effects.now(), config.self(), dueAt));
         resumed.writeAhead.record(history.getLast());
@@ -844,7 +765,6 @@ public final class Scheduler {
     }
     step(
         id,
-        ActiveJob.class,
         "its recovery",
         job -> {
           if (isClaim) {
@@ -869,7 +789,7 @@ public final class Scheduler {
     return min(dueAt, now);
   }
 
-  private ActiveJob job(JobId id) {
+  private JobAttempts job(JobId id) {
     return Objects.requireNonNull(jobs.get(id));
   }
 
@@ -927,7 +847,7 @@ public final class Scheduler {
       effects.add(new SchedulerEffect.Notify(released));
     }
     effects.add(new SchedulerEffect.Notify(award));
-    step(spec.id(), JobAttempts.class, "its award", job -> job.awardedInStore(before, award));
+    step(spec.id(), "its award", job -> job.awardedInStore(before, award));
   }
 
   /** Awards a job whose turn was counted with its claim. Returns false if it has to wait. */
@@ -947,31 +867,9 @@ public final class Scheduler {
   private void award(JobId id, Grant grant) {
     queue.start(id);
     WorkerRegistry registry = dispatcher.registry(Kind.of(job(id).spec));
-    Consumer<JobId> award =
-        awarded -> step(awarded, JobAttempts.class, "its award", job -> job.award(grant));
-    if (job(id) instanceof ActiveBatch) {
-      stepBatch(id, batch -> award.accept(startShare(batch, grant.worker())));
-    } else {
-      award.accept(id);
-    }
+    step(id, "its award", job -> job.award(grant));
     if (!jobs.containsKey(id)) {
       registry.release(grant, effects.now()); // A defect or damaged data has ended the job.
     }
-  }
-
-  /** Cuts a share of a batch for a slot. It is written together with its award. */
-  private JobId startShare(ActiveBatch batch, PeerId worker) {
-    WorkerRegistry registry = dispatcher.registry(Kind.of(batch.spec()));
-    int maxItems =
-        Math.min(
-            registry.throttle().maxItems(worker, effects.now()),
-            allowances.of(batch.spec).starts());
-    JobSpec share = batch.cut(ids.get(), worker, registry.slots(effects.now()), maxItems);
-    JobEvent.Submitted entry =
-        new JobEvent.Submitted(share.id(), effects.now(), share, config.self());
-    queue.addShare(share);
-    admissions.put(share.id(), new Admission(entry, effects.write(entry, null)));
-    ((ShareAttempts) addJob(share, entry.at())).cutFrom(batch.spec());
-    return share.id();
   }
 }

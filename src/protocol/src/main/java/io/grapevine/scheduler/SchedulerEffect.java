@@ -12,8 +12,6 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.batch.BatchPlan;
-import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
@@ -191,28 +189,6 @@ public sealed interface SchedulerEffect {
 
   /** Read the histories of those jobs that belong to this requester or are over. */
   record ReadHistories(Set<JobId> jobs) implements SchedulerEffect {}
-
-  /**
-   * Read how the shares of a batch ended.
-   *
-   * @param share the only one to read; absent for all
-   * @param plan finds further items in their results
-   */
-  record ReadShares(JobId batch, @Nullable JobId share, BatchPlan plan)
-      implements SchedulerEffect {}
-
-  /** The progress of a batch has changed. */
-  record BatchProgressed(JobId batch, BatchProgress progress) implements SchedulerEffect {}
-
-  /**
-   * The results of a share can be read. Comes in the order in which shares end.
-   *
-   * @param again whether they could be read before a restart, perhaps in another order
-   */
-  record ShareFinished(JobId batch, JobId share, boolean again) implements SchedulerEffect {}
-
-  /** No more shares of this batch will finish here. */
-  record BatchClosed(JobId batch) implements SchedulerEffect {}
 
   /** Why a submission is not accepted. */
   enum Rejection {

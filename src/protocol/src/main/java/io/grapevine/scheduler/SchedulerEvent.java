@@ -12,18 +12,13 @@ import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.batch.FoundItems;
-import io.grapevine.scheduler.batch.ShareResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** An event for a {@link Scheduler}. Events for unknown jobs are ignored. */
@@ -147,22 +142,7 @@ public sealed interface SchedulerEvent {
   record HistoriesRead(Set<JobId> jobs, Map<JobId, List<JobEvent>> histories)
       implements SchedulerEvent {}
 
-  /**
-   * The answer to {@link SchedulerEffect.ReadShares}.
-   *
-   * @param ended shares that are over, without the contents of their results, in the order in which
-   *     they were begun
-   * @param open shares without an outcome
-   * @param found further items in the contents of the results
-   */
-  record SharesRead(
-      SchedulerEffect.ReadShares request,
-      List<ShareResult> ended,
-      List<JobSpec> open,
-      FoundItems found)
-      implements SchedulerEvent {}
-
-  /** The journal cannot be read now, or the share is not over; the scheduler asks again later. */
+  /** The journal cannot be read now; the scheduler asks again later. */
   record ReadFailed(SchedulerEffect request) implements SchedulerEvent {}
 
   /** An effect for this job failed because of a defect. Only this job ends. */
@@ -215,22 +195,6 @@ public sealed interface SchedulerEvent {
 
     /** The first output of a live job is about to leave for the client. */
     record OutputBegun(AttemptId attempt) implements AttemptEvent {}
-
-    /**
-     * The whole lines that the worker of a share has sent ahead of its result on one stream.
-     *
-     * @param receipt checks the worker's receipt for them, and gives it if it is valid; absent if
-     *     there is none. It is a pure function, and only called if the share fails, since checking
-     *     each signature would be costly
-     */
-    record LinesReceived(
-        AttemptId attempt, Bytes lines, @Nullable Supplier<Optional<Receipt>> receipt)
-        implements AttemptEvent {
-      /** Lines without a receipt. */
-      public LinesReceived(AttemptId attempt, Bytes lines) {
-        this(attempt, lines, null);
-      }
-    }
 
     /**
      * The worker delivered a result; its receipt matches the content and the worker's key.

@@ -72,7 +72,7 @@ final class Throttle {
 
   /** Records that a rate limit stopped an attempt after {@code done} of its items. */
   void refused(JobSpec job, Attempt attempt, int done, Failure failure, Instant now) {
-    refused.add(Objects.requireNonNullElse(job.batch(), job.id()));
+    refused.add(job.id());
     Duration asked = failure.retryAfter();
     Instant until = now.plus(LIMITED).plus(Objects.requireNonNullElse(asked, Duration.ZERO));
     reports.put(attempt.worker, new Report(until, failure.detail(), now));

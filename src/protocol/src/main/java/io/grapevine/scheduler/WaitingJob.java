@@ -21,11 +21,6 @@ interface WaitingJob {
     return false;
   }
 
-  /** The fewest items that its next award has, as rate limits count them. */
-  default int items() {
-    return 1;
-  }
-
   /**
    * Whether the job may wait at a busy worker; see {@link Credit}. A job that is lost there may
    * have begun without that being counted, so this needs a job that may run twice.

@@ -4,7 +4,6 @@ import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AwardToken;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.RunTimes;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.message.Sample;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.libp2p.peer.PeerId;
@@ -151,8 +150,9 @@ final class WorkerRegistry {
     KnownWorker worker = worker(attempt.worker);
     Stopwatch stopwatch = worker.ended(attempt.token, attempt.slot, attempt.slotFor, now);
     if (attempt.end != null && attempt.end.hasResult()) {
-      // Work that fails often ends early, so its time says nothing of the worker.
-      Stopwatch measured = attempt.end == AttemptEnd.SUCCEEDED && isTelling(job) ? stopwatch : null;
+      // Work that fails often ends early, and a live job's client may read slowly, so their times
+      // say nothing of the worker.
+      Stopwatch measured = attempt.end == AttemptEnd.SUCCEEDED && !job.isLive() ? stopwatch : null;
       worker.succeeded(measured);
       if (measured != null) {
         learn(worker, measured, now);
@@ -165,14 +165,6 @@ final class WorkerRegistry {
     if (stopwatch != null) {
       stopwatch.close();
     }
-  }
-
-  /**
-   * Whether the job's run time reflects the worker's speed. It does not for a live job, whose
-   * client may read slowly, or for a share of several items, which may be done only in part.
-   */
-  private static boolean isTelling(JobSpec job) {
-    return !job.isLive() && (job.batch() == null || ShareFormat.count(job.payload()) == 1);
   }
 
   private void learn(KnownWorker worker, Stopwatch stopwatch, Instant now) {

@@ -7,10 +7,12 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.data.Bytes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -175,16 +177,21 @@ final class WriteAhead {
     afterCommit(unwritten.isEmpty() ? 0 : unwritten.getLast().write(), () -> effects.add(effect));
   }
 
-  /**
-   * Writes the outcome and publishes it once it is durable. Called at most once. A batch's outcome
-   * is not published, because those of its shares are.
-   */
+  /** Writes the outcome and publishes it once it is durable. Called at most once. */
   void conclude(Outcome outcome, @Nullable Content result) {
     barrier = write(new JobEvent.Concluded(spec.id(), effects.now(), outcome), result);
-    if (!spec.isBatch()) {
-      unpublished = outcome;
-      inOrder(() -> effects.add(new SchedulerEffect.Publish(outcome)));
-    }
+    unpublished = outcome;
+    inOrder(() -> effects.add(new SchedulerEffect.Publish(outcome)));
+    inOrder(finished);
+  }
+
+  /**
+   * Stores a list of children, and leaves the job to the store, which ends it. Called instead of
+   * {@link #conclude}.
+   */
+  void fanOut(Outcome delivery, Content list) {
+    Bytes signature = Objects.requireNonNull(delivery.receipt()).envelope();
+    barrier = write(new JobEvent.FannedOut(spec.id(), effects.now(), delivery, signature), list);
     inOrder(finished);
   }
 

@@ -588,9 +588,9 @@ final class Bidder {
   // Run times
 
   /** Records the run time of a successful attempt. Must be called before its slot is freed. */
-  void succeeded(Reservation bid, Instant startedAt, int items) {
+  void succeeded(Reservation bid, Instant startedAt) {
     Demand demand = demandOf(bid);
-    double seconds = Duration.between(startedAt, context.now()).toNanos() / 1e9 / items;
+    double seconds = Duration.between(startedAt, context.now()).toNanos() / 1e9;
     learn(bid.purpose().kind(), seconds);
     // A slot whose next job is on its way is busy, too.
     ToIntFunction<Demand> busy = each -> isUnused(each) ? each.running : each.slots();
@@ -616,11 +616,6 @@ final class Bidder {
     RunTimes known = runTimes.computeIfAbsent(kind, _ -> new RunTimes());
     runTimes.putLast(kind, known);
     known.add(seconds);
-  }
-
-  /** How long a job of this attempt's kind takes; absent if it is not known. */
-  @Nullable Duration runTime(Reservation attempt) {
-    return runTime(demandOf(attempt));
   }
 
   private @Nullable Duration runTime(Demand demand) {

@@ -20,7 +20,6 @@ final class Capacity {
   private final SortedMap<WorkType, Integer> fixed;
   private final SortedMap<WorkType, AdaptiveLimit> adaptive = new TreeMap<>();
   private final SortedMap<WorkType, Integer> used = new TreeMap<>();
-  private final SortedMap<WorkType, Integer> stalled = new TreeMap<>();
 
   /**
    * @param processors first limit of types without a fixed one
@@ -51,29 +50,15 @@ final class Capacity {
 
   /** How many more slots of the type can be taken now. */
   int room(WorkType type) {
-    int room = limit(type) - busy(type);
+    int room = limit(type) - used(type);
     if (adaptive.containsKey(type)) {
       double free = 1 + ROUNDING;
       for (WorkType each : adaptive.keySet()) {
-        free -= (double) busy(each) / limit(each);
+        free -= (double) used(each) / limit(each);
       }
       room = Math.min(room, (int) (free * limit(type)));
     }
     return Math.max(0, room);
-  }
-
-  /**
-   * Adjusts the number of slots whose shares have stalled; see {@link StalledShares}. These slots
-   * do not count against an adaptive limit, but still count against a fixed one.
-   */
-  void stalled(WorkType type, int change) {
-    if (isAdaptive() && adaptive.containsKey(type)) {
-      stalled.merge(type, change, Integer::sum);
-    }
-  }
-
-  private int busy(WorkType type) {
-    return used(type) - stalled.getOrDefault(type, 0);
   }
 
   int used(WorkType type) {
@@ -94,7 +79,7 @@ final class Capacity {
 
   /** Takes a slot; the type must be below its limit. */
   void take(WorkType type) {
-    if (busy(type) >= limit(type)) {
+    if (used(type) >= limit(type)) {
       throw new IllegalStateException("no slot is free for " + type + ": " + this);
     }
     used.merge(type, 1, Integer::sum);

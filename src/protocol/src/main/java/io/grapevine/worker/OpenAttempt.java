@@ -53,12 +53,6 @@ final class OpenAttempt {
   /** The size of its payload if that is large, and so needs room on the disk; else 0. */
   long largePayloadSize;
 
-  /** The number of items, if it is a share of a batch; else 0. */
-  int items;
-
-  /** Whether it is one of the {@link StalledShares}. */
-  boolean isStalled;
-
   /** Whether the requester is connected; if not, there are no heartbeats. */
   boolean isConnected;
 

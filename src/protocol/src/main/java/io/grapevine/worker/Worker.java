@@ -8,9 +8,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Progress;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.ItemResult;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.selection.Load;
@@ -47,7 +45,7 @@ public final class Worker {
   private final WorkerContext context;
   private final UnacknowledgedResults results;
   private final Bidder bidder;
-  private final StalledShares stalls;
+
   private final HeldJobs held;
 
   /**
@@ -73,7 +71,7 @@ public final class Worker {
     context = new WorkerContext(self, config);
     results = new UnacknowledgedResults(context);
     bidder = new Bidder(context, random);
-    stalls = new StalledShares(context.capacity);
+
     held = new HeldJobs(context);
   }
 
@@ -157,10 +155,7 @@ public final class Worker {
 
   private void dispatch(WorkerEvent event) {
     switch (event) {
-      case WorkerEvent.OfferReceived offer -> {
-        stalls.check(open.values(), bidder::runTime, context.now());
-        bidder.offerReceived(offer);
-      }
+      case WorkerEvent.OfferReceived offer -> bidder.offerReceived(offer);
       case WorkerEvent.JobClosed(PeerId requester, JobId job) -> jobClosed(requester, job);
       case WorkerEvent.AwardReceived award -> awardReceived(award);
       case WorkerEvent.SuccessorArrived it -> successorArrived(it.award(), it.isEntitled());
@@ -330,7 +325,7 @@ public final class Worker {
       return;
     }
     attempt.awaited = null;
-    attempt.items = ShareFormat.isShare(payload) ? ShareFormat.count(payload) : 0;
+
     attempt.startedAt = context.now();
     attempt.heard(context.now());
     Duration limit = min(award.timeLeft(), OpenAttempt.MAX_TIME_LEFT);
@@ -357,14 +352,7 @@ public final class Worker {
   }
 
   private void runCompleted(OpenAttempt attempt, WorkerEvent.RunCompleted done) {
-    Content result = done.result();
-    // Throttled shares end early, so they are left out of the run time estimates.
-    if (!result.mediaType().equals(ShareFormat.RESULT_MEDIA_TYPE)
-        || ItemResult.throttling(result).isEmpty()) {
-      int items = Math.max(1, attempt.items);
-      bidder.succeeded(attempt.bid, attempt.startedAt, items);
-      stalls.succeeded(attempt.startedAt, items, context.now());
-    }
+    bidder.succeeded(attempt.bid, attempt.startedAt);
     Duration slotFor = free(attempt);
     context.report(new WorkerReport.RunEnded(attempt.assignment, true));
     results.completed(done, attempt.isConnected, slotFor);
@@ -487,9 +475,7 @@ public final class Worker {
   private Demand remove(OpenAttempt attempt) {
     open.remove(attempt.assignment);
     context.payloadBytes -= attempt.largePayloadSize;
-    if (attempt.isStalled) {
-      context.capacity.stalled(attempt.type(), -1);
-    }
+
     return bidder.freed(attempt);
   }
 }

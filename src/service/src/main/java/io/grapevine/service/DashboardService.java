@@ -2,7 +2,6 @@ package io.grapevine.service;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.KnownWorkTypes;
@@ -66,7 +65,6 @@ public final class DashboardService {
 
   private static final List<Class<?>> OF_PEER =
       List.of(
-          BatchService.class,
           CoordinationService.class,
           Database.class,
           IdentityProperties.class,

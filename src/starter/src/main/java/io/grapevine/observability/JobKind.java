@@ -7,7 +7,7 @@ import java.util.Locale;
 enum JobKind {
   SINGLE,
   BATCH,
-  SHARE,
+  CHILD,
 
   /** The first event of the job is not known. */
   UNKNOWN;
@@ -20,11 +20,11 @@ enum JobKind {
     if (submitted.spec().isBatch()) {
       return BATCH;
     }
-    return submitted.spec().batch() == null ? SINGLE : SHARE;
+    return submitted.spec().parent() == null ? SINGLE : CHILD;
   }
 
   /** The word for this kind in log lines. */
   String word() {
-    return this == BATCH || this == SHARE ? name().toLowerCase(Locale.ROOT) : "job";
+    return this == BATCH || this == CHILD ? name().toLowerCase(Locale.ROOT) : "job";
   }
 }

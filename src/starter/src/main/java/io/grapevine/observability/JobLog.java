@@ -71,7 +71,7 @@ public final class JobLog implements CoordinationListener {
       case JobEvent.Awarded awarded -> job.ifPresent(known -> known.awarded(awarded));
       case JobEvent.AttemptEnded ended -> job.ifPresent(known -> known.lastEnd = ended);
       case JobEvent.Concluded concluded -> concluded(concluded);
-      case JobEvent.Deferred _ -> jobs.remove(event.job());
+      case JobEvent.Deferred _, JobEvent.FannedOut _ -> jobs.remove(event.job());
       case JobEvent.Resumed _,
           JobEvent.Released _,
           JobEvent.OfferAnnounced _,
@@ -123,7 +123,7 @@ public final class JobLog implements CoordinationListener {
     Outcome outcome = event.outcome();
     JobKind kind = job.map(known -> known.kind).orElse(JobKind.UNKNOWN);
     boolean isSuccess = outcome.status() == JobStatus.SUCCEEDED && kind != JobKind.BATCH;
-    if (isSuccess && kind != JobKind.SHARE) {
+    if (isSuccess && kind != JobKind.CHILD) {
       successes.merge(outcome.type(), 1L, Long::sum);
     }
     Level level = level(job, outcome, kind);
@@ -164,13 +164,13 @@ public final class JobLog implements CoordinationListener {
     if (outcome.status() == JobStatus.SUCCEEDED) {
       return kind == JobKind.BATCH ? routine : Level.DEBUG;
     }
-    if (isEmbedded && kind != JobKind.SHARE && outcome.status() != JobStatus.CANCELLED) {
+    if (isEmbedded && kind != JobKind.CHILD && outcome.status() != JobStatus.CANCELLED) {
       return Level.ERROR;
     }
     if (isLoss(job, outcome)) {
       return Level.WARN;
     }
-    return kind == JobKind.SHARE ? Level.DEBUG : Level.INFO;
+    return kind == JobKind.CHILD ? Level.DEBUG : Level.INFO;
   }
 
   /** Describes the number of attempts, which for a batch is the number of its shares. */

@@ -151,7 +151,7 @@ public final class JobMeters implements CoordinationListener {
     GrapevineMeter.QUEUE_PAUSED.gauge(
         registry, () -> pausedTags.contains(type) ? 1 : 0, type, store);
     JOBS_SUBMITTED.declare(
-        registry, List.of(type), tagsOf(JobKind.SINGLE, JobKind.BATCH, JobKind.SHARE));
+        registry, List.of(type), tagsOf(JobKind.SINGLE, JobKind.BATCH, JobKind.CHILD));
     JOBS_FINISHED.declare(registry, List.of(type), tagsOf(JobKind.values()), OUTCOMES);
   }
 
@@ -272,7 +272,7 @@ public final class JobMeters implements CoordinationListener {
         job.ifPresent(known -> known.ended(ended));
       }
       case JobEvent.Concluded concluded -> concluded(concluded);
-      case JobEvent.Deferred _ -> jobs.remove(event.job());
+      case JobEvent.Deferred _, JobEvent.FannedOut _ -> jobs.remove(event.job());
       case JobEvent.Resumed _,
           JobEvent.Released _,
           JobEvent.OfferAnnounced _,

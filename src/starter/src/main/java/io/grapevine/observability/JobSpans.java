@@ -43,6 +43,7 @@ final class JobSpans {
           JobEvent.BidRefused _,
           JobEvent.Released _,
           JobEvent.Deferred _,
+          JobEvent.FannedOut _,
           JobEvent.ContactChanged _,
           JobEvent.ProgressReported _,
           JobEvent.Concluded _ -> {}

@@ -82,7 +82,8 @@ public final class JobTraces implements CoordinationListener, JobTracing {
     if (job != null && event instanceof JobEvent.Concluded over) {
       job.conclude(over);
       jobs.remove(over.job());
-    } else if (job != null && event instanceof JobEvent.Deferred) {
+    } else if (job != null
+        && (event instanceof JobEvent.Deferred || event instanceof JobEvent.FannedOut)) {
       job.end(event.at());
       jobs.remove(event.job());
     }
@@ -136,14 +137,7 @@ public final class JobTraces implements CoordinationListener, JobTracing {
   }
 
   private void submitted(JobEvent.Submitted event) {
-    JobId batch = event.spec().batch();
-    JobSpans spansOfBatch = batch == null ? null : jobs.get(batch);
-    Span.Builder job =
-        begun(
-            spansOfBatch == null
-                ? belowSubmitter(event.spec())
-                : spans.below(spansOfBatch.job().context()),
-            event.spec());
+    Span.Builder job = begun(belowSubmitter(event.spec()), event.spec());
     jobs.put(event.job(), new JobSpans(spans, Spans.startedAt(job, event.at())));
   }
 

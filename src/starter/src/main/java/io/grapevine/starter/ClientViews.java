@@ -7,6 +7,7 @@ import io.grapevine.client.JobInfo;
 import io.grapevine.client.JobResult;
 import io.grapevine.client.JobStatus;
 import io.grapevine.client.ScheduleInfo;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.job.AttemptEnd;
@@ -21,8 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.springframework.util.Assert;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Translates between the peer's types, which may change, and those of the stable API. */
@@ -127,26 +126,25 @@ final class ClientViews {
     }
   }
 
-  /**
-   * @param line of a batch's results, in which the items are numbered from 1
-   */
-  record Item(JsonNode line, JsonMapper json) implements BatchItemResult {
+  record Item(JobTrees.Ended child, JsonMapper json) implements BatchItemResult {
     @Override
     public int index() {
-      return line.get("item").asInt() - 1;
+      return child.place() - 1;
     }
 
     @Override
     public Optional<String> failure() {
-      return line.optional("failure").map(it -> it.path("detail").asString());
+      return Optional.ofNullable(child.failure()).map(Failure::detail);
     }
 
     @Override
     public <T> T as(Class<T> type) {
-      Assert.state(
-          line.has("result"),
-          () -> "Item %s has no JSON result. %s".formatted(index(), failure().orElse("")));
-      return json.readValue(line.get("result").toString(), type);
+      Content result = child.failure() == null ? child.result().get() : null;
+      if (result == null || !result.isJson()) {
+        throw new IllegalStateException(
+            "Item %s has no JSON result. %s".formatted(index(), failure().orElse("")));
+      }
+      return json.readValue(result.bytes().stream(), type);
     }
   }
 

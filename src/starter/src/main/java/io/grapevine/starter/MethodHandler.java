@@ -3,22 +3,32 @@ package io.grapevine.starter;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
+import io.grapevine.client.FanOut;
+import io.grapevine.client.JobBuilder;
 import io.grapevine.client.JobContext;
 import io.grapevine.client.JobHandler;
 import io.grapevine.client.WorkException;
+import io.grapevine.coordination.Child;
+import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.Cron;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Schedule;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.limits.Comparables;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.lang.reflect.InvocationTargetException;
@@ -241,10 +251,13 @@ final class MethodHandler implements WorkHandler {
     MDC.put("jobId", job.attempt().job().toString());
     MDC.put("jobType", type.name());
     try {
-      return resultOf(invoke(job));
+      Object returned = invoke(job);
+      return returned instanceof FanOut list
+          ? write(list, job.output(ListTypes.CHILDREN))
+          : resultOf(returned);
     } catch (InvocationTargetException thrown) {
       throw failure(requireNonNullElse(thrown.getCause(), thrown), job);
-    } catch (IllegalAccessException | RuntimeException failed) {
+    } catch (IllegalAccessException | IOException | RuntimeException failed) {
       throw failure(failed, job);
     } finally {
       MDC.clear();
@@ -265,6 +278,38 @@ final class MethodHandler implements WorkHandler {
                         : json.read(job.payload(), requireNonNull(payloadType)))
             .toArray();
     return invocable.invoke(bean, arguments);
+  }
+
+  private static WorkResult write(FanOut list, OutputStream output) throws IOException {
+    for (JobBuilder child : list.children()) {
+      ChildList.write(childOf(child, false, null), output);
+    }
+    if (list.lastStep() != null) {
+      ChildList.write(childOf(list.lastStep(), true, list.resultsIn()), output);
+    }
+    return WorkResult.WRITTEN;
+  }
+
+  private static Child childOf(JobBuilder job, boolean isLast, @Nullable String resultsIn) {
+    JobRequest request = ((PeerJobBuilder) job).request().completed();
+    JobOptions others =
+        request.options().toBuilder()
+            .timeout(null)
+            .attemptTimeout(null)
+            .delay(null)
+            .maxAttempts(null)
+            .backoff(null)
+            .delivery(Delivery.AT_LEAST_ONCE)
+            .requirements(Requirements.NONE)
+            .build();
+    if (!others.equals(JobOptions.DEFAULTS)
+        || request.idempotencyKey() != null
+        || request.isBatch()) {
+      throw WorkException.permanent(
+          "A child of the type %s may have only requirements, and options for time and attempts."
+              .formatted(request.type()));
+    }
+    return new Child(request.type(), request.payload(), request.options(), isLast, resultsIn);
   }
 
   private WorkResult resultOf(@Nullable Object returned) {

@@ -1,6 +1,7 @@
 package io.grapevine.starter;
 
 import io.grapevine.coordination.CallbackAdmission;
+import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.peer.Schedules;
@@ -9,6 +10,7 @@ import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.network.NetworkConfig;
 import io.grapevine.network.NetworkObserver;
 import io.grapevine.network.PeerNetwork;
 import io.grapevine.network.WorkTypeDirectory;
@@ -30,6 +32,7 @@ import java.util.Optional;
  * @param callbacks notifies clients that their jobs have ended, if this peer is the service
  * @param ledger the outcomes of all peers
  * @param ledgerSync reads missed outcomes from other peers
+ * @param limits for the exchange with other peers
  */
 public record Peer(
     PeerNetwork network,
@@ -41,8 +44,14 @@ public record Peer(
     SqlJobJournal journal,
     CallbackAdmission callbacks,
     OutcomeLedger ledger,
-    LedgerSync ledgerSync)
+    LedgerSync ledgerSync,
+    NetworkConfig limits)
     implements AutoCloseable {
+
+  /** Begins to make the children of parents. */
+  void tendParents(ScheduleGuard rights) {
+    journal.tendParents(coordination.childPolicy(rights, limits.guests()::mayDo), limits.spool());
+  }
 
   public Swarm host() {
     return network.host();

@@ -1,6 +1,5 @@
 package io.grapevine.starter;
 
-import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.KnownWorkTypes;
@@ -184,8 +183,12 @@ public class PeerAutoConfiguration {
   SmartInitializingSingleton grapevineScheduleStart(
       Peer peer, PeerProperties own, PeerFactory factory, ObjectProvider<ScheduleGuard> guard) {
     return () -> {
-      if (factory.isRequester() && !own.test()) {
-        peer.schedules().start(guard.getIfAvailable(() -> ScheduleGuard.NONE));
+      if (factory.isRequester()) {
+        ScheduleGuard rights = guard.getIfAvailable(() -> ScheduleGuard.NONE);
+        peer.tendParents(rights);
+        if (!own.test()) {
+          peer.schedules().start(rights);
+        }
       }
     };
   }
@@ -217,11 +220,6 @@ public class PeerAutoConfiguration {
       peer.coordination().drain();
       return null;
     };
-  }
-
-  @Bean
-  BatchService grapevineBatchService(Peer peer) {
-    return peer.coordination().batches();
   }
 
   @Bean

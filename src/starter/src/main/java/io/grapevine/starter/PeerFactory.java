@@ -235,7 +235,8 @@ final class PeerFactory {
             journal,
             callbacks,
             ledger,
-            ledgerSync);
+            ledgerSync,
+            limits);
     extensions.forEach(extension -> extension.install(started));
     peers.discovery().ifPresent(discovery -> discover(discovery, location, roles, observers));
     if (store.isShared()) {

@@ -1,7 +1,6 @@
 package io.grapevine.starter;
 
 import static io.grapevine.starter.ClientViews.internal;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.client.BatchItemResult;
@@ -16,13 +15,13 @@ import io.grapevine.client.JobResult;
 import io.grapevine.client.JobSelection;
 import io.grapevine.client.JobStoreException;
 import io.grapevine.client.ScheduleInfo;
-import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.Cron;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Queues;
@@ -36,8 +35,8 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
 import io.grapevine.limits.Comparables;
 import io.grapevine.starter.settings.JobProperties;
@@ -64,8 +63,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.dao.DataAccessException;
 import org.springframework.util.Assert;
-import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.json.JsonMapper;
 
 /** The {@link JobClient} that calls the peer of this process directly. */
 final class PeerJobClient implements JobClient, SmartLifecycle {
@@ -124,7 +121,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       lines.writeBytes(parts.get().payloads().write(payload));
       lines.write('\n');
     }
-    return builder(type, Content.of(ShareFormat.ITEMS_MEDIA_TYPE, lines.toByteArray()));
+    return builder(type, Content.of(ListTypes.ITEMS, lines.toByteArray()));
   }
 
   @Override
@@ -267,24 +264,18 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   @Override
   public List<BatchItemResult> items(JobId batch) {
     awaitArrival(batch);
-    BatchResults reader =
-        ask(() -> service().batches().results(internal(batch), 0))
+    var _ =
+        stored(batch)
+            .filter(it -> it.spec().isBatch() || it.isParent())
             .orElseThrow(() -> unknown(batch));
     List<BatchItemResult> items = new ArrayList<>();
+    List<JobTrees.Ended> page;
     do {
-      String lines = new String(ask(reader::next).orElse(new byte[0]), UTF_8);
-      lines.lines().map(this::item).forEach(items::add);
-    } while (!reader.isCaughtUp());
+      page = ask(() -> service().journal().trees().endedAfter(internal(batch), items.size()));
+      page.forEach(it -> items.add(new ClientViews.Item(it, parts.get().payloads().json())));
+    } while (!page.isEmpty());
     items.sort(Comparator.comparingInt(BatchItemResult::index));
     return items;
-  }
-
-  private BatchItemResult item(String line) {
-    return new ClientViews.Item(
-        JsonMapper.shared()
-            .reader(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-            .readTree(line),
-        parts.get().payloads().json());
   }
 
   @Override
@@ -458,8 +449,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   public JobId retry(JobId id) {
     Job dead = stored(id).orElseThrow(() -> unknown(id));
     try {
-      return accepted(
-          service().submit(new Retries(service(), service().journal()).requestFor(dead)));
+      return new Retries(service(), service().journal())
+          .retry(dead, JobOptions.DEFAULTS, request -> accepted(service().submit(request)));
     } catch (Retries.NotRetriedException refused) {
       throw new JobRejectedException(Reason.INVALID, String.valueOf(refused.getMessage()), null);
     } catch (JournalException failed) {

@@ -9,7 +9,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.llm.api.UsageStore.Use;
 import io.grapevine.llm.worker.InferenceHandler;
 import io.grapevine.rest.ApiClient;
@@ -102,10 +101,7 @@ final class UsageController {
 
   /** Records what the latest worker of a job has answered to this payload. */
   void record(Job job, Content payload, TokenCount answer) {
-    // The line of an item is whole, also if its share has failed later.
-    boolean isShare = job.spec().batch() != null;
-    boolean isWhole = isShare || job.status() == JobStatus.SUCCEEDED;
-    int requests = isShare ? Math.min(answer.items(), ShareFormat.count(payload)) : 1;
+    boolean isWhole = job.status() == JobStatus.SUCCEEDED;
     // Clients choose the spelling of a model, and without keys their own names.
     String client = access.isOpen() ? Access.EVERYONE : String.valueOf(job.spec().client());
     String model =
@@ -113,9 +109,9 @@ final class UsageController {
             .flatMap(models::find)
             .map(entry -> entry.model().name())
             .orElse("other");
-    long input = answer.input(requests, payload.size(), isWhole);
+    long input = answer.input(1, payload.size(), isWhole);
     String machine = names.label(requireNonNull(job.worker()));
-    Use use = new Use(client, model, machine, requests, input, answer.output(isWhole));
+    Use use = new Use(client, model, machine, 1, input, answer.output(isWhole));
     store.add(today(), use);
     meters.used(use);
   }
@@ -130,8 +126,7 @@ final class UsageController {
 
   /** Jobs and the shares of batches. The output of a live job is counted while it passes. */
   private void recordStored(Job job) {
-    if (!job.spec().isLive() && !job.spec().isBatch()) {
-      // A share that has failed has the lines of the items that it had finished.
+    if (!job.spec().isLive() && !job.isParent()) {
       Optional<Content> result = journal.result(job.id());
       if (result.isPresent()) {
         TokenCount answer = new TokenCount();

@@ -225,9 +225,7 @@ final class ServerCall {
 
   /** The same request would fail here again, so only other machines get it. A batch has time. */
   private WorkException lasting(String detail) {
-    return job.isItem()
-        ? WorkException.retryable(detail)
-        : WorkException.unreachable(detail).after(Failure.MAX_RETRY_AFTER);
+    return WorkException.unreachable(detail).after(Failure.MAX_RETRY_AFTER);
   }
 
   private WorkException failure(EndpointResponse response) {

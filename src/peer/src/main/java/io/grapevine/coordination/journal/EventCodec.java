@@ -135,6 +135,7 @@ public final class EventCodec {
             new NamedType(JobEvent.Submitted.class, "SUBMITTED"),
             new NamedType(JobEvent.Released.class, "RELEASED"),
             new NamedType(JobEvent.Deferred.class, "DEFERRED"),
+            new NamedType(JobEvent.FannedOut.class, "FANNED_OUT"),
             new NamedType(JobEvent.Resumed.class, "RESUMED"),
             new NamedType(JobEvent.OfferAnnounced.class, "OFFER_ANNOUNCED"),
             new NamedType(JobEvent.BidRefused.class, "BID_REFUSED"),

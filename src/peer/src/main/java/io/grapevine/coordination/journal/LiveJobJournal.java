@@ -4,6 +4,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobLogs;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.SharedStore;
 import io.grapevine.coordination.StoredQueue;
@@ -229,6 +230,11 @@ public final class LiveJobJournal implements JobJournal {
   @Override
   public Queues.Defaults defaultsOf(WorkType type) {
     return lasting.defaultsOf(type);
+  }
+
+  @Override
+  public JobTrees trees() {
+    return lasting.trees();
   }
 
   @Override

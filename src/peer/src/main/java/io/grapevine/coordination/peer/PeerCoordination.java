@@ -1,8 +1,8 @@
 package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.Activity;
-import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.BulkSubmission;
+import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Watch;
@@ -16,6 +16,7 @@ import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
@@ -65,6 +66,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -103,7 +105,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private final JobIds ids;
   private final LiveJobs live;
   private final WorkerDriver worker;
-  private final BatchRegistry batches;
+
   private final JobWatches watches = new JobWatches();
   private final RecentWork recentWork;
   private final PeerDirectory directory;
@@ -133,22 +135,14 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             bounds.mailboxCapacity(),
             clock,
             listeners::invariantBroken);
-    this.batches =
-        new BatchRegistry(
-            components.journal(),
-            components.names(),
-            components.catalog(),
-            activity,
-            () -> isStopping);
+
     this.ids = new JobIds(self, clock, components.random());
     this.scheduler =
         new SchedulerDriver(
             components,
-            ids::next,
             peer -> recentWork.of(peer).toNanos() / 1e9,
             directory,
             watches,
-            batches,
             listeners,
             loop);
     this.live = new LiveJobs(this, components.journal());
@@ -368,7 +362,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
       }
     }
     JobEvent.Submitted entry = entry(spec);
-    if (spec.options().isScheduled()
+    if (spec.needsPromotion()
         || spec.options().uniqueKey() != null
         || (isStopping && !spec.isLive())) {
       return scheduler.store(entry, key).join();
@@ -442,8 +436,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     WaitReason.Cause cause;
     if (directory.capable(job.spec().type(), clock.instant()) == 0) {
       cause = WaitReason.Cause.NO_WORKER;
-    } else if (job.spec().isBatch() && journal().shared().requesterOf(job.id()).isPresent()) {
-      return Optional.empty();
+
     } else {
       boolean hasFailed =
           !job.attempts().isEmpty() && job.attempts().getLast().end() == AttemptEnd.WORK_FAILED;
@@ -532,12 +525,18 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return atWorker.completeOnTimeout(true, STOP_LIMIT.toSeconds(), TimeUnit.SECONDS).join()
         || journal()
             .find(id)
-            .filter(job -> job.spec().isLive() || !job.status().isFinal())
+            .filter(job -> job.spec().isLive() || (!job.status().isFinal() && !job.isParent()))
             .isPresent();
   }
 
-  public BatchService batches() {
-    return batches;
+  /**
+   * The rules by which the store makes children at this peer.
+   *
+   * @param mayMake whether a worker may make children of a type
+   */
+  public ChildPolicy childPolicy(ScheduleGuard rights, BiPredicate<PeerId, WorkType> mayMake) {
+    return new ChildAdmission(
+        this, admission, scheduler, rights, mayMake, components.bounds().limits().client().bytes());
   }
 
   @Override

@@ -13,12 +13,10 @@ import io.grapevine.limits.BoundedMap;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntSupplier;
 
@@ -30,11 +28,6 @@ final class RecentActivity implements CoordinationListener, DeadlineListener {
   private final InstantSource clock;
   private final IntSupplier queueDepth;
   private final NavigableMap<Instant, Activity> minutes = new TreeMap<>();
-
-  /**
-   * Unfinished batches and shares, which are not counted as jobs because their items are counted.
-   */
-  private final Set<JobId> batchJobs = Collections.newSetFromMap(new BoundedMap<>(MAX_BATCH_JOBS));
 
   /** When each scheduled job became due. All other jobs are due from their submission. */
   private final Map<JobId, Instant> dueAt = new BoundedMap<>(MAX_BATCH_JOBS);
@@ -59,7 +52,7 @@ final class RecentActivity implements CoordinationListener, DeadlineListener {
 
   @Override
   public void jobResumed(List<JobEvent> history) {
-    jobEvent(history.getFirst());
+
     if (JobEvent.submission(history).spec().options().isScheduled()) {
       JobEvent.firstDueAt(history).ifPresent(at -> dueAt.put(history.getFirst().job(), at));
     }
@@ -71,16 +64,12 @@ final class RecentActivity implements CoordinationListener, DeadlineListener {
     if (event instanceof JobEvent.Concluded || event instanceof JobEvent.Deferred) {
       dueAt.remove(job);
     }
-    if (event instanceof JobEvent.Submitted submitted && submitted.spec().batch() != null) {
-      batchJobs.add(job);
-    } else if (event instanceof JobEvent.Awarded award
-        && award.attempt().number() == 1
-        && !batchJobs.contains(job)) {
+    if (event instanceof JobEvent.Awarded award && award.attempt().number() == 1) {
       Instant since = dueAt.getOrDefault(job, Instant.ofEpochMilli(job.epochMillis()));
       long waited = Math.max(0, Duration.between(since, award.at()).toMillis());
       record(0, 0, 1, Duration.ofMillis(waited));
-    } else if (event instanceof JobEvent.Concluded && !batchJobs.remove(job)) {
-      recordFinished(1);
+    } else if (event instanceof JobEvent.Concluded) {
+      record(0, 1, 0, ZERO);
     }
   }
 
@@ -93,10 +82,6 @@ final class RecentActivity implements CoordinationListener, DeadlineListener {
   public void deadlineReached(Instant now) {
     nextSample = now.truncatedTo(SECONDS).plusSeconds(1);
     record(queueDepth.getAsInt(), 0, 0, ZERO);
-  }
-
-  void recordFinished(int count) {
-    record(0, count, 0, ZERO);
   }
 
   private synchronized void record(int waiting, int finished, int started, Duration waited) {

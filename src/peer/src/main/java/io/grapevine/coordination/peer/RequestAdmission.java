@@ -4,6 +4,8 @@ import static io.grapevine.limits.Comparables.min;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.BulkSubmission;
+import io.grapevine.coordination.Child;
+import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalReader;
@@ -18,12 +20,14 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
+import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.scheduler.queue.JobQueueLimits;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -76,6 +80,23 @@ final class RequestAdmission {
           new Submission.NotAccepting(
               "This peer accepts no jobs. Use another peer.", JobQueueLimits.MIN_RETRY_AFTER));
     }
+    return checkOptions(request).or(() -> checkPayload(request));
+  }
+
+  /** A refusal by {@link #check}, as the rest of a sentence about the job. */
+  static String describe(Submission refusal) {
+    return switch (refusal) {
+      case Submission.InvalidPayload(List<PayloadError> errors) ->
+          "has a wrong payload: %s %s"
+              .formatted(errors.getFirst().pointer(), errors.getFirst().detail());
+      case Submission.OutOfRange(String field, String detail) ->
+          "has a wrong option: %s %s".formatted(field, detail);
+      default -> "cannot be accepted by this peer";
+    };
+  }
+
+  /** Like {@link #check}, for a job whose payload is not known yet. */
+  Optional<Submission> checkOptions(JobRequest request) {
     JobOptions options = request.options();
     if (isTooLong(options.timeout())) {
       return outOfRange(
@@ -93,25 +114,26 @@ final class RequestAdmission {
       return outOfRange(
           "callback", "must be left out: a live job is not stored, and ends with its response");
     }
-    boolean isBatch = request.isBatch();
-    if (isBatch && request.payload().size() > Bytes.MAX_ARRAY) {
-      return outOfRange("items", "must have at most " + Bytes.MAX_ARRAY + " bytes");
-    }
+
     if (isTooLong(options.attemptTimeout())) {
       return outOfRange(
           "attemptTimeout",
           "must be at most %s, the grapevine.jobs.max-timeout of this peer"
               .formatted(config.maxTimeout()));
     }
-    if (options.payloadFrom() != null) {
+    return checkScheduling(options).or(() -> checkUniqueKey(request));
+  }
+
+  private Optional<Submission> checkPayload(JobRequest request) {
+    if (request.options().payloadFrom() != null) {
       return checkChained(request);
     }
-    List<PayloadError> errors =
-        isBatch ? checkItems(request) : catalog.check(request.type(), request.payload());
+    if (request.isBatch()) {
+      return checkItems(request);
+    }
+    List<PayloadError> errors = catalog.check(request.type(), request.payload());
     return errors.isEmpty()
-        ? checkScheduling(options)
-            .or(() -> checkUniqueKey(request))
-            .or(() -> checkRequirements(request))
+        ? checkRequirements(request)
         : Optional.of(new Submission.InvalidPayload(errors));
   }
 
@@ -123,7 +145,7 @@ final class RequestAdmission {
           "cannot be used for %s, whose payload has requirements or secrets. Wait for the result, and submit it as the payload"
               .formatted(request.type()));
     }
-    return checkScheduling(request.options()).or(() -> checkUniqueKey(request));
+    return Optional.empty();
   }
 
   private static Optional<Submission> checkUniqueKey(JobRequest request) {
@@ -145,7 +167,7 @@ final class RequestAdmission {
     Requirements own = request.options().requirements();
     int count = own.hard().size() + own.soft().size();
     int room =
-        Requirements.MAX_COUNT - (count == 0 ? 0 : implied(request, firstPayload(request)).size());
+        Requirements.MAX_COUNT - (count == 0 ? 0 : implied(request, request.payload()).size());
     return count > room
         ? outOfRange(
             "requirements",
@@ -154,12 +176,6 @@ final class RequestAdmission {
   }
 
   /** All items of a valid batch have the same requirements, so the first one stands for them. */
-  private static Content firstPayload(JobRequest request) {
-    return request.isBatch()
-        ? json(ShareFormat.items(request.payload()).getFirst())
-        : request.payload();
-  }
-
   private Optional<Submission> checkScheduling(JobOptions options) {
     Optional<String> option = schedulingOption(options);
     if (option.isPresent() && options.delivery() == Delivery.LIVE) {
@@ -235,9 +251,7 @@ final class RequestAdmission {
   }
 
   private static boolean mayPrecede(JobSpec job, JobRequest successor) {
-    return job.client().equals(successor.client())
-        && !job.isLive()
-        && (job.batch() == null || job.isBatch());
+    return job.client().equals(successor.client()) && !job.isLive() && job.parent() == null;
   }
 
   /**
@@ -276,7 +290,7 @@ final class RequestAdmission {
     Content payload = request.payload();
     boolean isBatch = request.isBatch();
     List<Requirement> hard = new ArrayList<>(asked.requirements().hard());
-    hard.addAll(implied(request, firstPayload(request)));
+    hard.addAll(isBatch ? List.of() : implied(request, payload));
     int attempts = requireNonNullElse(asked.maxAttempts(), config.defaultAttempts());
     boolean needsAttemptTimeout =
         (isBatch || asked.timeout() == null)
@@ -296,7 +310,7 @@ final class RequestAdmission {
             .delay(asked.delay() != null && asked.delay().isPositive() ? asked.delay() : null)
             .requirements(new Requirements(hard, asked.requirements().soft()))
             .build();
-    return new JobSpec(id, request.type(), payload, options, isBatch ? id : null, request.client());
+    return new JobSpec(id, request.type(), payload, options, null, request.client());
   }
 
   /** A stored job waits as long as it may, so that a backlog does not expire by default. */
@@ -322,29 +336,46 @@ final class RequestAdmission {
   }
 
   /** The errors of the items, with their indexes; empty if all items are valid. */
-  private List<PayloadError> checkItems(JobRequest request) {
-    List<Bytes> items;
-    try {
-      items = ShareFormat.items(request.payload());
-    } catch (IllegalArgumentException tooLarge) {
-      return List.of(new PayloadError("", "is too large a batch: " + tooLarge.getMessage()));
-    }
-    if (items.isEmpty()) {
-      return List.of(new PayloadError("", "is a batch without items"));
+  private Optional<Submission> checkItems(JobRequest batch) {
+    if (catalog.inspectsPayloads(batch.type())
+        && (ListTypes.isChildren(batch.payload().mediaType())
+            || batch.payload().size() > Bytes.MAX_ARRAY)) {
+      return outOfRange(
+          "items",
+          "must be lines of JSON with at most %s bytes for %s"
+              .formatted(Bytes.MAX_ARRAY, batch.type()));
     }
     List<PayloadError> errors = new ArrayList<>();
-    List<Requirement> first = implied(request, json(items.getFirst()));
-    for (int index = 0; index < items.size() && errors.size() < MAX_FAULTS; index++) {
-      Content payload = json(items.get(index));
-      for (PayloadError error : catalog.check(request.type(), payload)) {
-        errors.add(new PayloadError("/" + index + error.pointer(), error.detail()));
+    int index = 0;
+    try {
+      ChildList items = new ChildList(batch.payload(), batch.type(), 0);
+      for (Child item; errors.size() < MAX_FAULTS && (item = items.next()) != null; index++) {
+        if (index == BatchPlan.Growth.MAX_ITEMS) {
+          return outOfRange("items", "must be at most " + index);
+        }
+        if (!item.equals(new Child(batch.type(), item.payload(), JobOptions.DEFAULTS))) {
+          errors.add(
+              new PayloadError("/" + index, "must leave the type and the options to its batch"));
+        }
+        Optional<Submission> refusal =
+            checkPayload(
+                new JobRequest(
+                    batch.type(), item.payload(), batch.options(), batch.client(), null));
+        if (refusal.orElse(null) instanceof Submission.InvalidPayload(List<PayloadError> own)) {
+          for (PayloadError error : own) {
+            errors.add(new PayloadError("/" + index + error.pointer(), error.detail()));
+          }
+        } else if (refusal.isPresent()) {
+          return refusal;
+        }
       }
-      List<Requirement> implied = implied(request, payload);
-      if (!implied.equals(first)) {
-        errors.add(new PayloadError("/" + index, difference(implied)));
-      }
+    } catch (IOException unreadable) {
+      errors.add(new PayloadError("/" + index, String.valueOf(unreadable.getMessage())));
     }
-    return errors;
+    if (index == 0 && errors.isEmpty()) {
+      errors.add(new PayloadError("", "is a batch without items"));
+    }
+    return errors.isEmpty() ? Optional.empty() : Optional.of(new Submission.InvalidPayload(errors));
   }
 
   /**
@@ -363,18 +394,5 @@ final class RequestAdmission {
         .filter(implied -> !own.hard().contains(implied))
         .distinct()
         .toList();
-  }
-
-  private static Content json(Bytes item) {
-    return Content.of(Content.JSON, item.array());
-  }
-
-  private static String difference(List<Requirement> implied) {
-    String wanted =
-        implied.stream()
-            .map(requirement -> requirement.attribute() + " " + requirement.value())
-            .collect(Collectors.joining(" and "));
-    return "needs %s, unlike the first item; submit one batch for each"
-        .formatted(wanted.isEmpty() ? "nothing special" : wanted);
   }
 }

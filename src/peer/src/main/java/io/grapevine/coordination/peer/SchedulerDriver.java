@@ -10,7 +10,6 @@ import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.journal.JournalWriter;
-import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
@@ -20,6 +19,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.Outcome;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.DamagedDataException;
@@ -95,10 +95,10 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private final SchedulerConfig config;
   private final JobJournal journal;
   private final JournalWriter writer;
-  private final ShareResultReader shares;
+
   private final JobNetwork network;
   private final JobWatches watches;
-  private final BatchRegistry batches;
+
   private final Listeners listeners;
   private final InstantSource clock;
   private final EventLoop loop;
@@ -126,11 +126,9 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
 
   SchedulerDriver(
       PeerComponents components,
-      Supplier<JobId> ids,
       ToDoubleFunction<PeerId> workDone,
       PeerDirectory directory,
       JobWatches watches,
-      BatchRegistry batches,
       Listeners listeners,
       EventLoop loop) {
     this.journal = components.journal();
@@ -150,18 +148,16 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     this.scheduler =
         new Scheduler(
             config,
-            ids,
             components.random(),
             workDone,
             type -> directory.capable(type, components.clock().instant()),
-            kind -> directory.announces(kind, components.clock().instant()),
-            batch -> components.catalog().plan(batch.type(), batch.payload()));
+            kind -> directory.announces(kind, components.clock().instant()));
     this.writer =
         new JournalWriter(
             journal, action -> loop.post(EventPriority.COMMANDS, action), this::handle);
-    this.shares = new ShareResultReader(journal);
+
     this.watches = watches;
-    this.batches = batches;
+
     this.listeners = listeners;
     this.loop = loop;
     this.stalls =
@@ -276,10 +272,21 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     loop.post(EventPriority.COMMANDS, () -> entries.forEach(this::entered));
   }
 
+  /** See {@link ChildPolicy#ended}. For any thread. */
+  void endedInStore(List<JobEvent> history, @Nullable Outcome signed) {
+    loop.post(
+        EventPriority.COMMANDS,
+        () -> {
+          listeners.notifyEach(each -> each.jobClaimed(history.subList(0, history.size() - 1)));
+          notify(history.getLast());
+          Optional.ofNullable(signed).map(SchedulerEffect.Publish::new).ifPresent(this::carryOut);
+        });
+  }
+
   private void entered(JobEvent.Submitted entry) {
     watches.notify(entry);
     listeners.notifyEach(each -> each.jobEnqueued(entry));
-    if (!entry.spec().options().isScheduled()) {
+    if (!entry.spec().options().isScheduled() && !entry.spec().isBatch()) {
       handle(new SchedulerEvent.Enqueued(entry.spec()));
     }
   }
@@ -506,11 +513,6 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
         listeners.invariantBroken("job " + job + " failed: " + defect);
       }
       case SchedulerEffect.ReadHistories request -> read(request, () -> histories(request));
-      case SchedulerEffect.ReadShares request -> read(request, () -> shares(request));
-      case SchedulerEffect.BatchProgressed(JobId batch, var progress) ->
-          batches.progressed(batch, progress);
-      case SchedulerEffect.ShareFinished finished -> batches.shareFinished(finished);
-      case SchedulerEffect.BatchClosed(JobId batch) -> batches.closed(batch);
     }
   }
 
@@ -558,21 +560,6 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
               }
               post(answer);
             });
-  }
-
-  /**
-   * Reads the shares of a batch. A damaged share fails the whole batch, because it is then unknown
-   * which items have run.
-   */
-  private SchedulerEvent shares(SchedulerEffect.ReadShares request) {
-    try {
-      return shares.answer(request);
-    } catch (RuntimeException failure) {
-      if (DamagedDataException.isCauseOf(failure)) {
-        return new SchedulerEvent.EffectFailed(request.batch(), "its shares", failure);
-      }
-      throw failure;
-    }
   }
 
   private SchedulerEvent histories(SchedulerEffect.ReadHistories request) {

@@ -256,9 +256,9 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   }
 
   @Override
-  public void written(Assignment assignment, String mediaType, long position, Bytes piece)
+  public void written(Assignment assignment, String mediaType, Bytes piece)
       throws IOException, InterruptedException {
-    network.sendOutput(assignment, mediaType, position, piece);
+    network.sendOutput(assignment, mediaType, piece);
   }
 
   @Override
@@ -291,10 +291,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
           network.send(bid);
           listeners.notifyEach(CoordinationListener::bidSent);
         }
-        case WorkerEffect.ConfirmAward again when !again.needsPayload() -> {
-          network.send(again);
-          runner.reconnected(again.assignment());
-        }
+
         case WorkerEffect.ToRequester message -> network.send(message);
         case WorkerEffect.StartRun start -> start(start);
         case WorkerEffect.StopRun stop -> stop(stop.assignment());

@@ -89,8 +89,7 @@ public final class WorkCodec {
           frame
               .getOutputBuilder()
               .setMediaType(output.mediaType())
-              .setPiece(ByteString.copyFrom(output.piece().array()))
-              .setReceipt(optional(output.receipt()));
+              .setPiece(ByteString.copyFrom(output.piece().array()));
       case WorkMessage.Result result ->
           frame
               .getResultBuilder()
@@ -235,9 +234,7 @@ public final class WorkCodec {
 
   private static WorkMessage.Output decode(Output output) throws MalformedException {
     return new WorkMessage.Output(
-        mediaType(output.getMediaType()),
-        Bytes.wrap(output.getPiece().toByteArray()),
-        output.getReceipt().isEmpty() ? null : Bytes.wrap(output.getReceipt().toByteArray()));
+        mediaType(output.getMediaType()), Bytes.wrap(output.getPiece().toByteArray()));
   }
 
   /** The work does not depend on the trace, so a malformed one is ignored. */

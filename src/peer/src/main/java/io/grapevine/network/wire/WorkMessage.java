@@ -60,17 +60,8 @@ public sealed interface WorkMessage {
   /** From the worker: the handler has made progress. */
   record Progressed(Progress progress) implements WorkMessage {}
 
-  /**
-   * From the worker: the next piece of the result of a live job or a share.
-   *
-   * @param receipt the signed receipt for all pieces of a share so far; may be absent
-   */
-  record Output(String mediaType, Bytes piece, @Nullable Bytes receipt) implements WorkMessage {
-    /** A piece without a receipt. */
-    public Output(String mediaType, Bytes piece) {
-      this(mediaType, piece, null);
-    }
-  }
+  /** From the worker: the next piece of the result of a live job . */
+  record Output(String mediaType, Bytes piece) implements WorkMessage {}
 
   /**
    * From the worker, before the bytes of the result.

@@ -2,10 +2,8 @@ package io.grapevine.storage.jobs;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
-import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Optional;
 import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
@@ -18,24 +16,14 @@ final class FinishedJobs {
   private static final int MAX_JOBS = 1_000;
   private static final long MAX_BYTES = 16L << 20;
 
-  /**
-   * The longest history that is cached. Longer ones are rare, and histories do not count towards
-   * the byte limit.
-   */
-  private static final int MAX_ENTRIES = 8;
-
   private final SequencedMap<JobId, Finished> jobs = new LinkedHashMap<>();
   private long bytes;
 
   /**
    * @param job without the bytes of its payload
-   * @param history cached only for batches and shares, whose history is likely to be read next
    */
-  synchronized void add(Job job, @Nullable Content result, List<JobEvent> history) {
-    boolean isKept = job.spec().batch() != null && history.size() <= MAX_ENTRIES;
-    Finished finished =
-        new Finished(
-            job, result, isKept ? List.copyOf(JobEvent.withSpec(history, job.spec())) : null);
+  synchronized void add(Job job, @Nullable Content result) {
+    Finished finished = new Finished(job, result);
     if (finished.size() > MAX_BYTES) {
       return;
     }
@@ -64,9 +52,8 @@ final class FinishedJobs {
   /**
    * @param job without the bytes of its payload
    * @param result absent if there is none
-   * @param history absent if it is not kept
    */
-  record Finished(Job job, @Nullable Content result, @Nullable List<JobEvent> history) {
+  record Finished(Job job, @Nullable Content result) {
     private static final int OVERHEAD_BYTES = 1_024;
 
     long size() {

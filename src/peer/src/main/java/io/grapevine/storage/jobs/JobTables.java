@@ -23,7 +23,6 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
@@ -38,7 +37,6 @@ import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.StoreLock;
 import io.grapevine.storage.sql.WhereClause;
 import io.grapevine.storage.sql.WriteBatch;
-import java.io.UncheckedIOException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -153,7 +151,7 @@ final class JobTables {
             sql("insert_key"), KeyTakenException::new, keyRow(row.job(), row.key(), holder));
       }
       if (holder.equals(job.id())) {
-        Reason first = row.isClaimed() ? null : firstReason(job.options());
+        Reason first = row.isClaimed() ? null : firstReason(job);
         insertRow(batch, row, first, attach(batch, job.id(), row.payload()));
         insertDetails(batch, job);
         inserted.add(job);
@@ -205,9 +203,7 @@ final class JobTables {
     JobSpec job = row.job().spec();
     JobJournal.Key key = row.key();
     Reason first =
-        key == null && job.options().uniqueKey() == null
-            ? firstReason(job.options())
-            : Reason.PREDECESSOR;
+        key == null && job.options().uniqueKey() == null ? firstReason(job) : Reason.PREDECESSOR;
     insertRow(
         batch, row, first, used(batch, job.id(), contents.insert(batch, job.id(), row.payload())));
     insertDetails(batch, job);
@@ -234,8 +230,28 @@ final class JobTables {
     };
   }
 
+  private static byte @Nullable [] idOf(@Nullable JobId job) {
+    return job == null ? null : Columns.id(job);
+  }
+
+  /** Makes the next step due for those of these jobs that are parents. */
+  void wakeParents(WriteBatch batch, List<JobId> jobs) throws SQLException {
+    if (!jobs.isEmpty()) {
+      batch.execute(sql("wake_parents"), Columns.nanos(clock.instant()), dialect.anyOf(jobs));
+    }
+  }
+
   private void insertDetails(WriteBatch batch, JobSpec job) throws SQLException {
     byte[] id = Columns.id(job.id());
+    if (job.isBatch() || job.options().retryOf() != null) {
+      batch.add(
+          sql("insert_fan_out"),
+          id,
+          idOf(job.parent()),
+          self.toString(),
+          null,
+          job.isBatch() ? null : idOf(job.options().retryOf()));
+    }
     for (JobId predecessor : job.options().predecessors()) {
       batch.add(sql("insert_link"), Columns.id(predecessor), id);
     }
@@ -278,7 +294,8 @@ final class JobTables {
         job.type().name(),
         row.job().status().name(),
         Objects.toString(row.job().worker(), null),
-        job.batch() == null ? null : Columns.id(job.batch()),
+        job.isBatch() ? Columns.id(job.id()) : null,
+        idOf(job.parent()),
         Columns.nanos(row.job().submittedAt()),
         row.payload().size(),
         row.hasSecrets() ? "STORED" : null,
@@ -291,7 +308,7 @@ final class JobTables {
         concurrencyKey(job),
         key == null ? null : key.limit(),
         key == null ? null : 1,
-        options.payloadFrom() == null ? null : Columns.id(options.payloadFrom()),
+        idOf(options.payloadFrom()),
         EventCodec.VERSION,
         HistoryText.afterSubmission(row.history()));
     batch.addRequired(
@@ -321,11 +338,11 @@ final class JobTables {
     return key == null ? null : job.client().length() + " " + job.client() + " " + key.key();
   }
 
-  private static Reason firstReason(JobOptions options) {
-    if (!options.predecessors().isEmpty()) {
+  private static Reason firstReason(JobSpec job) {
+    if (!job.options().predecessors().isEmpty()) {
       return Reason.PREDECESSOR;
     }
-    return options.isScheduled() ? Reason.TIME : Reason.WORKER;
+    return job.needsPromotion() ? Reason.TIME : Reason.WORKER;
   }
 
   /** The values of the four columns of a payload or result. */
@@ -428,6 +445,16 @@ final class JobTables {
           job.spec().payload().size() + (change.result() == null ? 0 : change.result().size());
       Collections.addAll(values, Columns.nanos(job.finishedAt()), size);
       values.addAll(attach(batch, job.id(), change.result()));
+    } else if (job.isParent()) {
+      statement = "await_children";
+      values.addAll(attach(batch, job.id(), change.result()));
+      batch.add(
+          sql("insert_fan_out"),
+          Columns.id(job.id()),
+          idOf(job.spec().parent()),
+          self.toString(),
+          Columns.nanos(clock.instant()),
+          null);
     } else if (pause != null) {
       statement = "give_back";
       // The pause is rebased on the store's clock, since that of the scheduler stops while the
@@ -509,6 +536,7 @@ final class JobTables {
     }
     batch.execute(sql("keep_outcomes_of_schedules"), dialect.anyOf(jobs));
     List<JobId> deleted = batch.query(sql("delete_jobs"), JobTables::id, dialect.anyOf(jobs));
+    wakeParents(batch, deleted);
     for (String table : DETAILS) {
       batch.execute("DELETE FROM " + table + " WHERE job " + sql("anyOf"), dialect.anyOf(deleted));
     }
@@ -656,24 +684,32 @@ final class JobTables {
   static UnfinishedJob load(Claimed row) {
     List<JobEvent> history = HistoryText.read(row.version(), row.history(), Integer.MAX_VALUE);
     JobSpec spec = UnfinishedJob.fold(history).spec();
-    // The scheduler reads the items of a batch, and must not wait for the store.
-    Content payload = spec.batch() == null ? row.payload() : onHeap(row.payload());
+
     return UnfinishedJob.stored(
-        JobEvent.withSpec(history, spec.withPayload(payload)), row.history());
+        JobEvent.withSpec(history, spec.withPayload(row.payload())), row.history());
   }
 
   /**
-   * Loads a content onto the heap. A damaged one is returned unchanged, so that only its own job
-   * fails.
+   * The first line of the error of each of these jobs that has one, as this transaction sees them.
    */
-  private static Content onHeap(Content content) {
+  Map<JobId, String> errors(WriteBatch batch, Collection<JobId> ids) throws SQLException {
+    Map<JobId, Job> jobs = new HashMap<>();
+    if (!ids.isEmpty()) {
+      var _ =
+          batch.query(
+              HISTORY + sql("anyOf"), (row, _) -> addIfSound(row, jobs), dialect.anyOf(ids));
+    }
+    Map<JobId, String> errors = new HashMap<>();
+    jobs.forEach((id, job) -> job.error().ifPresent(error -> errors.put(id, error)));
+    return errors;
+  }
+
+  private static boolean addIfSound(ResultSet row, Map<JobId, Job> jobs) throws SQLException {
     try {
-      return content.from(Bytes.wrap(content.bytes().array()));
-    } catch (UncheckedIOException unreadable) {
-      if (content.bytes().isDamaged()) {
-        return content;
-      }
-      throw unreadable;
+      jobs.put(id(row, 0), stored(row).job());
+      return true;
+    } catch (DamagedJobException | StoreException _) {
+      return false; // A job that is damaged, or of a newer version, must not hide the others.
     }
   }
 
@@ -683,14 +719,8 @@ final class JobTables {
     reads
         .sql(HISTORY + sql("anyOf"))
         .param(dialect.anyOf(ids))
-        .query(
-            (ResultSet row) -> {
-              try {
-                jobs.put(id(row, 0), stored(row).job());
-              } catch (DamagedJobException | StoreException _) {
-                // A job that is damaged, or of a newer version, must not hide the others.
-              }
-            });
+        .query((row, _) -> addIfSound(row, jobs))
+        .list();
     return jobs;
   }
 
@@ -716,15 +746,13 @@ final class JobTables {
   }
 
   /**
-   * Up to 100 unfinished jobs and batches of this requester, without the shares of batches.
+   * Up to 100 unfinished jobs and batches of this requester.
    *
    * @param withWaiting whether to include those that wait in the store, because no other requester
    *     would run them
    */
   List<JobId> open(boolean withWaiting) {
-    WhereClause own =
-        new WhereClause()
-            .and("owner = ? AND outcome IS NULL AND coalesce(batch, id) = id", self.toString());
+    WhereClause own = new WhereClause().and("owner = ? AND outcome IS NULL ", self.toString());
     List<JobId> waiting =
         withWaiting ? ids(new WhereClause().and("waits_for IS NOT NULL"), "LIMIT 100") : List.of();
     return Stream.concat(ids(own, "ORDER BY id LIMIT 100").stream(), waiting.stream())
@@ -747,12 +775,16 @@ final class JobTables {
   List<JobId> page(JobQuery query) {
     WhereClause where = new WhereClause();
     switch (query.scope()) {
-      case Scope.Jobs _ -> where.and("batch IS NULL");
+      case Scope.Jobs _ ->
+          where.and(query.worker() == null ? "batch IS NULL AND parent IS NULL" : "batch IS NULL");
       case Scope.OldestFirst oldest ->
-          where.and("batch IS NULL").andIfPresent("id > ?", oldest.after(), Columns::id);
+          where
+              .and("batch IS NULL AND parent IS NULL")
+              .andIfPresent("id > ?", oldest.after(), Columns::id);
       case Scope.Batches _ -> where.and("batch = id");
-      case Scope.SharesOf(JobId batch) ->
-          where.and("batch = ?", Columns.id(batch)).and("id <> ?", Columns.id(batch));
+      case Scope.ChildrenOf(JobId parent) ->
+          where.and(
+              "id IN (SELECT job FROM children WHERE children.parent = ?)", Columns.id(parent));
     }
     if (!query.statuses().isEmpty()) {
       restrict(where, query.statuses());
@@ -799,13 +831,15 @@ final class JobTables {
    */
   private static void restrict(WhereClause where, Set<JobStatus> statuses) {
     if (statuses.stream().noneMatch(JobStatus::isFinal)) {
-      // Only a claimed job has a worker, so a list of running jobs does not read a million waiting
+      // Only a claimed job or a parent runs, so a list of running jobs does not read a million
+      // waiting
       // ones.
       boolean mayWait = !Set.of(JobStatus.DIALING, JobStatus.RUNNING).containsAll(statuses);
       where.and(
           mayWait
               ? "outcome IS NULL"
-              : "id IN (SELECT id FROM jobs WHERE outcome IS NULL AND owner > '')");
+              : "id IN (SELECT id FROM jobs WHERE outcome IS NULL AND owner > '' UNION ALL SELECT"
+                  + " id FROM jobs WHERE waits_for = 'CHILDREN')");
     } else if (statuses.stream().allMatch(JobStatus::isDead)) {
       where.and("outcome <> 'SUCCEEDED'");
     }

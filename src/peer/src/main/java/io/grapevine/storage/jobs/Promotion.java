@@ -2,10 +2,11 @@ package io.grapevine.storage.jobs;
 
 import static java.util.Objects.requireNonNull;
 
+import io.grapevine.coordination.Retries;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.sql.Columns;
@@ -99,9 +100,12 @@ final class Promotion {
    * What a pass has done.
    *
    * @param filledLanes those in which jobs have begun to wait for a worker
+   * @param parents the batches and retries that may make their children now
    * @param hasMore whether another pass should follow at once
    */
-  record Result(Set<Long> filledLanes, boolean hasMore) {}
+  record Result(Set<Long> filledLanes, List<JobId> parents, boolean hasMore) {}
+
+  private record Ready(JobId id, long lane, boolean isParent) {}
 
   private record Due(JobId id, @Nullable String wantedKey) {}
 
@@ -114,7 +118,7 @@ final class Promotion {
 
   Result run() throws SQLException {
     if (!StoreLock.PROMOTION.tryAcquire(batch, dialect)) {
-      return new Result(Set.of(), true);
+      return new Result(Set.of(), List.of(), true);
     }
     admitArrivals();
     noticeEnds();
@@ -123,16 +127,18 @@ final class Promotion {
       grantKeys(most);
     }
     var _ = tables.awaitEnds(batch, unsettled);
-    List<Long> lanes =
+    RowMapper<Ready> mapper =
+        (row, _) -> new Ready(Columns.job(row.getBytes(1)), row.getLong(2), row.getBoolean(3));
+    List<Ready> moved =
         ready.isEmpty()
             ? List.of()
-            : batch.query(
-                tables.sql("await_worker"),
-                (row, _) -> row.getLong(1),
-                now,
-                now,
-                dialect.anyOf(ready));
-    return new Result(Set.copyOf(lanes), hasMore);
+            : batch.query(tables.sql("await_worker"), mapper, now, now, dialect.anyOf(ready));
+    List<JobId> parents = moved.stream().filter(Ready::isParent).map(Ready::id).toList();
+    tables.wakeParents(batch, parents);
+    return new Result(
+        moved.stream().filter(it -> !it.isParent()).map(Ready::lane).collect(Collectors.toSet()),
+        parents,
+        hasMore);
   }
 
   private <T> List<T> step(List<T> rows) {
@@ -206,6 +212,10 @@ final class Promotion {
                 row.getBoolean(4));
     List<@Nullable Object[]> cancellations = new ArrayList<>();
     Map<JobId, Ended> sources = new HashMap<>();
+    Map<JobId, String> errors =
+        tables.errors(
+            batch,
+            ends.values().stream().filter(it -> it.outcome().isDead()).map(Ended::id).toList());
     for (Link link :
         batch.query(
             tables.sql("unlink_successors"), mapper, dialect.anyOf(ends.keySet()), successors)) {
@@ -214,7 +224,8 @@ final class Promotion {
         cancellations.add(
             new Object[] {
               Columns.id(link.job()),
-              "its predecessor %s ended as %s".formatted(job.id(), job.outcome())
+              Retries.cancellationBy(
+                  job.id(), job.outcome(), errors.getOrDefault(job.id(), "The job is damaged."))
             });
         hasMore = true;
       } else if (link.needsResult() && job.resultType() != null) {
@@ -241,7 +252,7 @@ final class Promotion {
       Ended source = requireNonNull(sources.get(job.id()));
       payloads.add(
           new Object[] {
-            ShareFormat.plainMediaType(requireNonNull(source.resultType())),
+            ListTypes.plainMediaType(requireNonNull(source.resultType())),
             Columns.id(source.id()),
             Columns.id(job.id())
           });

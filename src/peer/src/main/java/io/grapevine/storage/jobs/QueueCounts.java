@@ -5,6 +5,7 @@ import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.StoredQueue;
+import io.grapevine.coordination.StoredQueue.Size;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -105,12 +106,10 @@ final class QueueCounts implements StoredQueue, AutoCloseable {
    * Notes that this requester has stored a job, if the sign is 1, or has ended one, if it is -1.
    */
   synchronized void changed(JobSpec job, int sign) {
-    if (job.batch() == null || job.isBatch()) {
-      Size size = new Size(sign, sign * job.payload().size());
-      current.add(job.client(), size);
-      (sign > 0 ? stored : ended)
-          .merge(job.client(), new Size(1, job.payload().size()), Size::plus);
-    }
+
+    Size size = new Size(sign, sign * job.payload().size());
+    current.add(job.client(), size);
+    (sign > 0 ? stored : ended).merge(job.client(), new Size(1, job.payload().size()), Size::plus);
   }
 
   private Duration count() {

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,6 +67,7 @@ final class QueueWatch implements AutoCloseable {
   private final SqlQueues queues;
   private final InstantSource clock;
   private final LaneScan lanes;
+  private final Consumer<JobId> wakeParent;
   private final PeriodicTask task =
       new PeriodicTask("store-queue", MAX_SLEEP, () -> JournalFailures.read(this::poll));
 
@@ -98,7 +100,13 @@ final class QueueWatch implements AutoCloseable {
   private record Doomed(JobId id, long bytes) {}
 
   QueueWatch(
-      Database database, JobTables tables, Claims claims, SqlQueues queues, InstantSource clock) {
+      Database database,
+      JobTables tables,
+      Claims claims,
+      SqlQueues queues,
+      InstantSource clock,
+      Consumer<JobId> wakeParent) {
+    this.wakeParent = wakeParent;
     this.queues = queues;
     this.database = database;
     this.tables = tables;
@@ -195,6 +203,7 @@ final class QueueWatch implements AutoCloseable {
           .forEach(job -> requireNonNull(ownership).report(new SchedulerEvent.Enqueued(job)));
       wakeOthers();
     }
+    result.parents().forEach(wakeParent);
     return result.hasMore();
   }
 

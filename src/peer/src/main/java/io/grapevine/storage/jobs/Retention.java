@@ -13,7 +13,6 @@ import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -44,9 +43,9 @@ import org.springframework.jdbc.core.simple.JdbcClient;
  * <p>Before any success is deleted for its size, the large payloads of successes are dropped, since
  * a client comes back for the result. They are also dropped when SQLite's disk nears its reserve.
  *
- * <p>The shares of a batch count as jobs, but are deleted only with their batch, since its results
- * are read from them. A job stays as long as its callback is pending, and until the jobs that wait
- * for it have been updated. An idempotency key stays for a day, even if its job does not.
+ * <p>A tree counts as one job with the size of all, and the children follow when its root is
+ * deleted. A job stays as long as its callback is pending, and until the jobs that wait for it have
+ * been updated. An idempotency key stays for a day, even if its job does not.
  */
 final class Retention implements AutoCloseable {
 
@@ -66,19 +65,13 @@ final class Retention implements AutoCloseable {
   // A job that fails one of these two conditions is neither deleted nor counted.
   private static final String SMALL_OR_OLD =
       "(content_size <= " + Bytes.MAX_ARRAY + " OR finished_at < ?)";
-  private static final String NO_CALLBACK =
-      "coalesce(batch, id) NOT IN " + SqlCallbackStore.PENDING_JOBS;
+  private static final String NO_CALLBACK = "id NOT IN " + SqlCallbackStore.PENDING_JOBS;
 
-  /** Sums up the accounts from the index alone. A share counts under the outcome of its batch. */
+  /** Sums up the accounts from the index alone. */
   private static final String ACCOUNTS =
       """
-      SELECT client, CASE WHEN batch IS NULL THEN outcome ELSE (SELECT outcome FROM jobs whole WHERE whole.id = sums.batch) END,
-        sum(job_count), sum(bytes), min(oldest)
-      FROM (
-        SELECT client, outcome, batch, count(*) FILTER (WHERE %s) AS job_count, sum(content_size) FILTER (WHERE %<s) AS bytes,
-          min(finished_at) AS oldest
-        FROM jobs WHERE outcome IS NOT NULL AND %s GROUP BY outcome, client, batch) sums
-      GROUP BY 1, 2
+      SELECT client, outcome, count(*) FILTER (WHERE %s), sum(content_size) FILTER (WHERE %<s), min(finished_at)
+      FROM jobs WHERE outcome IS NOT NULL AND parent IS NULL AND %s GROUP BY outcome, client
       """
           .formatted(SMALL_OR_OLD, NO_CALLBACK);
 
@@ -157,7 +150,7 @@ final class Retention implements AutoCloseable {
     String sum =
         "SELECT coalesce(sum(content_size), 0) FROM jobs WHERE outcome IN ('SUCCEEDED', 'FAILED',"
             + " 'REFUSED', 'CANCELLED', 'EXPIRED') AND client = ? AND finished_at >= ? AND"
-            + " content_size > ?";
+            + " content_size > ? AND parent IS NULL";
     return reads
         .sql(sum)
         .params(client, sparedSince(), Bytes.MAX_ARRAY)
@@ -276,23 +269,17 @@ final class Retention implements AutoCloseable {
   }
 
   private List<Account> accounts() {
-    List<Account> accounts = new ArrayList<>();
-    reads
+    return reads
         .sql(ACCOUNTS)
         .params(sparedSince(), sparedSince())
         .query(
-            (ResultSet row) -> {
-              // The shares of an unfinished batch have no outcome here.
-              if (row.getString(2) != null) {
-                accounts.add(
-                    new Account(
-                        row.getString(1),
-                        JobStatus.valueOf(row.getString(2)),
-                        new Size(row.getLong(3), row.getLong(4)),
-                        row.getLong(5)));
-              }
-            });
-    return accounts;
+            (row, _) ->
+                new Account(
+                    row.getString(1),
+                    JobStatus.valueOf(row.getString(2)),
+                    new Size(row.getLong(3), row.getLong(4)),
+                    row.getLong(5)))
+        .list();
   }
 
   /**
@@ -306,7 +293,9 @@ final class Retention implements AutoCloseable {
     List<Finished> oldest =
         finished(
             "outcome = ? AND client = ? AND finished_at >= ? AND finished_at < ? AND awaited IS"
-                + " NULL AND coalesce(batch, id) = id AND "
+                + " NULL AND parent IS NULL AND "
+                + tables.sql("not_needed_by_retry")
+                + " AND "
                 + SMALL_OR_OLD
                 + " AND "
                 + NO_CALLBACK
@@ -321,50 +310,23 @@ final class Retention implements AutoCloseable {
     if (jobs.isEmpty()) {
       return Size.ZERO;
     }
-    Size deleted = deleteWhole(jobs);
+    Size deleted = delete(jobs);
     account.oldest = jobs.getLast().at();
     account.size = account.size.minus(deleted);
     return deleted;
   }
 
-  /**
-   * The first jobs that make up a surplus. They end at a batch, whose shares are not counted yet.
-   */
+  /** The first jobs that make up a surplus. */
   private static List<Finished> covering(Size surplus, List<Finished> jobs) {
     long bytes = 0;
     for (int count = 1; count <= jobs.size(); count++) {
       Finished last = jobs.get(count - 1);
       bytes += last.bytes();
-      if ((last.isBatch() && !surplus.equals(EVERYTHING))
-          || (count >= surplus.jobs() && bytes >= surplus.bytes())) {
+      if (count >= surplus.jobs() && bytes >= surplus.bytes()) {
         return jobs.subList(0, count);
       }
     }
     return jobs;
-  }
-
-  /** Deletes jobs, and batches with their shares. */
-  private Size deleteWhole(List<Finished> oldest) {
-    Size deleted = Size.ZERO;
-    List<Finished> bare = new ArrayList<>();
-    for (Finished job : oldest) {
-      // Delete a batch after its shares, so that an interrupted deletion is completed later.
-      List<Finished> shares;
-      Size portion;
-      do {
-        byte[] id = Columns.id(job.id());
-        shares =
-            job.isBatch()
-                ? finished("batch = ? AND id <> ? LIMIT ?", id, id, JOBS_PER_WRITE)
-                : List.of();
-        portion = delete(shares);
-        deleted = deleted.plus(portion);
-      } while (portion.jobs() > 0);
-      if (shares.isEmpty()) {
-        bare.add(job);
-      }
-    }
-    return deleted.plus(delete(bare));
   }
 
   /**
@@ -373,15 +335,9 @@ final class Retention implements AutoCloseable {
    */
   private List<Finished> finished(String condition, Object... values) {
     String sql =
-        "SELECT id, content_size, batch, finished_at FROM jobs WHERE outcome IS NOT NULL AND "
-            + condition;
+        "SELECT id, content_size, finished_at FROM jobs WHERE outcome IS NOT NULL AND " + condition;
     RowMapper<Finished> mapper =
-        (row, _) ->
-            new Finished(
-                Columns.job(row.getBytes(1)),
-                row.getLong(2),
-                row.getBytes(3) != null,
-                row.getLong(4));
+        (row, _) -> new Finished(Columns.job(row.getBytes(1)), row.getLong(2), row.getLong(3));
     return JournalFailures.await(
         database.writer().call(batch -> batch.query(sql, mapper, values)), WRITE_LIMIT);
   }
@@ -441,10 +397,7 @@ final class Retention implements AutoCloseable {
     task.close();
   }
 
-  /**
-   * @param isBatch whether it is a batch or a share of one
-   */
-  private record Finished(JobId id, long bytes, boolean isBatch, long at) {}
+  private record Finished(JobId id, long bytes, long at) {}
 
   private record Payload(JobId job, String client, long bytes) {}
 

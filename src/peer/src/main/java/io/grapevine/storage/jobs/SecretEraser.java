@@ -88,17 +88,13 @@ final class SecretEraser implements AutoCloseable {
     }
   }
 
-  /**
-   * Finds the jobs whose secrets can be erased. A share must wait until its batch is over, because
-   * the batch may rerun its items.
-   */
+  /** Finds the jobs whose secrets can be erased. */
   private List<JobId> due(WorkType type) {
     return database
         .reads()
         .sql(
             "SELECT id FROM jobs WHERE secrets = 'STORED' AND outcome IS NOT NULL AND type = ?"
-                + " AND NOT EXISTS (SELECT 1 FROM jobs whole"
-                + " WHERE whole.id = jobs.batch AND whole.outcome IS NULL) LIMIT ?")
+                + " LIMIT ?")
         .params(type.name(), JOBS_PER_PASS)
         .query((row, _) -> Columns.job(row.getBytes(1)))
         .list();

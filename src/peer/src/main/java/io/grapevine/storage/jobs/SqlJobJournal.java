@@ -6,10 +6,12 @@ import static io.grapevine.storage.jobs.JournalFailures.read;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.CallbackStore;
+import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobLogs;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.ScheduleStore;
@@ -19,6 +21,7 @@ import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.machine.DiskRoom;
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -27,8 +30,11 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.BoundedMap;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
@@ -52,6 +58,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -95,6 +102,9 @@ public final class SqlJobJournal implements JobJournal {
 
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
 
+  /** The plans of so many batches are cached. */
+  private static final int MAX_PLANS = 8;
+
   private static final Duration CANCEL_LIMIT = Duration.ofSeconds(8);
 
   /** These hints to the other requesters are followed by the id of a job. */
@@ -127,6 +137,8 @@ public final class SqlJobJournal implements JobJournal {
    */
   private final Map<String, CompletableFuture<Void>> keys = new ConcurrentHashMap<>();
 
+  private final SqlJobTrees trees;
+  private volatile @Nullable ParentWatch parents;
   private volatile @Nullable SecretEraser eraser;
 
   private SqlJobJournal(PeerId self, Database database, JournalConfig config, InstantSource clock) {
@@ -139,7 +151,8 @@ public final class SqlJobJournal implements JobJournal {
     this.counts = new QueueCounts(tables, database.reads());
     this.queues = new SqlQueues(database, counts, clock, this::wake);
     this.claims = new Claims(self, database, tables, lease, queues, clock, this::endDamaged);
-    this.queue = new QueueWatch(database, tables, claims, queues, clock);
+    this.queue = new QueueWatch(database, tables, claims, queues, clock, this::wakeParent);
+    this.trees = new SqlJobTrees(database, tables);
     this.retention = new Retention(database, tables, counts, config, clock, this::forget);
     this.isDurable = database.isDurable();
     this.callbacks = new SqlCallbackStore(self, database, tables);
@@ -180,6 +193,24 @@ public final class SqlJobJournal implements JobJournal {
    */
   public void eraseSecrets(WorkCatalog catalog) {
     eraser = SecretEraser.start(database, tables, catalog);
+  }
+
+  /** Starts making the children of parents, and ending those parents. Only a requester does. */
+  public void tendParents(ChildPolicy policy, Spool spool) {
+    Map<JobId, BatchPlan> plans = Collections.synchronizedMap(new BoundedMap<>(MAX_PLANS));
+    ParentWatch watch =
+        new ParentWatch(new Parent.Context(self, this, tables, trees, policy, spool, clock, plans));
+    parents = watch;
+    watch.start();
+  }
+
+  private void wakeParent(@Nullable JobId parent) {
+    Optional.ofNullable(parents).ifPresent(it -> it.wake(parent));
+  }
+
+  @Override
+  public JobTrees trees() {
+    return trees;
   }
 
   @Override
@@ -238,7 +269,7 @@ public final class SqlJobJournal implements JobJournal {
                 Set<JobId> answers = Set.copyOf(ids);
                 events.stream()
                     .filter(event -> answers.contains(event.job()))
-                    .forEach(event -> stored(event.spec(), event.spec().options().isScheduled()));
+                    .forEach(event -> stored(event.spec(), event.spec().needsPromotion()));
               } else if (!(cause(failure) instanceof KeyTakenException)) {
                 throw journalException(failure);
               }
@@ -276,15 +307,15 @@ public final class SqlJobJournal implements JobJournal {
     JobOptions options = row.job().spec().options();
     stored(
         row.job().spec(),
-        row.key() != null || options.uniqueKey() != null || options.isScheduled());
+        row.key() != null || options.uniqueKey() != null || row.job().spec().needsPromotion());
   }
 
-  private NewJob unclaimed(JobEvent.Submitted event, Content payload, @Nullable Key key) {
+  NewJob unclaimed(JobEvent.Submitted event, Content payload, @Nullable Key key) {
     String history = HistoryText.line(0, event);
     return new NewJob(Job.submitted(event), history, payload, key, false, hasSecrets(event.spec()));
   }
 
-  private void stored(JobSpec job, boolean needsPromotion) {
+  void stored(JobSpec job, boolean needsPromotion) {
     counts.changed(job, 1);
     waits(needsPromotion);
     announce(job.id());
@@ -382,7 +413,7 @@ public final class SqlJobJournal implements JobJournal {
         .thenApply(
             id -> {
               if (id.equals(Optional.of(job.id()))) {
-                waits(job.options().isScheduled());
+                waits(job.needsPromotion());
                 announce(job.id());
               }
               return id;
@@ -484,6 +515,7 @@ public final class SqlJobJournal implements JobJournal {
 
   /** Lets all requesters look at the store at once. */
   void wake() {
+    wakeParent(null);
     queue.wake();
   }
 
@@ -558,19 +590,23 @@ public final class SqlJobJournal implements JobJournal {
     Write write =
         batch -> {
           written.prepare(batch, job.change());
-          Change change = written.change();
-          tables.update(batch, change);
-          if (change.job().status().isFinal()) {
-            queue.concluding(batch);
-          }
-          if (change.job().status().isFinal() && change.job().spec().options().callback() != null) {
-            callbacks.insert(batch, change.job().spec(), CallbackStatus.dueAt(clock.instant()));
-          }
+          update(batch, written.change());
         };
     var _ =
         writer
             .submit(write, job.pendingBytes())
             .whenComplete((_, failure) -> ended(written, failure));
+  }
+
+  /** Writes the history of a claimed job, and what follows from its outcome. */
+  void update(WriteBatch batch, Change change) throws SQLException {
+    tables.update(batch, change);
+    if (change.job().status().isFinal()) {
+      queue.concluding(batch);
+      if (change.job().spec().options().callback() != null) {
+        callbacks.insert(batch, change.job().spec(), CallbackStatus.dueAt(clock.instant()));
+      }
+    }
   }
 
   /** One write of a claimed job. The writer may run it more than once, and the last run counts. */
@@ -620,9 +656,12 @@ public final class SqlJobJournal implements JobJournal {
     List<CompletableFuture<Void>> waiting = job.written(change);
     JobId id = change.job().id();
     if (change.job().status().isFinal()) {
-      finished.add(job.withoutPayload(), change.result(), job.history());
+      finished.add(job.withoutPayload(), change.result());
       claims.remove(id, job);
       concluded(change.job());
+    } else if (change.job().isParent()) {
+      claims.remove(id, job);
+      wakeParent(id);
     } else if (change.pause() != null) {
       claims.remove(id, job);
       if (change.pause().isZero()) {
@@ -642,12 +681,13 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   /** Tells the other requesters on this store that the history of a job has grown. */
-  private void announce(JobId job) {
+  void announce(JobId job) {
     database.notifications().publish(job.toString());
   }
 
   /** Notifies those who wait for the end of a job that its outcome is committed. */
-  private void concluded(Job job) {
+  void concluded(Job job) {
+    Optional.ofNullable(job.spec().parent()).ifPresent(this::wakeParent);
     queue.concluded(job.spec());
     counts.changed(job.spec(), -1);
     Optional.ofNullable(eraser).ifPresent(it -> it.finished(job.spec()));
@@ -685,7 +725,8 @@ public final class SqlJobJournal implements JobJournal {
                     List.of(),
                     List.of(),
                     null,
-                    use.finishedAt()));
+                    use.finishedAt(),
+                    false));
   }
 
   /** Returns a cached unfinished job, provided that its submission is durable. */
@@ -771,7 +812,6 @@ public final class SqlJobJournal implements JobJournal {
   public List<JobEvent> history(JobId id) {
     return stored(id)
         .map(UnfinishedJob::history)
-        .or(() -> finished.find(id).map(FinishedJobs.Finished::history))
         .orElseGet(
             () -> read(() -> tables.find(id)).map(JobTables.Stored::history).orElse(List.of()));
   }
@@ -791,7 +831,8 @@ public final class SqlJobJournal implements JobJournal {
     return finished
         .find(id)
         .map(FinishedJobs.Finished::result)
-        .or(() -> read(() -> tables.result(id)));
+        .or(() -> read(() -> tables.result(id)))
+        .filter(result -> !ListTypes.isChildren(result.mediaType()));
   }
 
   @Override
@@ -921,6 +962,7 @@ public final class SqlJobJournal implements JobJournal {
   @Override
   public void close() {
     Optional.ofNullable(eraser).ifPresent(SecretEraser::close);
+    Optional.ofNullable(parents).ifPresent(ParentWatch::close);
     queue.close();
     counts.close();
     claims.close();

@@ -5,7 +5,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.data.Bytes;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -194,7 +193,7 @@ final class UnfinishedJob {
         || after.openAttempt().isEmpty()) {
       return 0;
     }
-    return after.spec().batch() == null ? 1 : ShareFormat.count(after.spec().payload());
+    return 1;
   }
 
   /** Applies a change that is durable, and returns the futures that waited for it, in order. */
@@ -271,6 +270,7 @@ final class UnfinishedJob {
         durable.refusals(),
         durable.attempts(),
         durable.outcome(),
-        durable.finishedAt());
+        durable.finishedAt(),
+        durable.isParent());
   }
 }

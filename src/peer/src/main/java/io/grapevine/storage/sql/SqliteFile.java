@@ -152,7 +152,7 @@ public final class SqliteFile {
   public static void warnIfLeftBehind(Path file) {
     String count =
         "SELECT count(*), (SELECT count(*) FROM schedules) FROM jobs WHERE outcome IS NULL AND"
-            + " coalesce(batch, id) = id";
+            + " parent IS NULL";
     SQLiteConfig config = new SQLiteConfig();
     config.setReadOnly(true);
     try {

@@ -10,7 +10,6 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.work.BatchPlanner;
-import io.grapevine.work.HostPlan;
 import io.grapevine.work.PayloadInspector;
 import io.grapevine.work.WorkHandler;
 import java.time.Duration;
@@ -112,7 +111,7 @@ public final class HandlerCatalog implements WorkCatalog {
   public BatchPlan plan(WorkType type, Content items) {
     return handler(type, BatchPlanner.class)
         .<BatchPlan>map(planner -> new GuardedPlan(planner, items))
-        .orElseGet(HostPlan::new);
+        .orElse(BatchPlan.FIXED);
   }
 
   @Override

@@ -46,7 +46,6 @@ final class HandlerRun {
   private final CountDownLatch reported = new CountDownLatch(1);
   private final AtomicLong sent = new AtomicLong();
   private volatile Optional<TraceParent> trace = Optional.empty();
-  private volatile Runnable onReconnect = () -> {};
 
   private final List<Future<?>> scheduled = new ArrayList<>();
   private @Nullable Thread working;
@@ -104,28 +103,13 @@ final class HandlerRun {
       for (int from = start; from < end; from += RunListener.MAX_PIECE) {
         byte[] piece =
             Arrays.copyOfRange(source, from, Math.min(end, from + RunListener.MAX_PIECE));
-        send(mediaType, sent.getAndAdd(piece.length), piece);
+        sent.addAndGet(piece.length);
+        listener.written(assignment, mediaType, Bytes.wrap(piece));
       }
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the run was stopped");
     }
-  }
-
-  /** Sends the piece of the result that begins at this position. */
-  void send(String mediaType, long position, byte[] piece)
-      throws IOException, InterruptedException {
-    listener.written(assignment, mediaType, position, Bytes.wrap(piece));
-  }
-
-  /** Sets the action for {@link #reconnected}. It must not block. */
-  void onReconnect(Runnable action) {
-    onReconnect = action;
-  }
-
-  /** The requester has presented the award again, on a new channel. */
-  void reconnected() {
-    onReconnect.run();
   }
 
   /** The number of bytes of live output sent so far. */

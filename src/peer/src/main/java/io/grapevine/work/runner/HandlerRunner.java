@@ -5,7 +5,6 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Variant;
@@ -36,7 +35,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * Runs each attempt on a platform thread of its own, since handlers may compute. The worker's slots
@@ -254,18 +252,7 @@ public final class HandlerRunner implements JobRunner {
   }
 
   private RunResult work(HandlerRun run, WorkHandler handler) {
-    if (!ShareFormat.isShare(run.payload())) {
-      RunContext job = new RunContext(run, null, config.spool());
-      return guarded(run, () -> result(job, handler));
-    }
-    ShareRunner share =
-        new ShareRunner(
-            run,
-            config,
-            () -> pausedFor().isPositive(),
-            item -> guarded(run, () -> result(item, handler)),
-            lines -> stop(run, guarded(run, lines)));
-    return guarded(run, share::work);
+    return guarded(run, () -> result(new RunContext(run, config.spool()), handler));
   }
 
   private WorkResult result(RunContext job, WorkHandler handler) throws InterruptedException {
@@ -300,10 +287,8 @@ public final class HandlerRunner implements JobRunner {
           result.content(), new Usage(run.elapsed(), run.payload().size(), size));
     } catch (WorkException failure) {
       if (failure.getCause() != null) {
-        // Log items at DEBUG only: a batch may have thousands, and its results report each failure.
-        LOG.atLevel(ShareFormat.isShare(run.payload()) ? Level.DEBUG : Level.INFO)
-            .log(
-                "{} failed in {}: {}", run.type(), run.assignment(), failure.getMessage(), failure);
+        LOG.info(
+            "{} failed in {}: {}", run.type(), run.assignment(), failure.getMessage(), failure);
       }
       return new RunResult.Failed(failure.failure());
     } catch (InterruptedException interrupt) {
@@ -332,14 +317,6 @@ public final class HandlerRunner implements JobRunner {
     HandlerRun run = runs.get(assignment);
     if (run != null) {
       stop(run, new RunResult.Failed(CANCELLED));
-    }
-  }
-
-  @Override
-  public void reconnected(Assignment assignment) {
-    HandlerRun run = runs.get(assignment);
-    if (run != null) {
-      run.reconnected();
     }
   }
 

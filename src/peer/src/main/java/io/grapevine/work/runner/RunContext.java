@@ -2,10 +2,8 @@ package io.grapevine.work.runner;
 
 import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.BatchItem;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
-import io.grapevine.job.JobId;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
@@ -20,7 +18,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
@@ -28,10 +25,8 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/** What a handler sees of its run: a whole job, or one item of a share. */
+/** What a handler sees of its run. */
 final class RunContext implements JobContext, AutoCloseable {
-  /** Spreads numbers over 64 bits: 2^64 divided by the golden ratio. */
-  private static final long SPREAD = 0x9E3779B97F4A7C15L;
 
   /**
    * Limits concurrent hashing of large results. I/O-bound handlers have many slots, which must not
@@ -41,33 +36,19 @@ final class RunContext implements JobContext, AutoCloseable {
       new Semaphore(Runtime.getRuntime().availableProcessors(), true);
 
   private final HandlerRun run;
-  private final @Nullable BatchItem item;
+
   private final Spool.Scope spool;
   private final Queue<HeapBudget.Reserved> memory = new ConcurrentLinkedQueue<>();
   private @Nullable Output output;
-  private volatile @Nullable Duration pause;
 
-  /**
-   * @param item absent for a whole job
-   */
-  RunContext(HandlerRun run, @Nullable BatchItem item, Spool spool) {
+  RunContext(HandlerRun run, Spool spool) {
     this.run = run;
-    this.item = item;
     this.spool = spool.of(run.assignment().attempt().job());
   }
 
-  /** An item has a job id of its own, which follows from the share and the item's number. */
   @Override
   public AttemptId attempt() {
-    AttemptId attempt = new AttemptId(run.assignment().attempt().job(), run.number());
-    if (item == null) {
-      return attempt;
-    }
-    UUID id = attempt.job().value();
-    long named = id.getLeastSignificantBits() ^ ((item.number() * SPREAD) >>> 2);
-    // Another attempt of the share is another attempt of each item.
-    int number = item.attempt() + attempt.number() - 1;
-    return new AttemptId(new JobId(new UUID(id.getMostSignificantBits(), named)), number);
+    return new AttemptId(run.assignment().attempt().job(), run.number());
   }
 
   @Override
@@ -76,13 +57,8 @@ final class RunContext implements JobContext, AutoCloseable {
   }
 
   @Override
-  public boolean isItem() {
-    return item != null;
-  }
-
-  @Override
   public Content payload() {
-    return item == null ? run.payload() : Content.of(Content.JSON, item.payload().array());
+    return run.payload();
   }
 
   @Override
@@ -105,34 +81,14 @@ final class RunContext implements JobContext, AutoCloseable {
     return run.isCancelled();
   }
 
-  /**
-   * Reports progress, except for an item of a batch, whose share reports the count of finished
-   * items instead.
-   */
   @Override
   public void progress(int percent, String message) {
-    if (item == null) {
-      run.progress(percent, message);
-    }
+    run.progress(percent, message);
   }
 
   @Override
   public void log(String text) {
     run.log(text);
-  }
-
-  @Override
-  public void pause(Duration time) throws InterruptedException {
-    if (item != null) {
-      pause = time;
-      throw WorkException.retryable("This item has to wait.").after(time);
-    }
-    Thread.sleep(time);
-  }
-
-  /** The pause for which an item has asked; absent if it began its work. */
-  @Nullable Duration pause() {
-    return pause;
   }
 
   @Override
@@ -246,7 +202,7 @@ final class RunContext implements JobContext, AutoCloseable {
    * thread-safe.
    */
   private final class Output extends OutputStream {
-    private final boolean isLive = item == null && run.isLive();
+    private final boolean isLive = run.isLive();
     private final Spool.Writer kept = spool.writer();
     private final String mediaType;
 

@@ -1,14 +1,12 @@
 package io.grapevine.work.runner;
 
 import io.grapevine.coordination.machine.Spool;
-import io.grapevine.job.ShareFormat;
 import java.time.Duration;
 
 /**
  * Limits of the runner.
  *
  * @param spool takes large results
- * @param maxShareSize bytes of the results of a share; an item with more is a permanent failure
  * @param stopGrace how long an interrupted handler may take to return before its thread is
  *     abandoned
  * @param progressInterval shortest time between two reports of progress of one run
@@ -16,18 +14,13 @@ import java.time.Duration;
  *     work
  */
 public record RunnerConfig(
-    Spool spool,
-    int maxShareSize,
-    Duration stopGrace,
-    Duration progressInterval,
-    int maxAbandoned) {
+    Spool spool, Duration stopGrace, Duration progressInterval, int maxAbandoned) {
 
   /**
    * Returns the defaults: a grace period of 5 s, 4 progress reports a second, and 16 abandoned
    * threads.
    */
   public static RunnerConfig of(Spool spool) {
-    return new RunnerConfig(
-        spool, ShareFormat.MAX_RESULT_SIZE, Duration.ofSeconds(5), Duration.ofMillis(250), 16);
+    return new RunnerConfig(spool, Duration.ofSeconds(5), Duration.ofMillis(250), 16);
   }
 }

@@ -2,7 +2,6 @@ package io.grapevine.work.runner;
 
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.Content;
-import io.grapevine.job.ShareFormat;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,8 +31,7 @@ final class SecretMembers {
     try (MappingIterator<JsonNode> values =
         JsonMapper.shared().readerFor(JsonNode.class).readValues(payload.bytes().stream())) {
       while (values.hasNextValue()) {
-        JsonNode line = values.nextValue();
-        JsonNode item = ShareFormat.isShare(payload) ? line.path("payload") : line;
+        JsonNode item = values.nextValue();
         for (String member : members) {
           if (item.path(member) instanceof ObjectNode object) {
             List.copyOf(object.propertyNames()).forEach(name -> object.put(name, HIDDEN));
@@ -42,7 +40,7 @@ final class SecretMembers {
           }
           isChanged |= item.has(member);
         }
-        lines.writeBytes(JsonMapper.shared().writeValueAsBytes(line));
+        lines.writeBytes(JsonMapper.shared().writeValueAsBytes(item));
         lines.write('\n');
       }
     }

@@ -18,11 +18,11 @@ version <= 1
 -- name: insert_job
 -- It affects a row also when a commit is repeated, but not when the id belongs to another submission.
 INSERT INTO jobs (
-  id, owner, client, type, status, worker, batch, submitted_at, content_size, secrets,
+  id, owner, client, type, status, worker, batch, parent, submitted_at, content_size, secrets,
   waits_for, lane, due_at, timeout, expires_at, wake_at, concurrency_key, concurrency_limit, awaited, payload_from,
   version, history)
 SELECT * FROM ${rows
-  id bytea, owner text, client text, type text, status text, worker text, batch bytea, submitted_at bigint, content_size bigint, secrets text,
+  id bytea, owner text, client text, type text, status text, worker text, batch bytea, parent bytea, submitted_at bigint, content_size bigint, secrets text,
   waits_for text, lane bigint, due_at bigint, timeout bigint, expires_at bigint, wake_at bigint, concurrency_key text,
   concurrency_limit integer, awaited integer, payload_from bytea, version integer, history text}
 WHERE TRUE
@@ -95,6 +95,23 @@ FROM ${rows
   status text, worker text, version integer, history text, id bytea, owner text}
 WHERE jobs.id ${equals given.id} AND jobs.owner = given.owner
 
+-- name: await_children
+UPDATE jobs SET owner = NULL, waits_for = 'CHILDREN', result_type = ?, result_digest = ?, result = ?, result_large = ?,
+  status = ?, worker = ?, version = ?, history = ?
+WHERE id = ? AND owner = ?
+
+-- name: insert_fan_out
+-- It adds a row for a job with a list of its own, and for the retry of a parent that has kept its list.
+INSERT INTO fan_outs (job, root, depth, requester, wake_at)
+SELECT id, coalesce((SELECT root FROM fan_outs WHERE job = given.parent), id),
+  1 + coalesce((SELECT depth FROM fan_outs WHERE job = given.parent), 0), given.requester, given.due
+FROM ${rows id bytea, parent bytea, requester text, due bigint, retry_of bytea}
+WHERE retry_of IS NULL OR (SELECT reusable FROM fan_outs WHERE job = given.retry_of) = 1
+ON CONFLICT DO NOTHING
+
+-- name: wake_parents
+UPDATE fan_outs SET wake_at = ?, version = version + 1 WHERE job ${anyOf}
+
 -- name: add_rewards
 -- It runs before finish_job, so a commit that is repeated finds its jobs finished and adds nothing.
 INSERT INTO rewards (worker, requester, reward)
@@ -148,7 +165,7 @@ SELECT due_at, id FROM jobs WHERE waits_for = 'WORKER' AND lane = ? AND ${readab
 
 -- name: claim_jobs
 -- For jobs that have to end, whatever they wait for.
-WITH next AS MATERIALIZED (SELECT id FROM jobs WHERE id ${anyOf} AND owner IS NULL AND ${readable} ${skipLocked})
+WITH next AS MATERIALIZED (SELECT id FROM jobs WHERE id ${anyOf} AND owner IS NULL AND waits_for <> 'CHILDREN' AND ${readable} ${skipLocked})
 UPDATE jobs SET owner = ?, waits_for = NULL WHERE id ${in SELECT id FROM next}
 RETURNING id
 
@@ -208,6 +225,7 @@ RETURNING id
 
 -- name: cancelled_jobs
 SELECT id, content_size FROM jobs WHERE cancellation IS NOT NULL AND outcome IS NULL AND coalesce(owner, '') = '' AND ${readable}
+  AND coalesce(waits_for, '') <> 'CHILDREN'
 ORDER BY submitted_at LIMIT ?
 
 -- Promotion ------------------------------------------------------------------------------------------------------------
@@ -280,11 +298,12 @@ WHERE waits_for = 'TIME' AND wake_at <= ? ORDER BY wake_at LIMIT ? ${skipLocked}
 UPDATE jobs SET waits_for = 'KEY', wake_at = 0 WHERE id ${anyOf} AND coalesce(waits_for, '') = 'TIME'
 
 -- name: await_worker
--- The timeout begins when a job gets here for the first time.
-UPDATE jobs SET waits_for = 'WORKER', status = CASE WHEN status = 'SCHEDULED' THEN 'QUEUED' ELSE status END,
+-- The timeout begins when a job gets here for the first time. A job that has its list of children already needs no worker.
+UPDATE jobs SET waits_for = coalesce((SELECT 'CHILDREN' FROM fan_outs WHERE job = jobs.id), 'WORKER'),
+  status = CASE WHEN status = 'SCHEDULED' THEN 'QUEUED' ELSE status END,
   ready_at = ${greatest}(due_at, wake_at), expires_at = coalesce(expires_at, ? + timeout), wake_at = coalesce(expires_at, ? + timeout)
 WHERE id ${anyOf} AND coalesce(waits_for, '') IN ('TIME', 'KEY')
-RETURNING lane
+RETURNING id, lane, waits_for = 'CHILDREN'
 
 -- name: next_of_keys
 -- The first jobs that wait for a key, each with its limit and the number of the key's holders. Due jobs that are still in
@@ -314,8 +333,8 @@ SELECT id FROM jobs wanted WHERE id ${anyOf} AND (SELECT 1 FROM jobs WHERE id = 
 -- name: count_unfinished
 -- One statement has one snapshot, so a job that is claimed meanwhile is in exactly one of the two parts.
 -- The first counts the waiting jobs from the index alone, and reads one job of each lane for the client and the type.
--- The second counts the claimed jobs. It leaves out the shares of a batch, whose requester counts the items that wait.
-SELECT client, type, CASE WHEN sums.waits_for = 'WORKER' THEN 'DUE' ELSE 'SCHEDULED' END,
+-- The second counts the claimed jobs.
+SELECT client, type, CASE WHEN sums.waits_for = 'WORKER' THEN 'DUE' WHEN sums.waits_for = 'CHILDREN' THEN 'RUNNING' ELSE 'SCHEDULED' END,
   sum(sums.job_count), sum(sums.bytes), min(sums.oldest)
 FROM (
   SELECT waits_for, lane, count(*) AS job_count, sum(content_size) AS bytes, min(coalesce(ready_at, due_at)) AS oldest
@@ -324,30 +343,34 @@ CROSS JOIN jobs
 WHERE id = (SELECT id FROM jobs member WHERE member.waits_for = sums.waits_for AND member.lane = sums.lane ORDER BY due_at LIMIT 1)
 GROUP BY 1, 2, 3
 UNION ALL
-SELECT client, type, CASE WHEN batch IS NULL AND status IN ('QUEUED', 'SOLICITING') THEN 'DUE' ELSE 'RUNNING' END,
+SELECT client, type, CASE WHEN status IN ('QUEUED', 'SOLICITING') THEN 'DUE' ELSE 'RUNNING' END,
   count(*), sum(content_size), min(coalesce(ready_at, due_at))
-FROM jobs WHERE owner > '' AND outcome IS NULL AND coalesce(batch, id) = id GROUP BY 1, 2, 3
+FROM jobs WHERE owner > '' AND outcome IS NULL GROUP BY 1, 2, 3
 
 -- name: count_dead
 SELECT type, count(*) FROM jobs
-WHERE outcome <> 'SUCCEEDED' AND outcome <> 'CANCELLED' AND batch IS NULL AND retried_by IS NULL GROUP BY type
+WHERE outcome <> 'SUCCEEDED' AND outcome <> 'CANCELLED' AND batch IS NULL AND parent IS NULL AND retried_by IS NULL GROUP BY type
 
 -- name: count_recent_ends
 SELECT type, (finished_at - ?) / ?, outcome = 'SUCCEEDED', count(*) FROM jobs
-WHERE outcome IS NOT NULL AND outcome <> 'CANCELLED' AND finished_at >= ? AND coalesce(batch, id) = id GROUP BY 1, 2, 3
+WHERE outcome IS NOT NULL AND outcome <> 'CANCELLED' AND finished_at >= ? GROUP BY 1, 2, 3
 
 -- name: count_keys
 SELECT client, count(*) FROM job_keys GROUP BY client
 
 -- Deleting -------------------------------------------------------------------------------------------------------------
 
+-- name: not_needed_by_retry
+CASE WHEN retried_by IS NULL THEN TRUE ELSE (SELECT reusable FROM fan_outs WHERE job = jobs.id) IS NULL
+  OR (SELECT 1 FROM jobs retry WHERE retry.id = jobs.retried_by AND retry.finished_at IS NULL) IS NULL END
+
 -- name: deletable_jobs
-SELECT id FROM jobs WHERE id ${anyOf} AND finished_at IS NOT NULL AND batch IS NULL
+SELECT id FROM jobs WHERE id ${anyOf} AND finished_at IS NOT NULL AND parent IS NULL AND ${not_needed_by_retry}
   AND (SELECT 1 FROM jobs successor WHERE successor.payload_from = jobs.id AND successor.outcome IS NULL LIMIT 1) IS NULL
 
 -- name: next_payloads
 -- The oldest successes that still have a large payload. The condition is that of the index jobs_with_payload.
-SELECT id, client, payload_size FROM jobs WHERE outcome = 'SUCCEEDED' AND payload_size > 4096 AND batch IS NULL
+SELECT id, client, payload_size FROM jobs WHERE outcome = 'SUCCEEDED' AND payload_size > 4096 AND parent IS NULL
   AND (content_size <= ? OR finished_at < ?) AND coalesce(secrets, '') <> 'STORED' ORDER BY finished_at LIMIT ? ${skipLocked}
 
 -- name: drop_payloads

@@ -37,19 +37,20 @@ CREATE TABLE jobs (
   status       TEXT     NOT NULL,
   outcome      TEXT,              -- the status again, once it is final
   worker       TEXT,              -- of the latest attempt
-  batch        ${bytes},          -- of which this is a share; its own id for a batch itself
+  batch        ${bytes},          -- its own id if it is a batch
+  parent       ${bytes},          -- whose child it is
+  counted      INTEGER,           -- 1 once that parent has heard of its end
   submitted_at BIGINT   NOT NULL,
   finished_at  BIGINT,
   content_size BIGINT   NOT NULL, -- bytes of payload and result
   payload_size BIGINT,            -- the payload's part of that once the job is over, until retention drops the payload
   secrets      TEXT,              -- STORED while the payload may have secrets, ERASED if it had some
-  progress     TEXT,              -- of an unfinished batch, as JSON, for the other requesters
   retried_by   ${bytes},          -- the job that repeats this one
   payload_from ${bytes},          -- the job whose result becomes its payload
   cancellation TEXT,              -- why it has to end; no award is stored once this is set
 
   -- Its place in the queue, which the class Promotion explains.
-  waits_for         TEXT,            -- PREDECESSOR, TIME, KEY or WORKER while it has no owner
+  waits_for         TEXT,            -- PREDECESSOR, TIME, KEY, WORKER or CHILDREN while it has no owner
   lane              BIGINT NOT NULL, -- the same for jobs that wait behind each other
   due_at            BIGINT NOT NULL, -- orders its lane
   ready_at          BIGINT,          -- when its latest delay or backoff ended, if it had one
@@ -86,11 +87,11 @@ CREATE TABLE submissions (
 CREATE INDEX jobs_waiting ON jobs (waits_for, lane, due_at, id, content_size, ready_at) WHERE waits_for IS NOT NULL;
 CREATE INDEX jobs_by_time ON jobs (waits_for, wake_at) WHERE waits_for = 'TIME' OR waits_for = 'WORKER';
 CREATE INDEX jobs_claimed ON jobs (owner, id) WHERE outcome IS NULL AND owner IS NOT NULL;
-CREATE INDEX jobs_finished ON jobs (outcome, client, finished_at, content_size, batch, id, type) WHERE outcome IS NOT NULL;
+CREATE INDEX jobs_finished ON jobs (outcome, client, finished_at, content_size, parent, id, type) WHERE outcome IS NOT NULL;
 
 -- A plain job with a small payload that succeeds is in none of these.
-CREATE INDEX jobs_with_payload ON jobs (outcome, finished_at) WHERE outcome = 'SUCCEEDED' AND payload_size > 4096 AND batch IS NULL;
-CREATE INDEX jobs_dead ON jobs (outcome, id, type, batch, retried_by) WHERE outcome <> 'SUCCEEDED';
+CREATE INDEX jobs_with_payload ON jobs (outcome, finished_at) WHERE outcome = 'SUCCEEDED' AND payload_size > 4096 AND parent IS NULL;
+CREATE INDEX jobs_dead ON jobs (outcome, id, type, batch, parent, retried_by) WHERE outcome <> 'SUCCEEDED';
 CREATE INDEX jobs_by_batch ON jobs (batch, id) WHERE batch IS NOT NULL;
 CREATE INDEX jobs_by_key ON jobs (concurrency_key, holds_key, coalesce(waits_for, ''), wake_at, position, id)
   WHERE concurrency_key IS NOT NULL AND outcome IS NULL;
@@ -98,6 +99,42 @@ CREATE INDEX jobs_cancelled ON jobs (coalesce(owner, ''), submitted_at) WHERE ca
 CREATE INDEX jobs_chained ON jobs (payload_from) WHERE payload_from IS NOT NULL AND outcome IS NULL;
 CREATE INDEX jobs_awaited ON jobs (awaited) WHERE awaited = 1 AND outcome IS NOT NULL;
 CREATE INDEX jobs_to_erase ON jobs (type) WHERE secrets = 'STORED' AND outcome IS NOT NULL;
+
+-- Parents: see docs/develop/children.md. The list of one is its payload if it is a batch, and else stands in for its result.
+CREATE TABLE fan_outs (
+  job        ${bytes} NOT NULL PRIMARY KEY,
+  root       ${bytes} NOT NULL,
+  depth      INTEGER  NOT NULL, -- 1 for a root
+  requester  TEXT     NOT NULL, -- takes its steps, as long as its lease holds
+  version    BIGINT   NOT NULL DEFAULT 0,
+  wake_at    BIGINT,            -- when its next step is due, if no child ends before
+  stopping   INTEGER  NOT NULL DEFAULT 0, -- 1 once it has heard of its cancellation
+  reusable   INTEGER  NOT NULL DEFAULT 0, -- 1 if it has failed, and has kept its list for a retry
+  tree_jobs  BIGINT   NOT NULL DEFAULT 0, -- of a root: the entries and the bytes of all lists below it
+  tree_bytes BIGINT   NOT NULL DEFAULT 0,
+  state      TEXT     NOT NULL DEFAULT '{}'
+);
+CREATE INDEX fan_outs_by_time ON fan_outs (wake_at) WHERE wake_at IS NOT NULL;
+CREATE INDEX jobs_uncounted ON jobs (parent) WHERE parent IS NOT NULL AND counted IS NULL AND outcome IS NOT NULL;
+
+CREATE TABLE children (
+  parent   ${bytes} NOT NULL,
+  place    INTEGER  NOT NULL, -- counts from 1
+  job      ${bytes} NOT NULL,
+  ended    INTEGER  NOT NULL DEFAULT 0, -- its place in the order of the ends; -1 if the results leave it out
+  distance INTEGER  NOT NULL, -- in a crawl, the links between a start page and this one
+  name     TEXT,              -- in a crawl, its URL
+  PRIMARY KEY (parent, place)
+) ${clustered};
+CREATE UNIQUE INDEX children_by_job ON children (parent, job);
+CREATE INDEX children_by_end ON children (parent, ended, place);
+
+-- The URLs that a crawl has seen.
+CREATE TABLE seen_keys (
+  parent ${bytes} NOT NULL,
+  name   ${bytes} NOT NULL, -- a SHA-256
+  PRIMARY KEY (parent, name)
+) ${clustered};
 
 -- The jobs and batches that a scheduled job still waits for.
 CREATE TABLE job_predecessors (

@@ -1,6 +1,5 @@
 package io.grapevine.job.batch;
 
-import io.grapevine.job.BatchItem;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -18,8 +17,8 @@ public interface BatchPlan {
   BatchPlan FIXED = new BatchPlan() {};
 
   /**
-   * The group of an item, such as the server that it needs; empty for none. Groups take turns. If
-   * an item has to pause, the others of its group wait with it.
+   * The group of an item, such as the server that it needs; empty for none. It becomes the item's
+   * concurrency key.
    */
   default String group(String item) {
     return "";
@@ -41,8 +40,8 @@ public interface BatchPlan {
 
   /**
    * The key that an item turned out to have, if that is another one: for example, the target of a
-   * redirect. The batch adds no item for this key any more. Of several items with the same key, the
-   * client gets only the first line, and the lines of submitted items.
+   * redirect. The batch adds no item for this key any more. If it has one already, the results
+   * leave this item out, unless the client has submitted it.
    *
    * @param result untrusted text from a worker
    */
@@ -50,10 +49,7 @@ public interface BatchPlan {
     return Optional.empty();
   }
 
-  /**
-   * The key by which items are deduplicated. The keys of a batch have at most 16 Mi characters
-   * together.
-   */
+  /** The key by which items are deduplicated. */
   default String key(String item) {
     return item;
   }
@@ -73,7 +69,7 @@ public interface BatchPlan {
    */
   record Further(String key, boolean isDeeper, @Nullable String omission) {
     /** The maximum length of a key, in characters. */
-    public static final int MAX_KEY_LENGTH = 65_536;
+    public static final int MAX_KEY_LENGTH = 4_096;
 
     /**
      * @throws IllegalArgumentException if the omission is not a valid reason for a {@link LeftOut}
@@ -99,19 +95,14 @@ public interface BatchPlan {
   }
 
   /**
-   * The rules of a batch that grows.
+   * The rules of a batch that grows. Such a batch succeeds if any item does.
    *
    * @param maxItems most items, the submitted ones included; 0 to {@value #MAX_ITEMS}
    * @param maxDepth most steps from a submitted item to a further one
-   * @param keyName the member that has the key in the line of an item that failed
-   * @param isBestEffort whether the batch succeeds if any item does
    */
-  record Growth(int maxItems, int maxDepth, String keyName, boolean isBestEffort) {
-    /**
-     * The highest allowed {@code maxItems}. It is well below the highest item number, because a
-     * restart can leave gaps in the numbering.
-     */
-    public static final int MAX_ITEMS = BatchItem.MAX_NUMBER / 4;
+  record Growth(int maxItems, int maxDepth) {
+    /** The most jobs below the root of any tree, last steps aside. */
+    public static final int MAX_ITEMS = 100_000;
 
     /** The batch does not grow. */
     public static final Growth NONE = new Growth(0, 0);
@@ -125,14 +116,6 @@ public interface BatchPlan {
             "maxItems must be 0 to %s, and maxDepth at least 0".formatted(MAX_ITEMS));
       }
       maxDepth = Math.min(maxDepth, MAX_ITEMS);
-    }
-
-    /**
-     * Creates rules under which one failed item fails the batch. The line of a failed item reports
-     * its key in the member {@code key}.
-     */
-    public Growth(int maxItems, int maxDepth) {
-      this(maxItems, maxDepth, "key", false);
     }
 
     /** Whether the batch may grow. */

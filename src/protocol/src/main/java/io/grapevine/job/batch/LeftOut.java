@@ -16,7 +16,7 @@ public record LeftOut(String reason, int count, String example) {
   /** The item is too many steps away from the submitted ones. */
   public static final String MAX_DEPTH = "MAX_DEPTH";
 
-  /** The key, or all keys together, are too long. */
+  /** The key is too long. */
   public static final String MEMORY = "MEMORY";
 
   /** The item turned out to be the same as another one; see {@link BatchPlan#alias}. */

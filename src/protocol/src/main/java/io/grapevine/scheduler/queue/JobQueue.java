@@ -12,10 +12,8 @@ import org.jspecify.annotations.Nullable;
  * job enters when it is accepted or claimed, {@link #await} lets it wait for a slot, and it is
  * active while it has a worker.
  *
- * <p>Waiting jobs are counted in separate rooms, so that none of these groups can keep another out:
- * jobs that the store can take back, batches, and live jobs. A batch waits as long as it has items
- * that can run, and each of its turns starts a share, which is a job. It stays in memory until its
- * end, so one client may fill only half of the room for batches.
+ * <p>Waiting jobs are counted in separate rooms, so that jobs which the store can take back and
+ * live jobs cannot keep each other out.
  */
 public final class JobQueue {
 
@@ -23,43 +21,33 @@ public final class JobQueue {
   private final FairQueue queue = new FairQueue();
   private final Room active;
   private final Room claimed;
-  private final Room batches;
+
   private final Room live;
-  private final Map<String, Room> batchesOfClients = new LinkedHashMap<>();
 
   /** A job, its place in the queue, and the room in which it is counted. */
   private record Entry(JobSpec job, FairQueue.Place place, Room room) {}
 
   public JobQueue(JobQueueLimits limits) {
     this.active = new Room(limits.maxActive(), limits.maxActiveBytes());
-    this.batches = new Room(limits.maxActive(), limits.maxActiveBytes());
+
     this.claimed = new Room(limits.maxWaiting(), limits.maxWaitingBytes());
     this.live = new Room(limits.maxWaiting(), limits.maxWaitingBytes());
   }
 
   /** Whether one more such job can wait here. The last one that fits may exceed the bytes. */
   public boolean hasRoom(JobSpec job) {
-    return roomOf(job).isBelow(1) && (!job.isBatch() || batchesOf(job.client()).isBelow(2));
+    return roomOf(job).isBelow(1);
   }
 
   /**
    * Whether this job may be here before it has a slot. That takes a room which is less than half
-   * full. A batch never returns to the store, so it has to fit into the first quarter.
+   * full.
    */
   public boolean hasRoomToSpare(JobSpec job) {
-    return job.isBatch()
-        ? batches.isBelow(4) && 4 * (batches.bytes + job.payload().size()) <= batches.maxBytes
-        : roomOf(job).isBelow(2);
-  }
-
-  private Room batchesOf(String client) {
-    return batchesOfClients.getOrDefault(client, new Room(batches.maxJobs, batches.maxBytes));
+    return roomOf(job).isBelow(2);
   }
 
   private Room roomOf(JobSpec job) {
-    if (job.isBatch()) {
-      return batches;
-    }
     return job.isLive() ? live : claimed;
   }
 
@@ -73,11 +61,6 @@ public final class JobQueue {
     put(new Entry(job, place, roomOf(job)));
   }
 
-  /** Adds a share, which is active at once. If it has to wait again, it does so at the front. */
-  public void addShare(JobSpec share) {
-    put(new Entry(share, queue.frontPlace(share.options().priority()), active));
-  }
-
   /** Adds an entry, in place of an earlier one of its job. */
   private void put(Entry entry) {
     count(entries.put(entry.job().id(), entry), -1);
@@ -85,34 +68,16 @@ public final class JobQueue {
   }
 
   private void count(@Nullable Entry entry, int change) {
-    if (entry != null && entry.job().isBatch()) {
-      countBatch(entry.job(), change);
-    } else if (entry != null) {
+    if (entry != null) {
       entry.room().add(change, entry.job().payload().bytes().heapSize());
     }
   }
 
-  /**
-   * The last batch of a client may exceed its half, which must not be at the cost of the others.
-   */
-  private void countBatch(JobSpec batch, int change) {
-    Room own = batchesOf(batch.client());
-    long half = Math.ceilDiv(batches.maxBytes, 2);
-    long before = Math.min(own.bytes, half);
-    own.add(change, batch.payload().size());
-    batches.add(change, Math.abs(Math.min(own.bytes, half) - before));
-    batchesOfClients.compute(batch.client(), (_, _) -> own.jobs == 0 ? null : own);
-  }
-
-  /**
-   * Lets a job that has entered wait for a slot, in the place that it had before.
-   *
-   * @param size 1, or the number of items of a batch that can run
-   */
-  public void await(JobId job, KindQueue kindQueue, int size) {
+  /** Lets a job that has entered wait for a slot, in the place that it had before. */
+  public void await(JobId job, KindQueue kindQueue) {
     Entry entry = entries.get(job);
     if (entry != null) {
-      queue.add(job, kindQueue, entry.place(), size);
+      queue.add(job, kindQueue, entry.place(), 1);
     }
   }
 
@@ -145,16 +110,13 @@ public final class JobQueue {
     return Math.clamp(job.payload().size(), 1, Bytes.MAX_PIECE);
   }
 
-  /** The job gets a slot. A batch waits again with {@link #await}, behind other clients. */
+  /** The job gets a slot. */
   public void start(JobId job) {
     Entry entry = entries.get(job);
     if (entry != null) {
       queue.countStarts(job, 1);
       queue.remove(job);
-      put(
-          entry.job().isBatch()
-              ? new Entry(entry.job(), queue.newPlace(entry.job()), batches)
-              : new Entry(entry.job(), entry.place(), active));
+      put(new Entry(entry.job(), entry.place(), active));
     }
   }
 
@@ -177,7 +139,7 @@ public final class JobQueue {
     return entries.containsKey(job);
   }
 
-  /** The number of active jobs, without batches. */
+  /** The number of active jobs. */
   public int active() {
     return active.jobs;
   }

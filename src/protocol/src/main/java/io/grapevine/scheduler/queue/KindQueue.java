@@ -24,7 +24,7 @@ public record KindQueue(
         Kind.of(job),
         job.options().workers(),
         job.client(),
-        job.isBatch() ? 1 : sizeClass(job.payload().size()),
+        sizeClass(job.payload().size()),
         pausing);
   }
 

@@ -27,7 +27,7 @@ public final class Lanes {
   /** The lane in which a job begins to wait. It is even, and never negative. */
   public static long of(JobSpec job) {
     KindQueue queue = KindQueue.of(job, Set.of());
-    String alike = job.options().priority() + " " + job.isBatch() + " " + queue;
+    String alike = job.options().priority() + " " + queue;
     boolean isForAny = queue.kind().requirements().isEmpty() && queue.workers().isEmpty();
     return ((hash(isForAny + " " + job.client()) & ~WITHIN_GROUP) | (hash(alike) & WITHIN_GROUP))
         & (Long.MAX_VALUE - 1);

@@ -1,8 +1,7 @@
 package io.grapevine.scraper.api;
 
-import io.grapevine.job.BatchItem;
 import io.grapevine.job.JobId;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.jobs.BatchController;
 import io.grapevine.rest.jobs.BatchResultsController;
@@ -11,7 +10,6 @@ import io.grapevine.rest.model.BatchView;
 import io.grapevine.rest.model.SubmissionView;
 import io.grapevine.scraper.worker.WebScrapeHandler;
 import jakarta.servlet.http.HttpServletResponse;
-import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -67,12 +65,12 @@ final class CrawlController {
     return batches.cancel(id);
   }
 
-  @GetMapping(path = "/{id}/results", produces = ShareFormat.ITEMS_MEDIA_TYPE)
+  @GetMapping(path = "/{id}/results", produces = ListTypes.ITEMS)
   void results(
       @PathVariable JobId id,
       @RequestParam(defaultValue = "false") boolean follow,
       @RequestParam(defaultValue = "false") boolean failed,
-      @RequestParam @Min(1) @Max(BatchItem.MAX_NUMBER) @Nullable Integer after,
+      @RequestParam @Min(1) @Nullable Integer after,
       HttpMethod method,
       ApiClient client,
       HttpServletResponse response)

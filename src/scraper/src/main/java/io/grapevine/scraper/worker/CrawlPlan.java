@@ -111,8 +111,7 @@ public final class CrawlPlan extends HostPlan {
 
   private CrawlPlan(Matcher form, List<String> start) {
     // Sites have dead links, so a page that cannot be fetched does not make a crawl fail.
-    this.growth =
-        new Growth(Integer.parseInt(form.group(2)), Integer.parseInt(form.group(1)), "url", true);
+    this.growth = new Growth(Integer.parseInt(form.group(2)), Integer.parseInt(form.group(1)));
     this.scope = CrawlScope.valueOf(form.group(3));
     this.starts = start.stream().map(this::key).collect(Collectors.toSet());
     this.origins = starts.stream().map(PageUrl::origin).collect(Collectors.toSet());

@@ -133,9 +133,9 @@ final class SiteManners {
     if (wait.compareTo(WAIT_TOLD) > 0) {
       job.progress(0, "waits %s s for its turn at %s".formatted(wait.toSeconds(), target.host()));
     }
-    while (wait.compareTo(SharedPace.MAX_WAIT) > 0) {
-      job.pause(wait.minus(SharedPace.MAX_WAIT));
-      wait = pace.reserve(WebScrapeHandler.TYPE, site, interval);
+    if (wait.compareTo(SharedPace.MAX_WAIT) > 0) {
+      throw WorkException.deferred("the page waits for its turn at " + site)
+          .after(wait.minus(SharedPace.MAX_WAIT));
     }
     Thread.sleep(wait);
     checkOpen(target);

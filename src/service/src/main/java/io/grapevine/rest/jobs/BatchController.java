@@ -7,7 +7,7 @@ import io.grapevine.coordination.JournalReader;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.BatchView;
@@ -16,6 +16,7 @@ import io.grapevine.rest.model.SubmissionView;
 import io.grapevine.rest.problem.ProblemException;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
+import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
@@ -63,12 +64,24 @@ public final class BatchController {
 
   @PostMapping(
       path = PATH,
-      consumes = {ShareFormat.ITEMS_MEDIA_TYPE, MediaType.APPLICATION_JSON_VALUE})
+      consumes = {ListTypes.ITEMS, MediaType.APPLICATION_JSON_VALUE})
   ResponseEntity<SubmissionView<BatchView>> submit(
       @RequestBody(required = false) byte @Nullable [] body,
       SubmissionParameters parameters,
       @RequestHeader("Prefer") @Nullable String prefer) {
     JobRequest batch = reader.batch(parameters, body == null ? new byte[0] : body);
+    return submissions.submit(batch, prefer, PATH, views::batch, views::acceptedBatch);
+  }
+
+  /** Submits a batch of any size, whose items may be files. */
+  @PostMapping(path = PATH, consumes = ListTypes.CHILDREN)
+  ResponseEntity<SubmissionView<BatchView>> submitList(
+      SubmissionParameters parameters,
+      SubmissionArguments.SpooledBody list,
+      @RequestHeader("Prefer") @Nullable String prefer)
+      throws IOException {
+    JobRequest batch =
+        reader.fromQuery(parameters, null, Content.of(ListTypes.CHILDREN, list.bytes(), () -> {}));
     return submissions.submit(batch, prefer, PATH, views::batch, views::acceptedBatch);
   }
 

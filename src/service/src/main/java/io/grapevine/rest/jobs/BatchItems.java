@@ -2,11 +2,11 @@ package io.grapevine.rest.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.job.BatchItem;
 import io.grapevine.job.CommonMembers;
 import io.grapevine.job.Content;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.data.JsonText;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
@@ -105,8 +105,8 @@ record BatchItems(@Nullable String type, Content content) {
       }
       byte[] whole = common == null ? own : CommonMembers.join(common, own);
       size += whole.length;
-      if (whole.length > BatchItem.MAX_SIZE) {
-        return "has more than " + BatchItem.MAX_SIZE + " bytes";
+      if (whole.length > ChildList.MAX_ITEM_SIZE) {
+        return "has more than " + ChildList.MAX_ITEM_SIZE + " bytes";
       }
       if (size > CommonMembers.MAX_TOTAL_SIZE) {
         return "is one too many: with their common members, all items have at most %s bytes"
@@ -126,8 +126,7 @@ record BatchItems(@Nullable String type, Content content) {
             ProblemType.INVALID_BATCH, "The batch has no items. Send one JSON value per line.");
       }
       return Content.of(
-          common == null ? ShareFormat.ITEMS_MEDIA_TYPE : ShareFormat.COMMON_ITEMS_MEDIA_TYPE,
-          out.toByteArray());
+          common == null ? ListTypes.ITEMS : ListTypes.COMMON_ITEMS, out.toByteArray());
     }
   }
 }

@@ -2,179 +2,171 @@ package io.grapevine.rest.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.BatchResults;
-import io.grapevine.coordination.BatchService;
-import io.grapevine.job.BatchItem;
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobTrees;
+import io.grapevine.coordination.JoinedResults;
+import io.grapevine.coordination.JournalReader;
+import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
+import io.grapevine.job.data.JsonText;
+import io.grapevine.job.data.LineSeparators;
+import io.grapevine.limits.Comparables;
 import io.grapevine.rest.ApiClient;
-import io.grapevine.rest.ClientMemory;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
-import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletResponse;
-import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.OutputStream;
+import java.io.Reader;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.Semaphore;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.Base64;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
+import org.springframework.util.StreamUtils;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * Streams the results of the items of a batch. One share is in memory at a time; the next one is
- * read from the journal when the client has the last.
+ * Streams the results of the items of a batch, or of the children of any parent, in the order in
+ * which they have ended.
  */
 @RestController
 public final class BatchResultsController {
+  private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
+  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(2);
 
-  private static final Pattern FAILURE =
-      Pattern.compile("(?md)^\\{\"item\":[0-9]+,(\"url\":\"[^\"]*\",)?\"failure\":.*\n");
+  private final CoordinationService service;
+  private final JournalReader journal;
+  private final EventStreams streams;
+  private final Duration heartbeat;
 
-  private final BatchService batches;
-  private final Semaphore streams;
-  private final Duration pause;
-
-  /**
-   * Limits concurrent reads, because memory can be reserved for a share only after it has been
-   * read.
-   */
-  private final Semaphore reads = new Semaphore(2, true);
-
-  /** The open downloads of each client. Guarded by this. */
-  private final Map<String, Downloads> byClient = new HashMap<>();
-
-  /** Only one download of a client at a time has a share for which it still awaits memory. */
-  private static final class Downloads {
-    final String client;
-    final Semaphore turn = new Semaphore(1, true);
-    int count;
-
-    Downloads(String client) {
-      this.client = client;
-    }
-  }
-
-  BatchResultsController(BatchService batches, RestProperties properties) {
-    this.batches = batches;
-    this.streams = new Semaphore(properties.maxEventStreams());
-    this.pause = properties.eventStreamHeartbeat();
+  BatchResultsController(
+      CoordinationService service,
+      JournalReader journal,
+      EventStreams streams,
+      RestProperties properties) {
+    this.service = service;
+    this.journal = journal;
+    this.streams = streams;
+    this.heartbeat = properties.eventStreamHeartbeat();
   }
 
   /** Writes the lines of a batch. The controller of a {@link BatchKind} delegates to this. */
-  @GetMapping(
-      path = BatchController.PATH + "/{id}/results",
-      produces = ShareFormat.ITEMS_MEDIA_TYPE)
+  @GetMapping(path = BatchController.PATH + "/{id}/results", produces = ListTypes.ITEMS)
   public void results(
       @PathVariable JobId id,
       @RequestParam(defaultValue = "false") boolean follow,
       @RequestParam(defaultValue = "false") boolean failed,
-      @RequestParam @Min(1) @Max(BatchItem.MAX_NUMBER) @Nullable Integer after,
+      @RequestParam @Min(1) @Nullable Integer after,
       HttpMethod method,
       ApiClient client,
       HttpServletResponse response)
       throws IOException, InterruptedException {
-    BatchResults results =
-        batches
-            .results(id, after == null ? 0 : after)
+    Job parent =
+        journal
+            .find(id)
+            .filter(it -> it.spec().isBatch() || it.isParent())
             .orElseThrow(() -> Parameters.batchNotFound(id.toString()));
-    // A HEAD response has no body, so following would never notice that the client has
-    // disconnected.
-    boolean follows = follow && !method.equals(HttpMethod.HEAD);
-    Downloads downloads = open(client.account());
-    try {
-      response.setContentType(ShareFormat.ITEMS_MEDIA_TYPE);
+    int sent = after == null ? 0 : journal.trees().sequenceOf(id, after);
+    try (var _ = streams.reserve(client)) {
+      response.setContentType(ListTypes.ITEMS);
       ResponseHeaders.sandbox(response);
-      if (follows) {
+      // A HEAD response has no body, so following would never notice that the client has
+      // disconnected.
+      if (follow && !method.equals(HttpMethod.HEAD)) {
         ResponseHeaders.disableBuffering(response);
-        response.flushBuffer();
+        follow(parent, sent, failed, response.getOutputStream());
+      } else {
+        var _ = writeAfter(id, sent, failed, response.getOutputStream());
       }
-      write(results, failed, follows, response.getOutputStream(), downloads);
-      batches.pause(results);
-    } finally {
-      close(downloads);
     }
   }
 
-  /** A client gets no more streams than stay free for the others. */
-  private synchronized Downloads open(String client) {
-    Downloads own = byClient.getOrDefault(client, new Downloads(client));
-    if (own.count > streams.availablePermits() || !streams.tryAcquire()) {
-      throw ProblemException.temporary(
-          ProblemType.TOO_MANY_STREAMS, "Too many clients read batch results. Retry later.");
-    }
-    own.count++;
-    byClient.put(client, own);
-    return own;
-  }
-
-  private synchronized void close(Downloads own) {
-    streams.release();
-    if (--own.count == 0) {
-      byClient.remove(own.client);
-    }
-  }
-
-  private void write(
-      BatchResults results, boolean failed, boolean follow, OutputStream out, Downloads own)
+  /**
+   * Polls the store, and less often the longer nothing ends. An empty line keeps the connection
+   * alive.
+   */
+  private void follow(Job parent, int after, boolean onlyFailures, OutputStream out)
       throws IOException, InterruptedException {
-    results.await(follow ? pause : Duration.ZERO);
-    Optional<Integer> written = writeNext(results, failed, out, own);
-    while (written.isPresent() && (follow || written.get() > 0 || !results.isCaughtUp())) {
-      if (results.isCaughtUp()) {
-        if (written.get() == 0) {
-          out.write('\n');
+    Duration pause = FIRST_PAUSE;
+    long beatAt = System.nanoTime() + heartbeat.toNanos();
+    int sent = after;
+    for (Job job = parent; job != null; job = service.await(parent.id(), pause).orElse(null)) {
+      int before = sent;
+      sent = writeAfter(parent.id(), sent, onlyFailures, out);
+      if (job.status().isFinal()) {
+        return;
+      }
+      if (!streams.isRunning()) {
+        throw new IOException("this peer stops before the batch has ended");
+      }
+      if (System.nanoTime() - beatAt >= 0) {
+        beatAt = System.nanoTime() + heartbeat.toNanos();
+        out.write('\n');
+      }
+      out.flush();
+      pause = sent > before ? FIRST_PAUSE : Comparables.min(pause.multipliedBy(2), LONGEST_PAUSE);
+    }
+  }
+
+  /** Writes the lines after a sequence number, and returns the last one's. */
+  private int writeAfter(JobId parent, int after, boolean onlyFailures, OutputStream out)
+      throws IOException {
+    int sent = after;
+    for (List<JobTrees.Ended> page;
+        !(page = journal.trees().endedAfter(parent, sent)).isEmpty(); ) {
+      for (JobTrees.Ended child : page) {
+        if (!onlyFailures || child.failure() != null) {
+          write(child, out);
         }
-        out.flush();
+        sent = child.sequence();
       }
-      results.await(follow ? pause : Duration.ZERO);
-      written = writeNext(results, failed, out, own);
     }
-    out.flush();
+    return sent;
   }
 
-  /** Writes the next lines, if there are any now. Returns their size; empty at the end. */
-  private Optional<Integer> writeNext(
-      BatchResults results, boolean failed, OutputStream out, Downloads own)
-      throws IOException, InterruptedException {
-    Optional<byte[]> lines;
-    ClientMemory.Body memory;
-    own.turn.acquire();
-    try {
-      lines = read(results).map(all -> failed ? failures(all) : all);
-      memory =
-          ClientMemory.OF_PROCESS.await(own.client, lines.map(bytes -> bytes.length).orElse(0));
-    } finally {
-      own.turn.release();
+  private static void write(JobTrees.Ended child, OutputStream out) throws IOException {
+    write("{\"item\":" + child.place(), out);
+    Failure failure = child.failure();
+    if (failure != null) {
+      write(child.key() == null ? "" : ",\"url\":" + JsonText.quoted(child.key()), out);
+      write(
+          ",\"failure\":{\"code\":\"%s\",\"detail\":%s,\"retryable\":%s}"
+              .formatted(failure.code(), JsonText.quoted(failure.detail()), failure.retryable()),
+          out);
+    } else {
+      write(child.result().get(), out);
     }
-    try (memory) {
-      out.write(lines.orElse(new byte[0]));
-      return lines.map(bytes -> bytes.length);
+    write("}\n", out);
+  }
+
+  private static void write(Content result, OutputStream out) throws IOException {
+    if (JoinedResults.isValue(result)) {
+      write(",\"result\":", out);
+      // The decoder never splits a character between two reads.
+      Reader text = new InputStreamReader(result.bytes().stream(), UTF_8);
+      char[] piece = new char[Math.clamp(result.size(), 2, 8_192)];
+      for (int count = text.read(piece); count >= 0; count = text.read(piece)) {
+        write(new String(piece, 0, count).replace('\n', ' ').replace('\r', ' '), out);
+      }
+    } else {
+      write(",\"mediaType\":" + JsonText.quoted(result.mediaType()) + ",\"base64\":\"", out);
+      try (OutputStream base64 = Base64.getEncoder().wrap(StreamUtils.nonClosing(out))) {
+        result.bytes().stream().transferTo(base64);
+      }
+      write("\"", out);
     }
   }
 
-  private Optional<byte[]> read(BatchResults results) throws InterruptedException {
-    reads.acquire();
-    try {
-      return results.next();
-    } finally {
-      reads.release();
-    }
-  }
-
-  private static byte[] failures(byte[] lines) {
-    var found = FAILURE.matcher(new String(lines, UTF_8)).results();
-    return found.map(line -> line.group()).collect(Collectors.joining()).getBytes(UTF_8);
+  private static void write(String text, OutputStream out) throws IOException {
+    out.write(LineSeparators.escape(text.getBytes(UTF_8)));
   }
 }

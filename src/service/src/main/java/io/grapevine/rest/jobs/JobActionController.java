@@ -11,6 +11,7 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Retries;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobView;
@@ -84,6 +85,7 @@ final class JobActionController {
   private final JournalReader journal;
   private final PeerNames names;
   private final Submissions submissions;
+  private final SubmissionReader reader;
   private final JobViews views;
 
   /**
@@ -119,6 +121,7 @@ final class JobActionController {
   }
 
   JobActionController(
+      SubmissionReader reader,
       CoordinationService service,
       JournalReader journal,
       PeerNames names,
@@ -128,12 +131,19 @@ final class JobActionController {
     this.journal = journal;
     this.names = names;
     this.submissions = submissions;
+    this.reader = reader;
     this.views = views;
   }
 
   @PostMapping("/{id}/retry")
-  ResponseEntity<JobView> retry(@PathVariable JobId id, Caller caller) {
-    Job retry = retry(find(id), caller);
+  ResponseEntity<JobView> retry(
+      @PathVariable JobId id, SubmissionParameters changes, Caller caller) {
+    Job dead = find(id);
+    Job retry =
+        retry(
+            dead,
+            reader.fromQuery(changes, dead.spec().type().name(), dead.spec().payload()).options(),
+            caller);
     return Submissions.created(views.accepted(retry));
   }
 
@@ -172,7 +182,7 @@ final class JobActionController {
     List<Skipped> skipped = new ArrayList<>();
     for (Job job : page.jobs()) {
       try {
-        retries.add(views.accepted(retry(job, caller)));
+        retries.add(views.accepted(retry(job, JobOptions.DEFAULTS, caller)));
       } catch (ProblemException refused) {
         skipped.add(new Skipped(job.id().toString(), refused.detail()));
       } catch (JournalException unreadable) {
@@ -355,10 +365,10 @@ final class JobActionController {
     return new Changes(cancelled, skipped, Objects.toString(page.next(), null));
   }
 
-  private Job retry(Job dead, Caller caller) {
+  private Job retry(Job dead, JobOptions changes, Caller caller) {
     requireSubmitter(dead, caller);
     try {
-      return submissions.accept(new Retries(service, journal).requestFor(dead));
+      return new Retries(service, journal).retry(dead, changes, submissions::accept);
     } catch (Retries.NotRetriedException refused) {
       throw ProblemException.of(ProblemType.NOT_RETRIED, String.valueOf(refused.getMessage()));
     }

@@ -105,7 +105,7 @@ final class JobController {
   @GetMapping
   PageView<JobView> list(
       JobFilter filter,
-      @RequestParam @Nullable JobId batch,
+      @RequestParam @Nullable JobId parent,
       @RequestParam @Nullable Instant submittedAfter,
       @RequestParam @Nullable Instant submittedBefore,
       @RequestParam @Nullable String search,
@@ -123,7 +123,7 @@ final class JobController {
             submittedBefore,
             cursor,
             limit,
-            batch == null ? new JobQuery.Scope.Jobs() : new JobQuery.Scope.SharesOf(batch));
+            parent == null ? new JobQuery.Scope.Jobs() : new JobQuery.Scope.ChildrenOf(parent));
     Predicate<Job> isFound = search == null ? _ -> true : new JobSearch(service, names, search);
     return pages.read(query, isFound, views::summary);
   }

@@ -5,16 +5,15 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import org.springframework.web.servlet.HandlerInterceptor;
 import org.springframework.web.servlet.HandlerMapping;
@@ -68,6 +67,12 @@ public final class JobGate implements HandlerInterceptor {
       return true;
     }
     JobId id = JobId.parse(text).orElseThrow(() -> notFound(text, request));
+    if (request.getServletPath().endsWith("/retry") && request.getInputStream().read() >= 0) {
+      // A forwarded call has no body, so options in it would be lost.
+      throw ProblemException.of(
+          ProblemType.INVALID_REQUEST,
+          "A retry has no body. Put new options into the query, as in ?attemptTimeout=2h.");
+    }
     Caller caller = callers.of(id, request, response);
     request.setAttribute(CALLER, caller);
     // GET /jobs/{id} can fall back on the public outcome.
@@ -76,14 +81,7 @@ public final class JobGate implements HandlerInterceptor {
             && request.getServletPath().equals(JobController.PATH + "/" + text);
     Job job = journal.find(id).orElse(null);
     if (job != null && caller.mayUse(job.spec())) {
-      Optional<PeerId> other =
-          canForward(request) && request.getServletPath().endsWith("/results")
-              ? journal.shared().requesterOf(id)
-              : Optional.empty();
-      if (other.isPresent()) {
-        forwarding.forwardTo(other.get(), id, request, response);
-        return false;
-      }
+
       awaitIfPreferred(id, request, response);
       return true;
     }

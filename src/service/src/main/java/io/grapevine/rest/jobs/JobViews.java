@@ -1,18 +1,18 @@
 package io.grapevine.rest.jobs;
 
-import io.grapevine.coordination.BatchService;
+import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.StoredQueue.Wait;
 import io.grapevine.job.CallbackStatus;
+import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Refusal;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WaitReason;
-import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.rest.model.BatchView;
@@ -21,6 +21,7 @@ import io.grapevine.rest.model.JobView.Circumstances;
 import io.grapevine.rest.model.LeftOutView;
 import io.grapevine.rest.model.ResultView;
 import io.grapevine.rest.model.WaitText;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +35,7 @@ final class JobViews {
   private final JournalReader journal;
   private final OutcomeLedger ledger;
   private final PeerNames names;
-  private final BatchService batches;
+
   private final BatchKinds kinds;
 
   JobViews(
@@ -42,13 +43,12 @@ final class JobViews {
       JournalReader journal,
       OutcomeLedger ledger,
       PeerNames names,
-      BatchService batches,
       BatchKinds kinds) {
     this.service = service;
     this.journal = journal;
     this.ledger = ledger;
     this.names = names;
-    this.batches = batches;
+
     this.kinds = kinds;
   }
 
@@ -82,11 +82,34 @@ final class JobViews {
       return new Circumstances(WaitText.of(job, wait), job.refusals(), nextAttemptAt, null);
     }
     JobId retriedBy = job.status().isDead() ? journal.retriedBy(job.id()).orElse(null) : null;
-    return new Circumstances(null, job.refusals(), null, retriedBy);
+    return new Circumstances(
+        null,
+        job.refusals(),
+        null,
+        retriedBy,
+        job.isParent() ? journal.trees().counts(job.id()) : null);
   }
 
   /** Like {@link #stored}, but asks the scheduler why the job waits if it is in the queue. */
   private Circumstances circumstances(Job job) {
+    if (job.isParent() && job.outcome() == null) {
+      // A parent without a running child waits for whatever its next child waits for.
+      JobTrees.Counts children = journal.trees().counts(job.id());
+      Optional<Circumstances> next =
+          children.running() > 0
+              ? Optional.empty()
+              : journal
+                  .trees()
+                  .firstUnfinished(job.id())
+                  .flatMap(journal::find)
+                  .map(this::circumstances);
+      return new Circumstances(
+          next.map(Circumstances::waitsFor).orElse(null),
+          next.map(Circumstances::refusals).orElse(List.of()),
+          null,
+          null,
+          children);
+    }
     boolean mayWait = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
     return (mayWait ? service.waitReason(job.id()) : Optional.<WaitReason>empty())
         .map(
@@ -123,21 +146,37 @@ final class JobViews {
   BatchView batch(Job batch) {
     Circumstances now = circumstances(batch);
     CallbackStatus callback = journal.callbackStatus(batch).orElse(null);
-    return batches
-        .progress(batch.id())
-        .map(progress -> view(batch, progress, now.waitsFor(), now.refusals(), callback))
-        .orElseGet(() -> acceptedBatch(batch));
+    JobTrees.Counts counts =
+        now.children() != null
+            ? now.children()
+            : service
+                .payload(batch.id())
+                .map(items -> unstarted(batch, items))
+                .orElse(JobTrees.Counts.NONE);
+    return view(batch, counts, now.waitsFor(), now.refusals(), callback);
   }
 
-  /** A batch that was accepted, before it has any progress. */
+  /** A batch that was accepted, before it has any children. */
   BatchView acceptedBatch(Job batch) {
-    int items = ShareFormat.items(batch.spec().payload()).size();
-    return view(batch, new BatchProgress(items, 0, 0, 0, 0, 0), null, List.of(), null);
+    return view(batch, unstarted(batch, batch.spec().payload()), null, List.of(), null);
+  }
+
+  private static JobTrees.Counts unstarted(Job batch, Content list) {
+    int items = 0;
+    try {
+      for (ChildList entries = new ChildList(list, batch.spec().type(), 0);
+          entries.next() != null; ) {
+        items++;
+      }
+    } catch (IOException _) {
+      // A store that fails must not hide that the batch was accepted.
+    }
+    return new JobTrees.Counts(items, 0, 0, 0, null, List.of());
   }
 
   private BatchView view(
       Job batch,
-      BatchProgress progress,
+      JobTrees.Counts progress,
       @Nullable String waitsFor,
       List<Refusal> refusals,
       @Nullable CallbackStatus callback) {

@@ -22,10 +22,14 @@ record ScheduleKeyGuard(Access access, Submissions submissions) implements Sched
           "The key of %s was revoked, or has lost the right submit. Restore it, or delete the schedule."
               .formatted(job.client()));
     }
+    return objectionToChild(
+        new JobRequest(job.type(), job.payload(), job.options(), job.client(), null));
+  }
+
+  @Override
+  public Optional<String> objectionToChild(JobRequest child) {
     try {
-      submissions.checkPolicies(
-          new JobRequest(job.type(), job.payload(), job.options(), job.client(), null),
-          client.get());
+      submissions.checkPolicies(child, access.holderOf(child.client()).orElse(null));
       return Optional.empty();
     } catch (ProblemException refused) {
       return Optional.of(refused.detail());

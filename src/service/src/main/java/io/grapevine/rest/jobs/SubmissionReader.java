@@ -9,7 +9,7 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobOptions;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.limits.HeapBudget;
@@ -213,7 +213,7 @@ final class SubmissionReader {
     }
     ObjectNode options = options(query, type.name());
     Optional.ofNullable(query.first("uniqueKey")).ifPresent(key -> options.put("uniqueKey", key));
-    Content payload = Content.of(ShareFormat.plainMediaType(mediaType), body, () -> {});
+    Content payload = Content.of(ListTypes.plainMediaType(mediaType), body, () -> {});
     return request(
         options, payload, query.client(), query.idempotencyKey(), SubmissionReader::invalidQuery);
   }
@@ -281,9 +281,18 @@ final class SubmissionReader {
     try (var _ = reserveFor(body, TREE_COPIES, treeSize(body))) {
       items = parser.apply(body);
     }
+    return fromQuery(query, type.name(), items);
+  }
+
+  /**
+   * Reads a request whose options are in the query.
+   *
+   * @param type absent if the query has to name it
+   */
+  JobRequest fromQuery(SubmissionParameters query, @Nullable String type, Content payload) {
     return request(
-        options(query, type.name()),
-        items,
+        options(query, type),
+        payload,
         query.client(),
         query.idempotencyKey(),
         SubmissionReader::invalidQuery);

@@ -11,7 +11,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.model.JobView;
@@ -197,7 +197,7 @@ public final class Submissions {
     if (kind.isPresent()) {
       return ValidationErrors.invalidJob("", kind.get().errorsOfSubmission(errors));
     }
-    return payload.mediaType().startsWith(ShareFormat.ITEMS_MEDIA_TYPE)
+    return ListTypes.isBatch(payload.mediaType())
         ? ValidationErrors.invalidItems(errors)
         : ValidationErrors.invalidJob(pointer + "/payload", errors);
   }

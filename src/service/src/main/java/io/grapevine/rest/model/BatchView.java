@@ -1,13 +1,13 @@
 package io.grapevine.rest.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Refusal;
-import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.model.JobView.FailureView;
 import io.grapevine.rest.model.JobView.RefusalView;
@@ -35,8 +35,6 @@ public record BatchView(
     int running,
     int succeeded,
     int failed,
-    int shares,
-    int workers,
     List<LeftOutView> leftOut,
     @Nullable String waitsFor,
     List<RefusalView> refusals,
@@ -52,13 +50,13 @@ public record BatchView(
   public static BatchView of(
       Job batch,
       String kind,
-      BatchProgress progress,
+      JobTrees.Counts progress,
       List<LeftOutView> leftOut,
       @Nullable String waitsFor,
       List<Refusal> refusals,
       @Nullable CallbackStatus callback,
       PeerNames names) {
-    boolean begun = progress.shares() > 0 && !batch.status().isFinal();
+
     Outcome outcome = batch.outcome();
     Map<PeerId, Refusal> latest = new LinkedHashMap<>();
     refusals.forEach(refusal -> latest.put(refusal.worker(), refusal));
@@ -66,20 +64,18 @@ public record BatchView(
         batch.id().toString(),
         batch.spec().type().name(),
         kind,
-        begun ? JobStatus.RUNNING : batch.status(),
+        batch.status(),
         batch.spec().options().labels(),
         batch.submittedAt(),
         batch.finishedAt(),
         batch.requester().toString(),
         Views.name(names, batch.requester()),
         batch.spec().client(),
-        progress.items(),
-        progress.queued(),
+        progress.total(),
+        progress.total() - progress.running() - progress.succeeded() - progress.failed(),
         progress.running(),
         progress.succeeded(),
         progress.failed(),
-        progress.shares(),
-        progress.workers(),
         leftOut,
         waitsFor,
         latest.values().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),

@@ -36,6 +36,7 @@ public record JobEventView(
     CONTACT_CHANGED(null),
     ATTEMPT_ENDED(null),
     FAILED_OVER(5),
+    FANNED_OUT(null),
     RESULT_ACKNOWLEDGED(6),
     OUTCOME_BROADCAST(6),
     CONCLUDED(null);

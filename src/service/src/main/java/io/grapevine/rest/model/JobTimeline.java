@@ -49,6 +49,7 @@ public final class JobTimeline {
   private final Map<AttemptId, Job.Attempt> attempts = new HashMap<>();
   private final Map<AttemptId, AttemptEnd> ends = new HashMap<>();
   private JobEvent.@Nullable Awarded latestAward;
+  private boolean isParent;
 
   private record WorkerAnswer(PeerId worker, OfferAnswer said) {}
 
@@ -105,6 +106,10 @@ public final class JobTimeline {
             .put("end", it.end())
             .put("detail", it.detail())
             .put("failure", FailureView.of(it.verdict()));
+      }
+      case JobEvent.FannedOut _ -> {
+        isParent = true;
+        add(EventKind.FANNED_OUT, at);
       }
       case JobEvent.Concluded it -> concluded(it.outcome(), at);
     }
@@ -175,7 +180,9 @@ public final class JobTimeline {
    * which is also when clients can read it. A batch has neither, because its shares have their own.
    */
   private void concluded(Outcome outcome, Instant at) {
-    if (!submission.spec().isBatch()) {
+    // A parent's list was acknowledged long ago, and the history does not say whether its outcome
+    // was broadcast.
+    if (!isParent && !submission.spec().isBatch()) {
       if (outcome.hasResult() && outcome.receipt() != null) {
         add(EventKind.RESULT_ACKNOWLEDGED, at).attempt(outcome.receipt().attempt());
       }

@@ -1,6 +1,7 @@
 package io.grapevine.rest.model;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.CallbackStatus;
@@ -51,6 +52,8 @@ public record JobView(
     @Nullable Instant nextAttemptAt,
     @Nullable String retryOf,
     @Nullable String retriedBy,
+    @Nullable String parent,
+    @Nullable ChildrenView children,
     @Nullable ProgressView progress,
     List<AttemptView> attempts,
     List<BidView> bids,
@@ -78,7 +81,25 @@ public record JobView(
       @Nullable String waitsFor,
       List<Refusal> refusals,
       @Nullable Instant nextAttemptAt,
-      @Nullable JobId retriedBy) {}
+      @Nullable JobId retriedBy,
+      JobTrees.@Nullable Counts children) {
+    /** For a job that is no parent. */
+    public Circumstances(
+        @Nullable String waitsFor,
+        List<Refusal> refusals,
+        @Nullable Instant nextAttemptAt,
+        @Nullable JobId retriedBy) {
+      this(waitsFor, refusals, nextAttemptAt, retriedBy, null);
+    }
+  }
+
+  public record ChildrenView(
+      int total, int running, int succeeded, int failed, @Nullable String lastStep) {
+    static ChildrenView of(JobTrees.Counts it) {
+      return new ChildrenView(
+          it.total(), it.running(), it.succeeded(), it.failed(), Views.text(it.lastStep()));
+    }
+  }
 
   /** The view of a job from its history alone. */
   public static JobView summary(Job job, PeerNames names) {
@@ -117,7 +138,11 @@ public record JobView(
         now.nextAttemptAt(),
         Views.text(spec.options().retryOf()),
         Views.text(now.retriedBy()),
-        job.openAttempt().filter(it -> it.lapse() == null).map(ProgressView::of).orElse(null),
+        Views.text(spec.parent()),
+        now.children() == null ? null : ChildrenView.of(now.children()),
+        now.children() != null && outcome == null
+            ? ProgressView.of(now.children(), job)
+            : job.openAttempt().filter(it -> it.lapse() == null).map(ProgressView::of).orElse(null),
         job.attempts().stream().map(attempt -> AttemptView.of(attempt, names)).toList(),
         job.attempts().stream().flatMap(attempt -> BidView.of(attempt, names)).toList(),
         now.refusals().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
@@ -145,6 +170,8 @@ public record JobView(
         null,
         null,
         false,
+        null,
+        null,
         null,
         null,
         null,
@@ -266,6 +293,14 @@ public record JobView(
   }
 
   public record ProgressView(int percent, String message, Instant at) {
+    static ProgressView of(JobTrees.Counts children, Job parent) {
+      int ended = children.succeeded() + children.failed();
+      return new ProgressView(
+          100 * ended / Math.max(1, children.total()),
+          "%s of %s children have ended".formatted(ended, children.total()),
+          parent.submittedAt());
+    }
+
     static @Nullable ProgressView of(Job.Attempt attempt) {
       Progress progress = attempt.progress();
       Instant at = attempt.progressAt();

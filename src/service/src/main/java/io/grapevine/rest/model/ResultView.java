@@ -35,7 +35,9 @@ public record ResultView(
   /** The view for lists, from the receipt, which does not load the result. */
   public static @Nullable ResultView summary(Job job) {
     Receipt receipt =
-        job.outcome() == null || !job.outcome().hasResult() ? null : job.outcome().receipt();
+        job.isParent() || job.outcome() == null || !job.outcome().hasResult()
+            ? null
+            : job.outcome().receipt();
     return receipt == null ? null : new ResultView(null, receipt.usage().resultSize(), null, null);
   }
 }

@@ -70,6 +70,7 @@ public final class WaitText {
       case KEY ->
           "Other jobs have the concurrency key `%s`."
               .formatted(Objects.requireNonNull(job.spec().options().concurrency()).key());
+      case CHILDREN -> "It waits for its children.";
       case WORKER -> "It is due, and waits for a worker.";
     };
   }

@@ -1,5 +1,6 @@
 package io.grapevine.rest.server;
 
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.rest.ClientMemory;
 import io.grapevine.rest.access.Access;
@@ -43,7 +44,10 @@ final class BodyLimitFilter extends OncePerRequestFilter {
       HttpServletRequest request, HttpServletResponse response, FilterChain chain)
       throws ServletException, IOException {
     boolean isSpooled =
-        SPOOLED.matcher(request.getServletPath()).matches() || CompatibleApis.isDropInCall(request);
+        SPOOLED.matcher(request.getServletPath()).matches()
+            || CompatibleApis.isDropInCall(request)
+            || (request.getServletPath().equals("/api/v1/batches")
+                && ListTypes.isChildren(String.valueOf(request.getContentType())));
     if (!isSpooled && request.getContentLengthLong() > Bytes.MAX_ARRAY) {
       ProblemWriter.write(request, response, tooLarge());
       return;

@@ -1,0 +1,96 @@
+package io.grapevine.coordination.peer;
+
+import io.grapevine.coordination.Child;
+import io.grapevine.coordination.ChildPolicy;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.ScheduleGuard;
+import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which children a parent may have, and what they inherit. No quota or rate applies, since
+ * they are accepted work.
+ */
+record ChildAdmission(
+    PeerCoordination peer,
+    RequestAdmission admission,
+    SchedulerDriver scheduler,
+    ScheduleGuard rights,
+    BiPredicate<PeerId, WorkType> mayMake,
+    long maxTreeBytes)
+    implements ChildPolicy {
+  @Override
+  public Optional<String> refusal(Job parent, Child child) {
+    if (parent.spec().isBatch()) {
+      return Optional.empty(); // Its submission was checked with all items.
+    }
+    if (parent.worker() != null && !mayMake.test(parent.worker(), child.type())) {
+      return Optional.of(
+          "has the type %s, which the worker that made it may not use".formatted(child.type()));
+    }
+    if (child.isLast() && catalog().inspectsPayloads(child.type())) {
+      return Optional.of(
+          "cannot be a last step, because a payload of %s has requirements or secrets"
+              .formatted(child.type()));
+    }
+    JobRequest request = request(parent.spec(), child);
+    return (child.isLast() ? admission.checkOptions(request) : admission.check(request))
+        .map(RequestAdmission::describe)
+        .or(() -> rights.objectionToChild(request).map(it -> "is not allowed: " + it));
+  }
+
+  @Override
+  public JobEvent.Submitted entry(JobSpec parent, Child child) {
+    JobSpec job = peer.jobFor(request(parent, child));
+    // A trace with a span for each item would be of no use.
+    JobOptions options =
+        job.options().toBuilder().trace(parent.isBatch() ? null : parent.options().trace()).build();
+    return peer.entry(
+        new JobSpec(job.id(), job.type(), job.payload(), options, parent.id(), job.client()));
+  }
+
+  private static JobRequest request(JobSpec parent, Child child) {
+    JobOptions own = parent.options();
+    JobOptions.Builder options =
+        child.options().toBuilder()
+            .priority(own.priority())
+            .readers(own.readers())
+            .workers(own.workers());
+    if (parent.isBatch()) {
+      options
+          .attemptTimeout(own.attemptTimeout())
+          .maxAttempts(own.maxAttempts())
+          .backoff(own.backoff())
+          .delivery(own.delivery())
+          .requirements(own.requirements())
+          .policy(own.policy())
+          .preferredWorker(own.preferredWorker());
+    }
+    return new JobRequest(child.type(), child.payload(), options.build(), parent.client(), null);
+  }
+
+  @Override
+  public WorkCatalog catalog() {
+    return peer.catalog();
+  }
+
+  @Override
+  public void stored(List<JobEvent.Submitted> children) {
+    scheduler.enqueued(children);
+  }
+
+  @Override
+  public void ended(List<JobEvent> history, @Nullable Outcome signed) {
+    scheduler.endedInStore(history, signed);
+  }
+}

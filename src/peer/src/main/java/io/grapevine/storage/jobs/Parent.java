@@ -1,0 +1,720 @@
+package io.grapevine.storage.jobs;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.coordination.Child;
+import io.grapevine.coordination.ChildList;
+import io.grapevine.coordination.ChildPolicy;
+import io.grapevine.coordination.JobTrees;
+import io.grapevine.coordination.JoinedResults;
+import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.machine.Spool;
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Concurrency;
+import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.Receipt;
+import io.grapevine.job.Usage;
+import io.grapevine.job.batch.BatchPlan;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.DamagedDataException;
+import io.grapevine.job.data.WellFormedText;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.GroupWriter;
+import io.grapevine.storage.sql.Write;
+import io.grapevine.storage.sql.WriteBatch;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.RowMapper;
+
+/**
+ * One turn of a job that waits for its children: it checks the list, makes some children, counts
+ * those that have ended, and in the end joins their results. {@code docs/develop/children.md} has
+ * the design.
+ *
+ * <p>Each step reads what it needs, changes the {@link ParentState}, and then {@linkplain #commit
+ * commits} that state together with its rows. The commit is a compare-and-set on the parent's
+ * version. For example, a requester dies after it has stored children 501 to 1 000. Its successor
+ * reads the offset of entry 1 001. And if the first one was only frozen, and tries that same
+ * portion when it wakes up, one of the two commits finds another version and stores nothing.
+ */
+final class Parent {
+  /** The most children in one transaction. */
+  static final int PORTION = 500;
+
+  static final int PORTION_BYTES = 4 << 20;
+
+  /** The most levels of children below a root. */
+  private static final int MAX_DEPTH = 16;
+
+  /** So many items of one {@linkplain BatchPlan#group group} run at once. */
+  private static final int GROUP_LIMIT = 4;
+
+  /** What retention counts for the rows of a child, in bytes. */
+  private static final int ROW_BYTES = 1 << 10;
+
+  /** What all parents of one requester use. The plans are a cache. */
+  record Context(
+      PeerId self,
+      SqlJobJournal journal,
+      JobTables tables,
+      SqlJobTrees trees,
+      ChildPolicy policy,
+      Spool spool,
+      InstantSource clock,
+      Map<JobId, BatchPlan> plans) {
+    Database database() {
+      return journal.database();
+    }
+
+    /** Runs statements with the planner settings of the writer, and waits for their commit. */
+    <T> T call(GroupWriter.Call<T> call) {
+      return JournalFailures.join(database().writer().call(call));
+    }
+  }
+
+  private record Row(
+      JobId root,
+      int depth,
+      long version,
+      String state,
+      boolean isDeleted,
+      boolean isWaiting,
+      @Nullable String cancellation,
+      Instant expiresAt) {}
+
+  /** A child whose end the parent has not counted yet. */
+  record Uncounted(
+      JobId job, JobStatus outcome, long bytes, int place, int distance, @Nullable String key) {}
+
+  /** The parent's row has changed since it was read, so the turn has to begin anew. */
+  static final class OvertakenException extends RuntimeException {}
+
+  private static final class RefusedException extends RuntimeException {
+    RefusedException(String detail) {
+      super(detail);
+    }
+  }
+
+  private final Context context;
+  private final JobTables tables;
+  private final Row row;
+  private final UnfinishedJob job;
+  private final JobSpec spec;
+  private ParentState state;
+  private String committed;
+  private long version;
+
+  /** The rows and the new children of the next commit. */
+  private final List<Write> writes = new ArrayList<>();
+
+  private final List<JobEvent.Submitted> children = new ArrayList<>();
+  private @Nullable Instant wakeAt;
+  private boolean isReusable;
+
+  private Parent(Context context, Row row, UnfinishedJob job) {
+    this.context = context;
+    this.tables = context.tables();
+    this.row = row;
+    this.job = job;
+    this.spec = job.job().spec();
+    this.state = ParentState.of(row.state());
+    this.committed = row.state();
+    this.version = row.version();
+    this.wakeAt = context.clock().instant();
+  }
+
+  static void takeTurn(Context context, JobId id) throws IOException {
+    for (Row row : context.trees().query("load_parent", Parent::row, (Object) Columns.id(id))) {
+      if (row.isDeleted()) {
+        context
+            .call(batch -> deleteChildren(context, id, batch))
+            .forEach(context.journal()::forget);
+      } else if (row.isWaiting()) {
+        JobTables tables = context.tables();
+        var stored =
+            context.call(
+                batch ->
+                    batch.query(
+                        tables.sql("load_jobs"),
+                        tables::claimed,
+                        context.database().dialect().anyOf(List.of(id))));
+        new Parent(context, row, JobTables.load(stored.getFirst())).takeTurn();
+      }
+    }
+  }
+
+  private static Row row(ResultSet row, int number) throws SQLException {
+    return new Row(
+        Columns.job(row.getBytes(1)),
+        row.getInt(2),
+        row.getLong(3),
+        row.getString(4),
+        row.getBoolean(5),
+        row.getBoolean(6),
+        row.getString(7),
+        QueueWatch.time(row, 8));
+  }
+
+  private void takeTurn() throws IOException {
+    try {
+      advance();
+    } catch (RefusedException refused) {
+      stopInstead(
+          Failure.permanent(
+              FailureCode.WORK_FAILED,
+              "The list of children was refused: %s.".formatted(refused.getMessage())));
+    } catch (IOException | RuntimeException failure) {
+      if (!DamagedDataException.isCauseOf(failure)) {
+        throw failure;
+      }
+      stopInstead(requireNonNull(Outcome.faulted(job.job(), true).failure()));
+    }
+  }
+
+  /** Drops the step that has failed. The next turn cancels the children. */
+  private void stopInstead(Failure failure) {
+    writes.clear();
+    children.clear();
+    state = ParentState.of(committed);
+    state.stop = failure;
+    commit();
+  }
+
+  private void advance() throws IOException {
+    if (state.stop == null && row.cancellation() != null) {
+      state.stop =
+          Failure.permanent(
+              FailureCode.CANCELLED,
+              row.cancellation().isBlank() ? "The client cancelled the job." : row.cancellation());
+    } else if (state.stop == null && !context.clock().instant().isBefore(row.expiresAt())) {
+      state.stop =
+          Failure.transientFailure(
+              FailureCode.DEADLINE_EXCEEDED,
+              "The job's timeout has passed before its children had ended.");
+    }
+    if (state.stop == null && !state.isChecked) {
+      check();
+    }
+    boolean hasMore = state.stop == null ? expand() : cancelChildren();
+    count();
+    if (!hasMore && state.haveAllEnded()) {
+      commit();
+      conclude();
+    } else {
+      wakeAt = hasMore ? wakeAt : state.stop == null ? row.expiresAt() : null;
+      commit();
+    }
+  }
+
+  /** Stores the state together with the rows that were added since the last commit. */
+  void commit() {
+    String next = state.toJson();
+    List<Write> rows = List.copyOf(writes);
+    Long wake = wakeAt == null ? null : Columns.nanos(wakeAt);
+    boolean isStored =
+        context.call(
+            batch -> {
+              boolean isCurrent =
+                  batch.execute(
+                          sql("save_parent"),
+                          wake,
+                          state.stop == null ? 0 : 1,
+                          isReusable ? 1 : 0,
+                          next,
+                          id(),
+                          version)
+                      > 0;
+              Write.all(isCurrent ? rows : List.of()).addTo(batch);
+              return isCurrent;
+            });
+    if (!isStored) {
+      throw new OvertakenException();
+    }
+    version++;
+    committed = next;
+    children.forEach(
+        child -> context.journal().stored(child.spec(), child.spec().needsPromotion()));
+    context.policy().stored(List.copyOf(children));
+    writes.clear();
+    children.clear();
+  }
+
+  // The list
+
+  private Content list() {
+    return spec.isBatch()
+        ? spec.payload()
+        : context
+            .trees()
+            .resultOf(job.job().isParent() ? spec.id() : requireNonNull(spec.options().retryOf()));
+  }
+
+  private BatchPlan plan() {
+    return spec.isBatch() && state.stop == null
+        ? context
+            .plans()
+            .computeIfAbsent(
+                spec.id(), _ -> context.policy().catalog().plan(spec.type(), spec.payload()))
+        : BatchPlan.FIXED;
+  }
+
+  private void check() throws IOException {
+    Content list = list();
+    if (row.depth() > MAX_DEPTH) {
+      throw new RefusedException("a tree has at most %s levels of children".formatted(MAX_DEPTH));
+    }
+    ChildList entries = new ChildList(list, spec.type(), 0);
+    try {
+      for (Child child;
+          state.listed <= BatchPlan.Growth.MAX_ITEMS && (child = entries.next()) != null; ) {
+        check(child);
+      }
+    } catch (ChildList.MalformedListException malformed) {
+      throw refusalOfEntry(String.valueOf(malformed.getMessage()));
+    }
+    state.total = state.listed;
+    state.isChecked = true;
+    state.reusesChildren =
+        !job.job().isParent() && spec.options().retryOf() != null && !plan().growth().isAllowed();
+    // An empty list counts too, or a chain of last steps would be free.
+    int jobs = Math.max(1, state.listed);
+    long maxBytes = context.policy().maxTreeBytes();
+    RefusedException tooLarge =
+        new RefusedException(
+            "the lists of a tree have at most %s jobs and %s bytes"
+                .formatted(BatchPlan.Growth.MAX_ITEMS, maxBytes));
+    writes.add(
+        batch ->
+            batch.addRequired(
+                sql("grow_tree"),
+                () -> tooLarge,
+                jobs,
+                list.size(),
+                Columns.id(row.root()),
+                BatchPlan.Growth.MAX_ITEMS - jobs,
+                maxBytes - list.size()));
+    try {
+      if (job.job().isParent()) {
+        commit();
+      } else {
+        record(
+            new JobEvent.FannedOut(spec.id(), context.clock().instant(), null, null),
+            spec.isBatch() ? null : list);
+      }
+    } catch (JournalException failed) {
+      throw failed.getCause() instanceof RefusedException refused ? refused : failed;
+    }
+  }
+
+  private void check(Child child) throws IOException {
+    if (state.hasLastStep) {
+      throw refusalOfEntry("is a last step, but others follow it");
+    }
+    boolean hasArguments = JoinedResults.areArguments(child.payload());
+    if (child.resultsIn() == null
+        ? child.isLast() && hasArguments
+        : !child.isLast() || !hasArguments) {
+      throw refusalOfEntry(
+          "needs resultsIn exactly if it is a last step whose payload is an object of further"
+              + " arguments");
+    }
+    Optional<String> refusal = context.policy().refusal(job.job(), child);
+    if (refusal.isPresent()) {
+      throw refusalOfEntry(refusal.get());
+    }
+    state.hasSecrets |= context.policy().catalog().hasSecrets(child.type());
+    state.hasLastStep = child.isLast();
+    state.listed += child.isLast() ? 0 : 1;
+  }
+
+  private RefusedException refusalOfEntry(String reason) {
+    return new RefusedException("entry %s %s".formatted(state.listed + 1, reason));
+  }
+
+  /**
+   * Commits with a further entry of the parent's own history. The job is claimed only within that
+   * transaction.
+   */
+  private void record(JobEvent event, @Nullable Content result) {
+    var _ = job.add(event, result);
+    UnfinishedJob.Change change = job.change();
+    writes.add(
+        batch -> {
+          batch.execute(sql("claim_parent"), context.self().toString(), id());
+          context.journal().update(batch, change);
+        });
+    commit();
+    var _ = job.written(change);
+  }
+
+  // Making children
+
+  /** Makes the next portion of the listed children, and returns whether more are left. */
+  private boolean expand() throws IOException {
+    if (state.made >= state.listed) {
+      return false;
+    }
+    int end = Math.min(state.listed, state.made + PORTION);
+    Map<Integer, Job> earlier = earlierChildren(state.made, end);
+    JobOptions earlierOptions = earlierOptions();
+    ChildList entries = new ChildList(list(), spec.type(), state.offset);
+    List<JobId> adopted = new ArrayList<>();
+    for (long bytes = 0; state.made < end && bytes < PORTION_BYTES; ) {
+      Child child = requireNonNull(entries.next());
+      Job before = earlier.get(state.made + 1);
+      if (before != null && before.status() == JobStatus.SUCCEEDED) {
+        adopted.add(before.id());
+        link(++state.made, before.id(), 0, null);
+      } else {
+        add(retried(child, before, earlierOptions), 0);
+      }
+      bytes += child.payload().size();
+    }
+    state.offset = entries.offset();
+    if (!adopted.isEmpty()) {
+      writes.add(batch -> batch.add(sql("adopt_children"), id(), anyOf(adopted)));
+    }
+    commit();
+    return state.made < state.listed;
+  }
+
+  /** The children of the job that this one retries, by their places. */
+  private Map<Integer, Job> earlierChildren(int after, int end) {
+    Map<Integer, Job> byPlace = new HashMap<>();
+    if (state.reusesChildren) {
+      List<JobId> ids = childrenBetween(requireNonNull(spec.options().retryOf()), after, end);
+      tables.findAll(ids).forEach((id, child) -> byPlace.put(after + 1 + ids.indexOf(id), child));
+    }
+    return byPlace;
+  }
+
+  private List<JobId> childrenBetween(JobId parent, int after, int end) {
+    return context.trees().query("children_between", JobTables::id, Columns.id(parent), after, end);
+  }
+
+  private JobOptions earlierOptions() {
+    return Optional.ofNullable(spec.options().retryOf())
+        .flatMap(tables::find)
+        .map(it -> it.job().spec())
+        .orElse(spec)
+        .options();
+  }
+
+  /**
+   * An option that the retry of a parent has changed applies to the children that run again, too.
+   */
+  private Child retried(Child child, @Nullable Job before, JobOptions earlier) {
+    JobOptions now = spec.options();
+    JobOptions own = before == null ? child.options() : before.spec().options();
+    JobOptions options =
+        child.options().toBuilder()
+            .retryOf(before == null ? null : before.id())
+            .timeout((Objects.equals(now.timeout(), earlier.timeout()) ? own : now).timeout())
+            .attemptTimeout(
+                (Objects.equals(now.attemptTimeout(), earlier.attemptTimeout()) ? own : now)
+                    .attemptTimeout())
+            .maxAttempts(
+                (Objects.equals(now.maxAttempts(), earlier.maxAttempts()) ? own : now)
+                    .maxAttempts())
+            .backoff((Objects.equals(now.backoff(), earlier.backoff()) ? own : now).backoff())
+            .build();
+    return new Child(child.type(), child.payload(), options);
+  }
+
+  /** Adds a child at the next place to the next commit. */
+  void add(Child child, int distance) throws IOException {
+    BatchPlan plan = plan();
+    String item = plan.equals(BatchPlan.FIXED) ? "" : child.payload().bytes().text();
+    String group = plan.group(item);
+    Concurrency turn =
+        group.isEmpty()
+            ? null
+            : new Concurrency(WellFormedText.shortened(spec.id() + " " + group, 255), GROUP_LIMIT);
+    String key = plan.growth().isAllowed() ? plan.key(item) : null;
+    link(
+        ++state.made,
+        insert(
+            new Child(
+                child.type(),
+                child.payload(),
+                child.options().toBuilder().concurrency(turn).build())),
+        distance,
+        key);
+    if (key != null) {
+      remember(key);
+    }
+  }
+
+  /** Adds a key that this batch has seen to the next commit. */
+  void remember(String key) {
+    writes.add(batch -> batch.add(sql("insert_seen_key"), id(), Frontier.nameOf(key).toBytes()));
+  }
+
+  private JobId insert(Child child) throws IOException {
+    if (!context.database().room().fitsResult(ROW_BYTES + 1 + child.payload().size())) {
+      throw new Spool.FullException(child.payload().size(), null);
+    }
+    JobEvent.Submitted entry = context.policy().entry(spec, child);
+    JobTables.NewJob stored =
+        context.journal().unclaimed(entry, context.journal().keep(child.payload()), null);
+    writes.add(batch -> tables.insert(batch, stored, _ -> {}));
+    children.add(entry);
+    return entry.job();
+  }
+
+  private void link(int place, JobId child, int distance, @Nullable String key) {
+    writes.add(
+        batch -> batch.add(sql("insert_child"), id(), place, Columns.id(child), distance, key));
+  }
+
+  // Children that end
+
+  /** Cancels the next portion of the children, and returns whether more are left. */
+  private boolean cancelChildren() {
+    int end = Math.min(state.lastPlace(), state.cancelledUpTo + PORTION);
+    if (end > state.cancelledUpTo) {
+      String reason =
+          "Its parent %s has ended. %s".formatted(spec.id(), requireNonNull(state.stop).detail());
+      for (JobId child : childrenBetween(spec.id(), state.cancelledUpTo, end)) {
+        writes.add(batch -> batch.add(tables.sql("cancel_job"), Columns.id(child), reason));
+      }
+      state.cancelledUpTo = end;
+      commit();
+      context.journal().wake();
+    }
+    return end < state.lastPlace();
+  }
+
+  private void count() throws IOException {
+    boolean grows = plan().growth().isAllowed();
+    if (grows && state.made < state.listed) {
+      return; // A link may lead to a start page that is no job yet.
+    }
+    RowMapper<Uncounted> mapper =
+        (it, _) ->
+            new Uncounted(
+                Columns.job(it.getBytes(1)),
+                JobStatus.valueOf(it.getString(2)),
+                it.getLong(3),
+                it.getInt(4),
+                it.getInt(5),
+                it.getString(6));
+    for (Uncounted child :
+        context.call(
+            batch ->
+                batch.query(
+                    sql("uncounted_children"),
+                    mapper,
+                    id(),
+                    grows ? Frontier.PAGES_PER_TURN : PORTION))) {
+      boolean isShown = child.place() <= state.made;
+      if (!isShown) {
+        state.hasLastStepEnded = true;
+      } else if (child.outcome() == JobStatus.SUCCEEDED) {
+        isShown = !grows || new Frontier(context, this, spec, plan(), state).follow(child);
+        state.succeeded++;
+      } else {
+        state.failed++;
+      }
+      boolean isReal = child.outcome() != JobStatus.CANCELLED;
+      if (child.outcome() != JobStatus.SUCCEEDED
+          && (state.firstFailed == null || (isReal && !state.hasRealFailure))) {
+        state.firstFailed = child.job();
+        state.hasRealFailure = isReal;
+      }
+      state.bytes += child.bytes() + ROW_BYTES;
+      int sequence = isShown ? ++state.sequence : -1;
+      writes.add(
+          batch -> {
+            batch.add(sql("mark_counted"), (Object) Columns.id(child.job()));
+            batch.add(sql("mark_ended"), id(), child.place(), sequence);
+          });
+    }
+  }
+
+  // The end
+
+  private void conclude() throws IOException {
+    if (state.stop != null) {
+      end(state.stop, null);
+    } else if (state.firstFailed != null && !(plan().growth().isAllowed() && state.succeeded > 0)) {
+      end(failureOf(state.firstFailed), null);
+    } else if (state.lastStep != null) {
+      end(null, context.trees().resultOf(state.lastStep));
+    } else if (state.hasLastStep) {
+      Child last = requireNonNull(new ChildList(list(), spec.type(), state.offset).next());
+      Job before = earlierChildren(state.made, state.made + 1).get(state.made + 1);
+      JobId step =
+          insert(
+              retried(
+                  new Child(last.type(), join(last.resultsIn(), last.payload()), last.options()),
+                  before,
+                  earlierOptions()));
+      state.lastStep = step;
+      link(state.lastPlace(), step, 0, null);
+      wakeAt = row.expiresAt();
+      commit();
+    } else {
+      end(null, join(null, spec.payload()));
+    }
+  }
+
+  private Failure failureOf(JobId first) {
+    Job child = tables.findAll(List.of(first)).get(first);
+    Failure failure = SqlJobTrees.failureOf(child);
+    String error = Optional.ofNullable(child).flatMap(Job::error).orElse(failure.detail());
+    String where =
+        state.failed == 0
+            ? "The last step has failed, which is job %s.".formatted(first)
+            : "%s of %s children have failed, first job %s."
+                .formatted(state.failed, state.total, first);
+    return new Failure(FailureCode.WORK_FAILED, error + "\n" + where, failure.retryable());
+  }
+
+  /** Stores the results of the children as one content. */
+  private Content join(@Nullable String member, Content arguments) throws IOException {
+    try (Spool.Scope files = context.spool().open();
+        JoinedResults joined = new JoinedResults(files, member)) {
+      for (int place = 0; place < state.made; place += SqlJobTrees.PAGE) {
+        for (JobTrees.Ended child : context.trees().inOrder(spec.id(), place)) {
+          if (child.failure() == null || !plan().growth().isAllowed()) {
+            joined.add(child.result().get());
+          }
+        }
+      }
+      return context.journal().keep(joined.finish(arguments));
+    }
+  }
+
+  private void end(@Nullable Failure failure, @Nullable Content result) {
+    JobEvent.FannedOut start = job.history().getLast() instanceof JobEvent.FannedOut it ? it : null;
+    Outcome delivery = start == null ? null : start.delivery();
+    Receipt receipt = null;
+    if (start != null && delivery != null && delivery.receipt() instanceof Receipt it) {
+      receipt =
+          new Receipt(
+              it.attempt(),
+              it.requester(),
+              it.worker(),
+              it.result(),
+              it.usage(),
+              requireNonNull(start.signature()));
+    } else if (result != null) {
+      // No worker had this job, so its receipt names the requester, and is not signed.
+      Usage usage = new Usage(Duration.ZERO, spec.payload().size(), result.size());
+      receipt =
+          new Receipt(
+              new AttemptId(spec.id(), 1),
+              context.self(),
+              context.self(),
+              result.digest(),
+              usage,
+              Bytes.wrap(new byte[0]));
+    }
+    Outcome outcome =
+        new Outcome(
+            spec.id(),
+            spec.type(),
+            statusOf(failure),
+            job.job().requester(),
+            receipt == null ? null : receipt.worker(),
+            job.job().attempts().size(),
+            failure,
+            receipt,
+            delivery == null || !state.isChecked ? 0 : delivery.reward());
+    isReusable =
+        failure != null
+            && failure.code() != FailureCode.INTERNAL
+            && state.isChecked
+            && !state.hasSecrets;
+    Content kept = isReusable && !spec.isBatch() ? list() : result;
+    if (kept != null && kept.bytes().isDamaged()) {
+      throw new UncheckedIOException(new DamagedDataException("the list or the result is damaged"));
+    }
+    wakeAt = null;
+    writes.add(batch -> batch.afterRows(last -> last.execute(sql("add_size"), state.bytes, id())));
+    record(new JobEvent.Concluded(spec.id(), context.clock().instant(), outcome), kept);
+    if (state.hasSecrets || !state.isChecked) {
+      var _ = context.database().writer().submitErasure(_ -> {}, 0);
+    }
+    context.plans().remove(spec.id());
+    context.journal().concluded(job.job());
+    context.journal().announce(spec.id());
+    context
+        .policy()
+        .ended(
+            job.history(),
+            delivery != null && delivery.requester().equals(context.self()) ? outcome : null);
+  }
+
+  private static JobStatus statusOf(@Nullable Failure failure) {
+    return failure == null
+        ? JobStatus.SUCCEEDED
+        : switch (failure.code()) {
+          case CANCELLED -> JobStatus.CANCELLED;
+          case DEADLINE_EXCEEDED -> JobStatus.EXPIRED;
+          default -> JobStatus.FAILED;
+        };
+  }
+
+  /** Deletes some children of a parent that is gone, and returns them. Its own row goes last. */
+  private static List<JobId> deleteChildren(Context context, JobId parent, WriteBatch batch)
+      throws SQLException {
+    SqlJobTrees trees = context.trees();
+    byte[] id = Columns.id(parent);
+    var next =
+        batch.query(
+            trees.sql("next_to_delete"),
+            (row, _) -> Map.entry(Columns.job(row.getBytes(1)), row.getBoolean(2)),
+            id,
+            SqlJobTrees.PAGE);
+    List<JobId> deleted =
+        context
+            .tables()
+            .delete(
+                batch, next.stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList());
+    List<JobId> unlinked = new ArrayList<>(deleted);
+    next.stream().filter(it -> !it.getValue()).forEach(it -> unlinked.add(it.getKey()));
+    batch.execute(trees.sql("delete_children"), id, context.database().dialect().anyOf(unlinked));
+    if (batch.execute(trees.sql("delete_seen_keys"), id, id) == 0 && next.isEmpty()) {
+      batch.execute(trees.sql("delete_fan_out"), (Object) id);
+    }
+    context.tables().wakeParents(batch, List.of(parent));
+    return deleted;
+  }
+
+  private byte[] id() {
+    return Columns.id(spec.id());
+  }
+
+  private String sql(String name) {
+    return context.trees().sql(name);
+  }
+
+  private String anyOf(List<JobId> jobs) {
+    return context.database().dialect().anyOf(jobs);
+  }
+}

@@ -1,0 +1,124 @@
+package io.grapevine.storage.jobs;
+
+import io.grapevine.coordination.loop.PeriodicTask;
+import io.grapevine.job.JobId;
+import io.grapevine.storage.sql.Columns;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The task that finds the parents with a step to take, and lets a few of them take it at a time. So
+ * one that joins gigabytes holds up no other.
+ */
+final class ParentWatch implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ParentWatch.class);
+
+  /** The notification that makes the other requesters look at once. */
+  private static final String HINT = "parents";
+
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final int MAX_AT_ONCE = 4;
+
+  /** The pause between two turns of one parent, in which the ends of its children gather. */
+  private static final Duration TURN_PAUSE = Duration.ofMillis(20);
+
+  private static final Duration RETRY_PAUSE = Duration.ofSeconds(2);
+
+  private final Parent.Context context;
+  private final PeriodicTask task = PeriodicTask.every(INTERVAL, "store-parents", this::look);
+  private final ExecutorService threads =
+      Executors.newFixedThreadPool(
+          MAX_AT_ONCE, Thread.ofPlatform().name("store-parent-", 1).daemon().factory());
+
+  /** The parents that have a turn, wait for one, or pause after one. */
+  private final Set<JobId> busy = ConcurrentHashMap.newKeySet();
+
+  /** The parents whose latest turn has failed, which was logged. */
+  private final Set<JobId> failing = ConcurrentHashMap.newKeySet();
+
+  ParentWatch(Parent.Context context) {
+    this.context = context;
+  }
+
+  void start() {
+    context
+        .database()
+        .notifications()
+        .subscribe(
+            hint -> {
+              if (hint.equals(HINT)) {
+                task.wake();
+              }
+            });
+    task.start();
+  }
+
+  /** Lets all requesters look, because this parent or any may have a step to take. */
+  void wake(@Nullable JobId parent) {
+    if (parent == null || !busy.contains(parent)) {
+      task.wake();
+      context.database().notifications().publish(HINT);
+    }
+  }
+
+  private void look() {
+    Instant now = context.clock().instant();
+    String self = context.self().toString();
+    long millis = now.toEpochMilli();
+    for (JobId parent :
+        context
+            .trees()
+            .query(
+                "due_parents",
+                JobTables::id,
+                Columns.nanos(now),
+                self,
+                millis,
+                self,
+                millis,
+                self,
+                millis)) {
+      if (!task.isClosed() && busy.add(parent)) {
+        threads.execute(() -> takeTurn(parent));
+      }
+    }
+  }
+
+  private void takeTurn(JobId parent) {
+    Duration pause = RETRY_PAUSE;
+    try {
+      Parent.takeTurn(context, parent);
+      failing.remove(parent);
+      pause = TURN_PAUSE;
+    } catch (Parent.OvertakenException _) {
+      pause = TURN_PAUSE;
+    } catch (IOException | RuntimeException failure) {
+      if (failing.add(parent) && !task.isClosed()) {
+        LOG.warn("Job {} cannot go on with its children now, and keeps trying", parent, failure);
+      }
+    } finally {
+      CompletableFuture.delayedExecutor(pause.toMillis(), TimeUnit.MILLISECONDS)
+          .execute(
+              () -> {
+                busy.remove(parent);
+                task.wake();
+              });
+    }
+  }
+
+  @Override
+  public void close() {
+    task.close();
+    threads.shutdownNow();
+  }
+}

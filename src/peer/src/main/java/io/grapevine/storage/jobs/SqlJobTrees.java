@@ -1,0 +1,133 @@
+package io.grapevine.storage.jobs;
+
+import io.grapevine.coordination.JobTrees;
+import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.data.Digest;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Statements;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.RowMapper;
+
+/**
+ * Reads the children of parents. The statements are in {@code trees.sql}. Safe for use by many
+ * threads.
+ */
+final class SqlJobTrees implements JobTrees {
+  /** The most children that one query returns with their results. */
+  static final int PAGE = 250;
+
+  private static final Failure GONE =
+      Failure.permanent(FailureCode.INTERNAL, "The child was deleted, or is damaged.");
+
+  private final Database database;
+  private final JobTables tables;
+  private final Statements sql;
+
+  SqlJobTrees(Database database, JobTables tables) {
+    this.database = database;
+    this.tables = tables;
+    this.sql = new Statements(SqlJobTrees.class, "trees.sql", database.dialect());
+  }
+
+  String sql(String name) {
+    return sql.get(name);
+  }
+
+  <T> List<T> query(String name, RowMapper<T> mapper, Object... values) {
+    return JournalFailures.read(database.reads().sql(sql(name)).params(values).query(mapper)::list);
+  }
+
+  @Override
+  public Counts counts(JobId parent) {
+    RowMapper<Counts> mapper =
+        (row, _) -> {
+          ParentState it = ParentState.of(row.getString(1));
+          return new Counts(
+              it.total,
+              it.lastStep == null ? row.getInt(2) : 0,
+              it.succeeded,
+              it.failed,
+              it.lastStep,
+              List.copyOf(it.leftOut.values()));
+        };
+    return query("count_children", mapper, (Object) Columns.id(parent)).stream()
+        .findFirst()
+        .orElse(Counts.NONE);
+  }
+
+  @Override
+  public List<Ended> endedAfter(JobId parent, int sequence) {
+    List<Ended> page =
+        query("ended_by_sequence", this::ended, Columns.id(parent), sequence, sequence + PAGE);
+    List<JobId> failed = page.stream().filter(it -> it.failure() != null).map(Ended::job).toList();
+    Map<JobId, Job> jobs =
+        failed.isEmpty() ? Map.of() : JournalFailures.read(() -> tables.findAll(failed));
+    return page.stream()
+        .map(
+            it ->
+                it.failure() == null
+                    ? it
+                    : new Ended(
+                        it.job(),
+                        it.place(),
+                        it.sequence(),
+                        it.key(),
+                        failureOf(jobs.get(it.job())),
+                        it.result()))
+        .toList();
+  }
+
+  static Failure failureOf(@Nullable Job child) {
+    return Optional.ofNullable(child).map(Job::outcome).map(Outcome::failure).orElse(GONE);
+  }
+
+  /**
+   * The children that have ended among the {@link #PAGE} after a place, without the details of
+   * their failures.
+   */
+  List<Ended> inOrder(JobId parent, int place) {
+    return query("ended_by_place", this::ended, Columns.id(parent), place, place + PAGE);
+  }
+
+  private Ended ended(ResultSet row, int number) throws SQLException {
+    JobId job = Columns.job(row.getBytes(6));
+    Content small = row.getBytes(3) == null ? null : database.contents().read(row);
+    return new Ended(
+        job,
+        row.getInt(7),
+        row.getInt(8),
+        row.getString(9),
+        row.getBoolean(10) ? null : GONE,
+        () -> small == null ? resultOf(job) : small);
+  }
+
+  /** A result that has to be there. If it is not, it counts as damaged. */
+  Content resultOf(JobId job) {
+    return JournalFailures.read(() -> tables.result(job))
+        .orElseGet(() -> database.contents().lost(Digest.of(Columns.id(job))));
+  }
+
+  @Override
+  public int sequenceOf(JobId parent, int place) {
+    return query("sequence_of", (row, _) -> row.getInt(1), Columns.id(parent), place).stream()
+        .findFirst()
+        .orElse(0);
+  }
+
+  @Override
+  public Optional<JobId> firstUnfinished(JobId parent) {
+    return query("first_unfinished", JobTables::id, (Object) Columns.id(parent)).stream()
+        .findFirst();
+  }
+}

@@ -1,0 +1,97 @@
+-- The statements of parents and their children. The head of jobs.sql explains the form of this file.
+
+-- name: is_mine
+(requester = ? OR (SELECT 1 FROM owners WHERE peer = requester AND fenced = 0 AND lease_until > ?) IS NULL)
+
+-- name: due_parents
+-- A parent has a step to take when its time has come, when a child has ended, or when it was cancelled.
+SELECT job FROM (SELECT job FROM fan_outs WHERE wake_at <= ? AND ${is_mine} ORDER BY wake_at LIMIT 100) timed
+UNION ALL SELECT parent FROM (
+  SELECT parent FROM jobs WHERE parent IS NOT NULL AND counted IS NULL AND outcome IS NOT NULL GROUP BY parent
+  HAVING (SELECT ${is_mine} FROM fan_outs WHERE job = parent) ORDER BY parent LIMIT 100) ended
+UNION ALL SELECT id FROM (
+  SELECT id FROM jobs WHERE cancellation IS NOT NULL AND outcome IS NULL AND coalesce(owner, '') = '' AND coalesce(waits_for, '') = 'CHILDREN'
+    AND (SELECT stopping = 0 AND ${is_mine} FROM fan_outs WHERE job = id) ORDER BY submitted_at LIMIT 100) cancelled
+
+-- name: load_parent
+SELECT root, depth, fan_outs.version, state, id IS NULL, waits_for = 'CHILDREN', cancellation, expires_at
+FROM fan_outs LEFT JOIN jobs ON id = job WHERE job = ?
+
+-- name: save_parent
+UPDATE fan_outs SET version = version + 1, wake_at = ?, stopping = ?, reusable = ?, state = ? WHERE job = ? AND version = ?
+
+-- name: grow_tree
+UPDATE fan_outs SET tree_jobs = tree_jobs + ?, tree_bytes = tree_bytes + ? WHERE job = ? AND tree_jobs <= ? AND tree_bytes <= ?
+
+-- name: claim_parent
+UPDATE jobs SET owner = ?, waits_for = NULL WHERE id = ?
+
+-- name: add_size
+UPDATE jobs SET content_size = content_size + ? WHERE id = ?
+
+-- name: insert_child
+INSERT INTO children (parent, place, job, distance, name)
+SELECT * FROM ${rows parent bytea, place integer, job bytea, distance integer, name text}
+
+-- name: adopt_children
+UPDATE jobs SET parent = ?, counted = NULL WHERE id ${anyOf}
+
+-- name: children_between
+SELECT job FROM children WHERE parent = ? AND place > ? AND place <= ? ORDER BY place
+
+-- name: uncounted_children
+WITH next AS MATERIALIZED (
+  SELECT id, parent, outcome, content_size FROM jobs WHERE parent = ? AND counted IS NULL AND outcome IS NOT NULL LIMIT ?)
+SELECT id, outcome, content_size, (SELECT place FROM children WHERE parent = next.parent AND job = id) AS place,
+  (SELECT distance FROM children WHERE parent = next.parent AND job = id), (SELECT name FROM children WHERE parent = next.parent AND job = id)
+FROM next ORDER BY place
+
+-- name: mark_counted
+UPDATE jobs SET counted = 1 FROM ${rows id bytea} WHERE jobs.id ${equals given.id}
+
+-- name: mark_ended
+UPDATE children SET ended = given.ended FROM ${rows parent bytea, place integer, ended integer}
+WHERE children.parent ${equals given.parent} AND children.place ${equals given.place}
+
+-- name: select_ended
+-- Only a small result comes with its row, so that a page of them fits into memory.
+SELECT result_type, result_digest, CASE WHEN length(result) <= 4096 THEN result END, result_large,
+  (SELECT size FROM large_contents WHERE large_contents.id = result_large), job, place, ended, name, outcome = 'SUCCEEDED'
+FROM children LEFT JOIN jobs ON id ${equals children.job} WHERE children.parent = ?
+
+-- name: ended_by_sequence
+${select_ended} AND ended > ? AND ended <= ? ORDER BY ended
+
+-- name: ended_by_place
+${select_ended} AND place > ? AND place <= ? AND ended + 0 > 0 ORDER BY place
+
+-- name: sequence_of
+SELECT ended FROM children WHERE parent = ? AND place = ? AND ended + 0 > 0
+
+-- name: first_unfinished
+SELECT job FROM children WHERE parent = ? AND ended = 0 ORDER BY ended, place LIMIT 1
+
+-- name: count_children
+-- Only claimed jobs can be running, and those are few.
+SELECT state, (SELECT count(*) FROM jobs WHERE outcome IS NULL AND owner > '' AND parent = job AND status IN ('DIALING', 'RUNNING'))
+FROM fan_outs WHERE job = ?
+
+-- name: seen_keys
+${forEach parent bytea, name bytea}
+SELECT name FROM seen_keys WHERE parent = given.parent AND name = given.name LIMIT 1
+
+-- name: insert_seen_key
+INSERT INTO seen_keys (parent, name) SELECT * FROM ${rows parent bytea, name bytea} WHERE TRUE ON CONFLICT DO NOTHING
+
+-- name: next_to_delete
+-- A child that a retry has adopted belongs to that retry.
+SELECT job, (SELECT jobs.parent FROM jobs WHERE id = job) = children.parent FROM children WHERE parent = ? ORDER BY place LIMIT ?
+
+-- name: delete_children
+DELETE FROM children WHERE parent = ? AND job ${anyOf}
+
+-- name: delete_seen_keys
+DELETE FROM seen_keys WHERE parent = ? AND name ${in SELECT name FROM seen_keys WHERE parent = ? ORDER BY name LIMIT 1000}
+
+-- name: delete_fan_out
+DELETE FROM fan_outs WHERE job = ?
