@@ -174,7 +174,8 @@ class AsyncClient:
             except (httpx.NetworkError, httpx.TimeoutException, httpx.RemoteProtocolError) as broken:
                 error, asked = GrapevineError(f"The peer at {self.url} cannot be reached: {broken}"), ""
             now = time.monotonic()
-            give_up = min(give_up, now + (RETRY_SECONDS if self._timeout is None else self._timeout))
+            if self._timeout is not None or deadline == math.inf:
+                give_up = min(give_up, now + (RETRY_SECONDS if self._timeout is None else self._timeout))
             pause = int(asked) if asked.isdecimal() and int(asked) else min(2 * pause, 5)
             if error.status not in (None, 429, 502, 503, 504) or now + pause > give_up:
                 raise error

@@ -73,23 +73,29 @@ class Slot:
         self._output, output = os.pipe()
         os.set_blocking(self._output, False)
         self._reader, self._writer = await asyncio.open_connection(sock=ours)
-        self._process = await asyncio.create_subprocess_exec(
-            *(sys.executable, "-u", "-X", "faulthandler", "-m", "grapevine._slot"),
-            *(str(theirs.fileno()), str(LIFELINE)),
-            stdin=asyncio.subprocess.DEVNULL,
-            stdout=output,
-            stderr=output,
-            pass_fds=(theirs.fileno(), LIFELINE),
-            env={
-                **os.environ,
-                "PYTHONIOENCODING": "utf-8:backslashreplace",
-                "GRAPEVINE_SLOT": str(self.number),
-            },
-            start_new_session=True,
-        )
+        try:
+            self._process = await asyncio.create_subprocess_exec(
+                *(sys.executable, "-u", "-X", "faulthandler", "-m", "grapevine._slot"),
+                *(str(theirs.fileno()), str(LIFELINE)),
+                stdin=asyncio.subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                pass_fds=(theirs.fileno(), LIFELINE),
+                env={
+                    **os.environ,
+                    "PYTHONIOENCODING": "utf-8:backslashreplace",
+                    "GRAPEVINE_SLOT": str(self.number),
+                },
+                start_new_session=True,
+            )
+        except OSError:
+            os.close(self._output)
+            self._writer.close()
+            raise
+        finally:
+            theirs.close()
+            os.close(output)
         self._writer.write(frame(program))
-        theirs.close()
-        os.close(output)
         asyncio.get_running_loop().add_reader(self._output, self._read_output)
         self.ended = asyncio.create_task(self._await_end())
         while isinstance(message := await self._receive(), Progress):

@@ -88,7 +88,8 @@ class Signature:
             return body
         plain = json.loads(b"".join(body))[self._first]
         # A form always names the parameter. That keeps these values from being read as something else.
-        is_ambiguous = only.is_file or self._looks_named(plain) or (plain is None and not self._required)
+        may_be_arguments = not self._required and (plain is None or isinstance(plain, dict))
+        is_ambiguous = only.is_file or self._looks_named(plain) or may_be_arguments
         return encode({self._first: plain}, as_form=True) if is_ambiguous else encode(plain)
 
     def further_arguments(self, /, *args: Any, **kwargs: Any) -> tuple[Body, str | None]:

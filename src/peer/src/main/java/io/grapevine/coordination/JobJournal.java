@@ -214,7 +214,9 @@ public interface JobJournal extends JournalReader, AutoCloseable {
 
   /** Whether an event is added to a history of this length. */
   static boolean isKept(JobEvent event, int entries) {
-    return entries < MAX_HISTORY || !event.isRepetitive();
+    // A job that has reported much progress must still be able to say that its worker is silent.
+    return entries < (event instanceof JobEvent.ContactChanged ? 2 * MAX_HISTORY : MAX_HISTORY)
+        || !event.isRepetitive();
   }
 
   /** Receives changes of ownership. Called on a thread of the journal. */

@@ -15,7 +15,7 @@ import java.util.function.Predicate;
 final class AttemptBudget {
   /**
    * The most awards that cost no attempt, which bounds the history. The pauses of {@link
-   * RetryBackoff} grow, so one worker cannot cause so many within a year.
+   * RetryBackoff} grow, so workers cannot cause so many within a year.
    */
   static final int MAX_UNCHARGED = 500;
 

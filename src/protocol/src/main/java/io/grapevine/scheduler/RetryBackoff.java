@@ -38,6 +38,12 @@ final class RetryBackoff {
 
   private static final int MAX_DOUBLINGS = 10;
 
+  /**
+   * After so many declined awards, all workers share one growing pause, or many sick ones would use
+   * up the job's awards.
+   */
+  private static final int MANY_DECLINES = 200;
+
   /** When each worker that failed may try again. */
   private final Map<PeerId, Instant> ends = new LinkedHashMap<>();
 
@@ -100,6 +106,10 @@ final class RetryBackoff {
     pause = min(max(pause, cost.dividedBy(8)), max(DECLINED, timeLeft.dividedBy(2)));
     declinedFor.put(worker, cost.plus(pause));
     ends.merge(worker, now.plus(pause), Comparables::max);
+    if (declines > MANY_DECLINES) {
+      Duration common = Duration.ofMillis((long) (1000 * Math.pow(1.05, declines - MANY_DECLINES)));
+      commonEnd = max(commonEnd, now.plus(min(common, timeLeft.dividedBy(2))));
+    }
   }
 
   /** Lets every worker try at once, except those that cannot do the job. */

@@ -1,5 +1,6 @@
 package io.grapevine.work.http;
 
+import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.Content;
 import io.grapevine.limits.Backoff;
 import io.grapevine.limits.RetryPause;
@@ -148,7 +149,7 @@ final class EndpointCall {
     for (int failures = 1; ; failures++) {
       try {
         return send("GET", url, job.timeLeft().plus(INTERRUPT_TIME));
-      } catch (BodyTooLargeException | ExchangeTimeoutException hopeless) {
+      } catch (BodyTooLargeException | ExchangeTimeoutException | Spool.FullException hopeless) {
         throw hopeless;
       } catch (IOException broken) {
         if (failures == MAX_FAILED_POLLS) {
