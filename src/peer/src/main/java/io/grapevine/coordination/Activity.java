@@ -7,8 +7,8 @@ import java.time.Instant;
  * What happened to the jobs of a requester in one minute.
  *
  * @param minute the start of the minute
- * @param waiting the peak number of waiting jobs and batch items
- * @param finished jobs and items that ended, with any outcome
+ * @param waiting the peak number of waiting jobs
+ * @param finished jobs that ended, with any outcome
  * @param started single jobs that got their first worker
  * @param waited the total time that the started jobs had waited
  */

@@ -58,7 +58,7 @@ public record JobQuery(
     /** Batches as a whole. */
     record Batches() implements Scope {}
 
-    /** The shares of one batch. */
+    /** The children of one job or batch. */
     record ChildrenOf(JobId parent) implements Scope {}
   }
 

@@ -17,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Queues {
   /**
-   * Allows at most so many starts in any period of this length. Each attempt counts, and each item
-   * of a batch.
+   * Allows at most so many starts in any period of this length. Each attempt counts.
    *
    * @param jobs 1 to {@value #MAX_JOBS}
    * @param per from {@link #MIN_PER} to {@link #MAX_PER}
@@ -95,7 +94,7 @@ public interface Queues {
   void setRateLimit(WorkType type, @Nullable Rate limit);
 
   /**
-   * Sets what a worker earns for each job or item of this type that succeeds from now on. Live jobs
+   * Sets what a worker earns for each job of this type that succeeds from now on. Live jobs
    * earn nothing, since they are not stored.
    *
    * @param reward 0 to 1 000 000

@@ -1,8 +1,6 @@
 package io.grapevine.coordination;
 
 import io.grapevine.job.JobId;
-import io.grapevine.libp2p.peer.PeerId;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -14,10 +12,7 @@ public interface SharedStore {
   /** For a store that no other requester uses. */
   SharedStore NONE = new SharedStore() {};
 
-  /** The other requester that runs a job; empty if the job is over, unknown, or runs here. */
-  default Optional<PeerId> requesterOf(JobId job) {
-    return Optional.empty();
-  }
+
 
   /**
    * Reports the changes that other requesters make, on a thread of the store.

@@ -91,7 +91,7 @@ public interface StoredQueue {
     return 0;
   }
 
-  /** The jobs that wait for a worker, by their type. A batch counts only until it is claimed. */
+  /** The jobs that wait for a worker, by their type.  */
   default Map<WorkType, Due> due() {
     return Map.of();
   }

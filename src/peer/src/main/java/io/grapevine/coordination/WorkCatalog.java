@@ -33,7 +33,7 @@ public interface WorkCatalog {
     return false;
   }
 
-  /** Redacts the secrets in a payload, batch or share. Returns the same object if it has none. */
+  /** Redacts the secrets in a payload or a batch. Returns the same object if it has none. */
   default Content withoutSecrets(WorkType type, Content payload) {
     return payload;
   }

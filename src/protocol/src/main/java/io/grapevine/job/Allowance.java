@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
  * award is stored, and a scheduler whether it is worth making one.
  *
  * @param resumedAgo the time since the latest pause ended; absent if none has
- * @param starts how many attempts and items of batches may begin now, unless the queue is paused
+ * @param starts how many attempts may begin now, unless the queue is paused
  * @param maxStarts the same after a whole period without a start; {@link #UNLIMITED} without a rate
  *     limit
- * @param reward for each job or item that succeeds
+ * @param reward for each job that succeeds
  */
 public record Allowance(
     boolean isPaused, @Nullable Duration resumedAgo, int starts, int maxStarts, long reward) {
@@ -24,18 +24,15 @@ public record Allowance(
     return maxStarts != UNLIMITED;
   }
 
-  /**
-   * Whether an award with so many items may be made. A share that was cut before the limit was set
-   * may exceed it, and then takes a whole period.
-   */
-  public boolean allows(int items) {
-    return !isPaused && starts >= Math.min(items, maxStarts);
+  /** Whether an award may be made. */
+  public boolean allowsStart() {
+ return !isPaused && starts > 0;
   }
 
   /** What is left after so many starts. */
-  public Allowance minus(int items) {
+  public Allowance minus(int count) {
     return hasRateLimit()
-        ? new Allowance(isPaused, resumedAgo, Math.max(0, starts - items), maxStarts, reward)
+        ? new Allowance(isPaused, resumedAgo, Math.max(0, starts - count), maxStarts, reward)
         : this;
   }
 }

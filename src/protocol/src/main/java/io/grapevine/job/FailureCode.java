@@ -31,7 +31,7 @@ public enum FailureCode {
    * The work did not start because of a rate limit on all jobs of this kind. No attempt is used up.
    */
   THROTTLED,
-  /** Like {@link #THROTTLED}, but the limit applies only to this job or to this item's group. */
+  /** Like {@link #THROTTLED}, but the limit applies only to this job. */
   DEFERRED;
 
   /** Whether a rate limit kept the work from starting, so that the job only has to wait. */

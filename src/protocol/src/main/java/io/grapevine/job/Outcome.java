@@ -73,10 +73,7 @@ public record Outcome(
     return receipt != null && failure == null;
   }
 
-  /** Returns this outcome with the worker's receipt in place of its own. */
-  public Outcome withReceipt(Receipt part) {
-    return new Outcome(job, type, status, requester, worker, attempts, failure, part, reward);
-  }
+
 
   /** The outcome of a job that failed because of a bug in Grapevine or damaged stored data. */
   public static Outcome faulted(Job job, boolean isDamaged) {

@@ -77,7 +77,7 @@ public final class Pace<K> {
   /** The time since which the service has refused every call. */
   private Instant closedSince = Instant.EPOCH;
 
-  private record Call(Instant at, int count) {}
+  private record Call(Instant at, boolean isAccepted) {}
 
   /**
    * Creates a limiter that does not delay any call yet.
@@ -89,18 +89,18 @@ public final class Pace<K> {
   }
 
   /**
-   * Records that {@code count} calls start together. They count as accepted unless they are refused
+   * Records that a call starts. It counts as accepted unless it is refused
    * later.
    */
-  public void started(K key, int count, Instant now) {
-    calls.put(key, new Call(now, count));
+  public void started(K key,  Instant now) {
+    calls.put(key, new Call(now, true));
   }
 
   /**
-   * Delays the next call by {@code count} intervals, and raises the rate if the steady period is
+   * Delays the next call by one interval, and raises the rate if the steady period is
    * over.
    */
-  public void advance(int count, Instant now) {
+  public void advance( Instant now) {
     if (now.isAfter(steadyUntil) && interval.isPositive()) {
       interval = times(interval, Math.pow(FASTER, ++faster));
       if (interval.compareTo(max(usual, MIN_INTERVAL)) < 0) {
@@ -108,20 +108,19 @@ public final class Pace<K> {
         pauses = 0;
       }
     }
-    nextAt = now.plus(interval.multipliedBy(count));
+    nextAt = now.plus(interval);
   }
 
   /**
    * The service has refused a call.
    *
-   * @param passed calls that began with this key and were not refused
    * @param asked the pause that the service asks for; absent if it names none
    * @param isLimited whether the call with a key counted towards the same limit
    */
   public void refused(
-      K key, int passed, @Nullable Duration asked, Predicate<K> isLimited, Instant now) {
-    Instant began = calls.getOrDefault(key, new Call(now, 0)).at();
-    calls.put(key, new Call(began, passed));
+      K key, @Nullable Duration asked, Predicate<K> isLimited, Instant now) {
+    Instant began = calls.getOrDefault(key, new Call(now, false)).at();
+    calls.put(key, new Call(began, false));
     // Refusals of calls that were already in flight belong to the same overload, so they do not
     // count again.
     if (!began.isBefore(pausedUntil)) {
@@ -155,10 +154,9 @@ public final class Pace<K> {
   }
 
   private int passedSince(Instant since, Predicate<K> isLimited) {
-    return calls.entrySet().stream()
+    return (int) calls.entrySet().stream()
         .filter(call -> !call.getValue().at().isBefore(since) && isLimited.test(call.getKey()))
-        .mapToInt(call -> call.getValue().count())
-        .sum();
+        .filter(call -> call.getValue().isAccepted()).count();
   }
 
   private static Duration times(Duration time, double factor) {

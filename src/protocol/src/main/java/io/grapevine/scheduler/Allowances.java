@@ -41,9 +41,9 @@ final class Allowances {
   }
 
   /** Counts starts. A negative number takes back some that have not happened. */
-  void started(JobSpec job, int items) {
+  void started(JobSpec job, int count) {
     if (of(job).hasRateLimit()) {
-      byType.put(job.type(), of(job).minus(items));
+      byType.put(job.type(), of(job).minus(count));
     }
   }
 

@@ -191,7 +191,7 @@ final class Dispatcher {
   }
 
   private boolean isAllowed(WaitingJob job) {
-    return allowances.of(job.spec()).allows(1);
+    return allowances.of(job.spec()).allowsStart();
   }
 
   /** The workers for a kind of job. */
@@ -706,13 +706,7 @@ final class Dispatcher {
     return limits.size() == able.size() ? limits : List.of();
   }
 
-  /** Whether one of these jobs waits and must not go to this worker yet. */
-  boolean pausesFor(PeerId worker, Kind kind, Set<JobId> some) {
-    // The queues are checked first, because they are few and the jobs may be hundreds.
-    Predicate<KindQueue> pauses = kindQueue -> kindQueue.pausing().contains(worker);
-    return fairQueue.queuesOf(kind).stream().anyMatch(pauses)
-        && some.stream().flatMap(job -> fairQueue.queueOf(job).stream()).anyMatch(pauses);
-  }
+
 
   /** Explains to a client why a job, or the first one of a lane, has no worker yet. */
   WaitReason waitReason(JobId id, Instant now) {

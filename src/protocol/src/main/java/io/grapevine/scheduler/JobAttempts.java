@@ -1,5 +1,6 @@
 package io.grapevine.scheduler;
 
+import static java.util.Objects.requireNonNull;
 import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 import static java.util.Objects.requireNonNullElse;
@@ -441,7 +442,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
    */
   private boolean isHeldBackByRate() {
     Allowance allowance = dispatcher.allowances().of(spec);
-    return !allowance.allows(1) || (allowance.hasRateLimit() && !registry.offers().isRecent(now()));
+    return !allowance.allowsStart() || (allowance.hasRateLimit() && !registry.offers().isRecent(now()));
   }
 
   void end(Outcome outcome, @Nullable Content result) {
@@ -502,7 +503,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     isOffered = null;
     lastChance = Instant.MAX;
     Attempt attempt = new Attempt(award, config.self());
-    registry.throttle().started(attempt, 1, now());
+    registry.throttle().started(attempt, now());
     attempts.all().add(attempt);
     writeAhead.whileOpen(attempt, () -> present(attempt));
   }
@@ -617,7 +618,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     keepSlot(attempt, event.slotFor());
     if (isLimit) {
       if (failure.code() == FailureCode.THROTTLED) {
-        registry.throttle().refused(spec, attempt, 0, failure, now());
+        registry.throttle().refused(spec, attempt, failure, now());
       }
       // The work did not begin, so even an at-most-once job may wait again.
       failOver(attempt, AttemptEnd.NOT_BEGUN, failure.detail(), false);

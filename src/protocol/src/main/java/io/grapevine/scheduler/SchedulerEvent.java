@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface SchedulerEvent {
 
   /**
-   * A client submits a job or a batch that is due; the request has been checked. Answered by {@link
+   * A client submits a job that is due; the request has been checked. Answered by {@link
    * SchedulerEffect.Rejected}, {@link SchedulerEffect.Enqueue}, or a {@link SchedulerEffect.Write}
    * of the entry.
    */
@@ -113,7 +113,7 @@ public sealed interface SchedulerEvent {
   /** A client ends the pause before a job's next attempt. */
   record RunRequested(JobId job) implements SchedulerEvent {}
 
-  /** A client cancels a job or a batch. */
+  /** A client cancels a job. */
   record CancelRequested(JobId job, String reason) implements SchedulerEvent {}
 
   /**

@@ -32,15 +32,11 @@ final class Throttle {
   /** How long a worker stays throttled after the end of the pause that it asked for. */
   private static final Duration LIMITED = Duration.ofMinutes(1);
 
-  /**
-   * A throttled share gets only as many items as the rate allows in this time, because its items
-   * are not paced.
-   */
-  private static final Duration BURST = Duration.ofMillis(100);
+  
 
   private final Map<PeerId, Report> reports = new BoundedMap<>(WorkerRegistry.MAX_WORKERS);
 
-  /** The unfinished jobs and batches that a limit has refused. */
+  /** The unfinished jobs that a limit has refused. */
   private final Set<JobId> refused = new LinkedHashSet<>();
 
   private Pace<Attempt> pace = new Pace<>(Duration.ZERO);
@@ -52,37 +48,37 @@ final class Throttle {
    */
   private record Report(Instant until, String detail, Instant turnAt) {}
 
-  /** Records the start of an attempt with the given number of items. */
-  void started(Attempt attempt, int items, Instant now) {
+  /** Records the start of an attempt. */
+  void started(Attempt attempt,  Instant now) {
     if (!reports.isEmpty()) {
       reports.values().removeIf(report -> !now.isBefore(report.until()));
       if (reports.isEmpty()) {
         pace = new Pace<>(Duration.ZERO);
       }
     }
-    pace.started(attempt, items, now);
+    pace.started(attempt, now);
     Report report = reports.get(attempt.worker);
     if (report != null) {
-      pace.advance(items, now);
+      pace.advance( now);
       // Each worker may have a limit of its own, so the quickest one must not get all awards.
-      Duration round = pace.interval().multipliedBy(items * (2L * reports.size() - 1)).dividedBy(2);
+      Duration round = pace.interval().multipliedBy(2L * reports.size() - 1).dividedBy(2);
       reports.put(attempt.worker, new Report(report.until(), report.detail(), now.plus(round)));
     }
   }
 
-  /** Records that a rate limit stopped an attempt after {@code done} of its items. */
-  void refused(JobSpec job, Attempt attempt, int done, Failure failure, Instant now) {
+  /** Records that a rate limit stopped an attempt. */
+  void refused(JobSpec job, Attempt attempt,  Failure failure, Instant now) {
     refused.add(job.id());
     Duration asked = failure.retryAfter();
     Instant until = now.plus(LIMITED).plus(Objects.requireNonNullElse(asked, Duration.ZERO));
     reports.put(attempt.worker, new Report(until, failure.detail(), now));
     // The pause is shared, but it holds back each other worker only until that worker's own report
     // expires.
-    pace.refused(attempt, done, asked, other -> isLimited(other.worker, now), now);
+    pace.refused(attempt, asked, other -> isLimited(other.worker, now), now);
   }
 
   /**
-   * Notes that a job or batch has left the scheduler, and lifts the pause if it was the last
+   * Notes that a job has left the scheduler, and lifts the pause if it was the last
    * refused one.
    */
   void left(JobId job, Instant now) {
@@ -109,12 +105,7 @@ final class Throttle {
     return report == null ? Instant.MIN : min(max(pace.nextAt(), report.turnAt()), report.until());
   }
 
-  /** The maximum number of items in the next share for this worker. */
-  int maxItems(PeerId worker, Instant now) {
-    return isLimited(worker, now) && pace.interval().isPositive()
-        ? (int) Math.max(1, BURST.dividedBy(pace.interval()))
-        : Integer.MAX_VALUE;
-  }
+
 
   /** The rate limit that this worker reported; empty if the worker is not throttled. */
   Optional<Refusal> reason(PeerId worker, Instant now) {

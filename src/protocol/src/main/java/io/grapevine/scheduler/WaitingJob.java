@@ -5,7 +5,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 
 /**
- * A job or a batch that waits for a slot, as {@link Matching} sees it. The defaults describe a job
+ * A job or a lane that waits for a slot, as {@link Matching} sees it. The defaults describe a job
  * without attempts.
  */
 interface WaitingJob {

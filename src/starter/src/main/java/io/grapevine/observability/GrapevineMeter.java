@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 public enum GrapevineMeter {
   JOBS_SUBMITTED(
       COUNTER,
-      "Accepted jobs; a batch and each of its shares are jobs too, with another kind",
+      "Accepted jobs; batches and children are jobs too, with another kind",
       "type",
       "kind"),
   JOBS_FINISHED(COUNTER, "Jobs that ended", "type", "kind", "outcome"),
@@ -44,8 +44,7 @@ public enum GrapevineMeter {
   JOBS_ACTIVE_LIMIT(GAUGE, "Most jobs that run at once"),
   JOBS_WAITING(
       GAUGE,
-      "Jobs and items of batches that are due and wait for a worker. A batch counts as one job"
-          + " until a worker for its type exists. All requesters on a store"
+      "Jobs that are due and wait for a worker. All requesters on a store"
           + " report the same jobs, so take the maximum for each store before you sum",
       "type",
       "store"),

@@ -3,7 +3,7 @@ package io.grapevine.observability;
 import io.grapevine.job.JobEvent;
 import java.util.Locale;
 
-/** The kind of a job in meters and logs. A batch is split into shares, and both are jobs too. */
+/** The kind of a job in meters and logs. Batches and children are jobs too. */
 enum JobKind {
   SINGLE,
   BATCH,

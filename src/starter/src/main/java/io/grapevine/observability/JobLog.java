@@ -140,7 +140,7 @@ public final class JobLog implements CoordinationListener {
             .addKeyValue("status", outcome.status())
             .addKeyValue("attempts", outcome.attempts())
             .addKeyValue("duration", time);
-    // The worker of a batch is its requester, which only hands out the shares.
+    // The worker of a batch is its requester, which only joins the results.
     PeerId worker = kind == JobKind.BATCH ? null : outcome.worker();
     if (worker != null) {
       line =
@@ -155,7 +155,7 @@ public final class JobLog implements CoordinationListener {
         verb(outcome.status()),
         worker == null ? "" : " on " + names.label(worker),
         time,
-        attempts(kind, outcome.attempts()),
+        attempts( outcome.attempts()),
         reason(outcome.failure(), job.filter(known -> known.isLive).isPresent()),
         job.map(LoggedJob::stackTrace).orElse(""));
   }
@@ -173,9 +173,9 @@ public final class JobLog implements CoordinationListener {
     return kind == JobKind.CHILD ? Level.DEBUG : Level.INFO;
   }
 
-  /** Describes the number of attempts, which for a batch is the number of its shares. */
-  private static String attempts(JobKind kind, int count) {
-    return count <= 1 ? "" : " after " + count + (kind == JobKind.BATCH ? " shares" : " attempts");
+  
+  private static String attempts( int count) {
+    return count <= 1 ? "" : " after " + count + " attempts";
   }
 
   private static String verb(JobStatus status) {

@@ -22,12 +22,11 @@ final class TokenCount {
   private static final int BYTES_PER_TOKEN = 4;
   private static final int MAX_MATCH_LENGTH = 40;
 
-  /** The end of an event, which is about one token; of a stream; of an item; or a figure. */
+  /** The end of an event, which is about one token; of a stream; or a figure. */
   private static final Pattern NEWS =
       Pattern.compile(
           """
-          (?<event>}\\r?\\n) | (?<=\\n) (?: (?<item>\\{"item":)
-            | (?<end>data:\\s?\\[DONE] | event:\\s?(message_stop|response\\.completed)) )
+          (?<event>}\\r?\\n) | (?<=\\n) (?<end>data:\\s?\\[DONE] | event:\\s?(message_stop|response\\.completed))
           | "(?: (?<input>prompt_tokens|input_tokens|prompt_eval_count) | (?<cached>cache_read_input_tokens)
             | (?<output>completion_tokens|output_tokens|eval_count) )":\\s?(?<count>[0-9]{1,9})
           """,
@@ -37,12 +36,10 @@ final class TokenCount {
   private boolean hasEnded;
   private long size;
   private long events;
-  private int laterItems;
   private long input;
   private long cached;
   private long output;
-  private long earlierInput;
-  private long earlierOutput;
+  
 
   void add(Bytes answer) {
     try {
@@ -63,12 +60,7 @@ final class TokenCount {
         events += news.group("event") == null ? 0 : 1;
         // Clients hang up at the last event, before the job is over.
         hasEnded |= news.group("end") != null;
-        if (news.group("item") != null) {
-          laterItems++;
-          earlierInput += input + cached;
-          earlierOutput += output;
-          input = cached = output = 0;
-        }
+        
       }
     }
     tail = text.substring(Math.max(0, text.length() - MAX_MATCH_LENGTH));
@@ -80,21 +72,18 @@ final class TokenCount {
         : Math.max(known, Long.parseLong(news.group("count")));
   }
 
-  /** The number of lines, if the answer is that of a share. */
-  int items() {
-    return size == 0 ? 0 : 1 + laterItems;
-  }
 
-  /** The tokens of requests with so many bytes; at least an estimate for a broken answer. */
-  long input(int requests, long bytes, boolean isWhole) {
-    long stated = Math.min(earlierInput + input + cached, bytes + requests * TEMPLATE_TOKENS);
+
+  /** The tokens of a request with so many bytes; at least an estimate for a broken answer. */
+  long input( long bytes, boolean isWhole) {
+    long stated = Math.min( input + cached, bytes +  TEMPLATE_TOKENS);
     long estimate = Math.min(bytes / BYTES_PER_TOKEN, MAX_ESTIMATE);
     return (isWhole || hasEnded) && stated > 0 ? stated : Math.max(stated, estimate);
   }
 
   /** The tokens of the answer; likewise. */
   long output(boolean isWhole) {
-    long stated = Math.min(earlierOutput + output, size);
+    long stated = Math.min( output, size);
     return (isWhole || hasEnded) && stated + input > 0 ? stated : Math.max(stated, events);
   }
 }

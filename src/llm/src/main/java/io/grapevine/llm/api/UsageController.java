@@ -109,7 +109,7 @@ final class UsageController {
             .flatMap(models::find)
             .map(entry -> entry.model().name())
             .orElse("other");
-    long input = answer.input(1, payload.size(), isWhole);
+    long input = answer.input( payload.size(), isWhole);
     String machine = names.label(requireNonNull(job.worker()));
     Use use = new Use(client, model, machine, 1, input, answer.output(isWhole));
     store.add(today(), use);
@@ -124,7 +124,7 @@ final class UsageController {
     }
   }
 
-  /** Jobs and the shares of batches. The output of a live job is counted while it passes. */
+  /** The output of a live job is counted while it passes. */
   private void recordStored(Job job) {
     if (!job.spec().isLive() && !job.isParent()) {
       Optional<Content> result = journal.result(job.id());

@@ -23,7 +23,7 @@ class TokenCountTest {
       inPieces.add(bytes.slice(at, at + 1));
     }
     assertThat(inPieces).usingRecursiveComparison().isEqualTo(whole);
-    return List.of(whole.input(1, REQUEST_SIZE, hasSucceeded), whole.output(hasSucceeded));
+    return List.of(whole.input( REQUEST_SIZE, hasSucceeded), whole.output(hasSucceeded));
   }
 
   @ParameterizedTest
@@ -36,11 +36,7 @@ class TokenCountTest {
 
         data: {'usage':{'output_tokens':34}}
         """,
-        "{'usage':{'input_tokens':12,'output_tokens':34},'metadata':{'input_tokens':0,'output_tokens':1}}",
-        """
-        {'item':1,'result':{'prompt_tokens':5,'completion_tokens':4}}
-        {'item':2,'result':{'prompt_tokens':7,'completion_tokens':30}}
-        """
+        "{'usage':{'input_tokens':12,'output_tokens':34},'metadata':{'input_tokens':0,'output_tokens':1}}"
       })
   void figuresOfEachApiCount(String answer) {
     assertThat(count(answer, true)).containsExactly(12L, 34L);
@@ -63,14 +59,7 @@ class TokenCountTest {
     assertThat(count(EVENT.repeat(7) + end, false)).containsExactly(12L, 5L);
   }
 
-  @Test
-  void itemsOfAShareAreItsLines() {
-    TokenCount share = new TokenCount();
-    share.add(Bytes.wrap("{\"item\":1}\n{\"item\":2}\n".getBytes(UTF_8)));
 
-    assertThat(share.items()).isEqualTo(2);
-    assertThat(new TokenCount().items()).isZero();
-  }
 
   @Test
   void workerCannotStateMoreThanTheSizesAllow() {

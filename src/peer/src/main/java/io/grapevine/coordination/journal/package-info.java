@@ -1,5 +1,5 @@
 /**
- * Writes the histories of jobs and reads the results of batches. {@link
+ * Writes the histories of jobs. {@link
  * io.grapevine.coordination.journal.LiveJobJournal} keeps live jobs off the disk.
  */
 @NullMarked

@@ -252,7 +252,7 @@ public final class Spool {
       try (FileChannel channel = FileChannel.open(file, READ, DELETE_ON_CLOSE)) {
         long size = channel.size();
         Mapping mapping = new Mapping();
-        mapping.extend(channel, size);
+        mapping.map(channel, size);
         return Optional.of(Bytes.of(add(mapping), size));
       }
     }
@@ -387,20 +387,18 @@ public final class Spool {
   }
 
   /**
-   * The memory mapping of a growing file. Readers use it instead of the {@link FileChannel},
-   * because interrupting one reader would close the channel for all of them.
+   * The memory mapping of a file. Readers use it instead of the {@link FileChannel}, because
+   * interrupting one reader would close the channel for all of them.
    */
   private static final class Mapping {
     private @Nullable Arena arena;
     private MemorySegment content = MemorySegment.NULL;
 
     @SuppressWarnings("MustBeClosedChecker") // unmap closes the arena
-    synchronized void extend(FileChannel file, long size) throws IOException {
+    synchronized void map(FileChannel file, long size) throws IOException {
       Arena next = Arena.ofShared();
-      MemorySegment longer = file.map(FileChannel.MapMode.READ_ONLY, 0, size, next);
-      unmap();
+      content = file.map(FileChannel.MapMode.READ_ONLY, 0, size, next);
       arena = next;
-      content = longer;
     }
 
     synchronized byte[] read(long position) throws IOException {
@@ -428,12 +426,6 @@ public final class Spool {
     private final Mapping mapping = new Mapping();
     private final Scope scope;
     private @Nullable FileChannel file;
-
-    /**
-     * The file's entry in the scope. It is null until the writer hands out bytes from the file, and
-     * until then the writer alone owns the file.
-     */
-    private @Nullable Entry entry;
 
     private long size;
 
@@ -482,22 +474,14 @@ public final class Spool {
       }
     }
 
-    /** The bytes that were written so far. */
-    public Bytes soFar() throws IOException {
-      if (file == null) {
-        return Bytes.wrap(buffer.toByteArray());
-      }
-      mapping.extend(drain(), size);
-      if (entry == null || !entries.contains(entry)) {
-        entry = scope.add(mapping);
-      }
-      return Bytes.of(entry, size);
-    }
-
     /** The bytes that were written. Called once, at the end. */
     public Bytes finish() throws IOException {
       try {
-        return soFar();
+        if (file == null) {
+          return Bytes.wrap(buffer.toByteArray());
+        }
+        mapping.map(drain(), size);
+        return Bytes.of(scope.add(mapping), size);
       } finally {
         discard();
       }

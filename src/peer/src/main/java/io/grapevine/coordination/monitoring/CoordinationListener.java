@@ -44,7 +44,7 @@ public interface CoordinationListener {
    * Reports once a second what waits for a worker.
    *
    * @param stored the due jobs of all requesters on this store
-   * @param inMemory the live jobs and the items of batches, which only this requester knows
+   * @param inMemory the live jobs, which only this requester knows
    * @param now by the clock of the store
    */
   default void waitingCounted(

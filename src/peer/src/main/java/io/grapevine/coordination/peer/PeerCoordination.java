@@ -545,7 +545,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   /**
-   * Counts the due jobs and items that wait for a worker, and notifies the listeners. Loop thread
+   * Counts the due jobs that wait for a worker, and notifies the listeners. Loop thread
    * only.
    */
   private int queueDepth() {

@@ -23,14 +23,14 @@ import java.util.function.IntSupplier;
 /** The activity of the last hour, in memory. The loop thread records; any thread may read. */
 final class RecentActivity implements CoordinationListener, DeadlineListener {
   private static final Duration KEPT = Duration.ofHours(1);
-  private static final int MAX_BATCH_JOBS = 100_000;
+  private static final int MAX_SCHEDULED_JOBS = 100_000;
 
   private final InstantSource clock;
   private final IntSupplier queueDepth;
   private final NavigableMap<Instant, Activity> minutes = new TreeMap<>();
 
   /** When each scheduled job became due. All other jobs are due from their submission. */
-  private final Map<JobId, Instant> dueAt = new BoundedMap<>(MAX_BATCH_JOBS);
+  private final Map<JobId, Instant> dueAt = new BoundedMap<>(MAX_SCHEDULED_JOBS);
 
   private Instant nextSample;
 

@@ -157,7 +157,7 @@ public final class SqlJobJournal implements JobJournal {
     this.isDurable = database.isDurable();
     this.callbacks = new SqlCallbackStore(self, database, tables);
     this.shared =
-        config.mayBeShared() ? new SqlSharedStore(self, database, claims::has) : SharedStore.NONE;
+        config.mayBeShared() ? new SqlSharedStore(database) : SharedStore.NONE;
 
     this.clock = clock;
   }
@@ -628,7 +628,7 @@ public final class SqlJobJournal implements JobJournal {
             "an earlier entry of job " + job.job().id() + " could not be stored");
       }
       lease.fence(batch);
-      isAwardRefused = !queues.tryStart(batch, wanted.job().spec().type(), wanted.starts());
+      isAwardRefused = !queues.tryStart(batch, wanted.job().spec().type());
       change = isAwardRefused ? job.changeBeforeAward() : wanted;
     }
 

@@ -29,7 +29,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -164,19 +163,12 @@ final class SqlQueues implements Queues {
         type.name());
   }
 
-  /** Counts the starts of an award in its transaction. Returns false if the rules forbid them. */
-  boolean tryStart(WriteBatch batch, WorkType type, int items) throws SQLException {
-    return start(batch, type, items, allowance -> allowance.allows(items) ? items : 0) == items;
+  /** Counts the start of an award in its transaction. Returns false if the rules forbid it. */
+  boolean tryStart(WriteBatch batch, WorkType type) throws SQLException {
+    return startUpTo(batch, type, 1) == 1;
   }
 
-  /** Counts as many of these single starts as the rules allow, and returns their number. */
-  int startUpTo(WriteBatch batch, WorkType type, int jobs) throws SQLException {
-    return start(
-        batch,
-        type,
-        jobs,
-        allowance -> allowance.isPaused() ? 0 : Math.min(jobs, allowance.starts()));
-  }
+
 
   /**
    * Takes the locks for the rules of a type. Returns false if it has none, and so needs no lock.
@@ -190,7 +182,8 @@ final class SqlQueues implements Queues {
     return true;
   }
 
-  private int start(WriteBatch batch, WorkType type, int wanted, ToIntFunction<Allowance> allowed)
+  /** Counts as many of the wanted starts as the rules allow, and returns their number. */
+int startUpTo(WriteBatch batch, WorkType type, int wanted)
       throws SQLException {
     if (wanted == 0 || !lockRules(batch, type)) {
       return wanted;
@@ -201,15 +194,15 @@ final class SqlQueues implements Queues {
             .query(
                 sql.get("select_rules_of_type"), (row, _) -> rules(row, now), now, now, type.name())
             .getFirst();
-    int items = allowed.applyAsInt(rules.allowance());
-    if (items > 0 && rules.rate() != null) {
+    int starts = rules.allowance().isPaused() ? 0 : Math.min(wanted, rules.allowance().starts());
+    if (starts > 0 && rules.rate() != null) {
       long period = rules.rate().per().toNanos();
       long bucket = period / BUCKETS;
       batch.execute(
-          sql.get("count_starts"), type.name(), Math.ceilDiv(now, bucket) * bucket, items);
+          sql.get("count_starts"), type.name(), Math.ceilDiv(now, bucket) * bucket, starts);
       batch.add(sql.get("forget_starts"), type.name(), now - period);
     }
-    return items;
+    return starts;
   }
 
   /** See {@link JobJournal#startLive}. */
@@ -224,7 +217,7 @@ final class SqlQueues implements Queues {
     if (rules == null
         || rules.rate() == null
         || JournalFailures.await(
-            database.writer().call(batch -> tryStart(batch, type, 1)), WRITE_LIMIT)) {
+            database.writer().call(batch -> tryStart(batch, type)), WRITE_LIMIT)) {
       return Optional.empty();
     }
     return Optional.of(

@@ -132,17 +132,7 @@ class SpoolTest {
     assertThatThrownBy(() -> bytes.stream().read()).hasMessageContaining("deleted");
   }
 
-  @Test
-  void bytesOfAGrowingFileStayReadable() throws IOException {
-    byte[] sent = random(2 * PIECE + 1);
-    Spool.Writer writer = new Spool(folder).open().writer();
-    writer.write(sent);
-    Bytes early = writer.soFar();
-    writer.write(sent);
 
-    assertThat(writer.finish().size()).isEqualTo(2L * sent.length);
-    assertThat(early.array()).isEqualTo(sent);
-  }
 
   @Test
   @DisabledOnOs(OS.WINDOWS)

@@ -44,8 +44,7 @@ import org.jspecify.annotations.Nullable;
 public final class FairQueue {
   private static final int MAX_CLIENTS = 10_000;
 
-  /** The logical time of a place at the front. */
-  private static final long FRONT = 0;
+  
 
   private static final Comparator<Entry> BY_PLACE =
       Comparator.comparingLong((Entry entry) -> entry.place().since())
@@ -91,15 +90,12 @@ public final class FairQueue {
     return new Place(place.priority(), place.since(), ++clock);
   }
 
-  /** A place ahead of the other jobs of a priority, for a job whose turn is counted already. */
-  Place frontPlace(Priority priority) {
-    return new Place(priority, FRONT, ++clock);
-  }
+
 
   /**
    * Adds a job, or moves it to another queue or place.
    *
-   * @param size the number of slots that it could use: 1 for a job, more for a batch
+   * @param size the number of slots that it could use: 1 for a job, more for a lane
    */
   public void add(JobId job, KindQueue queue, Place place, int size) {
     Entry entry = new Entry(job, queue, place, size);
@@ -218,7 +214,7 @@ public final class FairQueue {
     return state == null ? Set.of() : state.queues.keySet();
   }
 
-  /** The number of waiting jobs of a kind, the items of batches included. */
+  /** The number of waiting jobs of a kind. */
   public int size(Kind kind) {
     KindState state = kinds.get(kind);
     return state == null ? 0 : state.size;
@@ -254,7 +250,7 @@ public final class FairQueue {
     Head headOf(Entry entry) {
       long since = entry.place().since();
       long lastStart = lastStarts.getOrDefault(entry.account(), since);
-      return new Head(since == FRONT ? FRONT : Math.max(since, lastStart), entry);
+      return new Head( Math.max(since, lastStart), entry);
     }
 
     @Override

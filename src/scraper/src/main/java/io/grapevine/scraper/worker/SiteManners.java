@@ -111,8 +111,8 @@ final class SiteManners {
     withPace(
         target,
         own -> {
-          own.started(target.toString().hashCode(), 1, clock.instant());
-          own.advance(1, clock.instant());
+          own.started(target.toString().hashCode(), clock.instant());
+          own.advance( clock.instant());
           return own;
         });
   }
@@ -197,7 +197,7 @@ final class SiteManners {
           withPace(
               page.address(),
               own -> {
-                own.refused(request, 0, asked, _ -> true, now);
+                own.refused(request, asked, _ -> true, now);
                 return own.closedFor();
               });
       pause = Optional.of(Duration.between(now, withPace(page.address(), Pace::pausedUntil)));

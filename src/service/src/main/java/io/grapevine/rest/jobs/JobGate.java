@@ -22,8 +22,7 @@ import org.springframework.web.servlet.HandlerMapping;
  * Intercepts every call about one job or batch, so that no controller can forget the access check
  * of {@link Caller}. For a client that may not use a job, the job does not exist. If this peer's
  * journal has the job, this peer answers, even if another peer accepted the job, since peers may
- * share a database. Otherwise the call is forwarded to the requester. So is a call for the results
- * of an unfinished batch, which only its requester can stream.
+ * share a database. Otherwise the call is forwarded to the requester.
  *
  * <p>A read with {@code Prefer: wait} waits here until the job has ended, so the controllers need
  * not know that preference.

@@ -135,27 +135,7 @@ final class RequesterForwarding implements UnknownKeys {
     }
   }
 
-  /**
-   * Forwards a call about a job that another requester on this peer's database runs.
-   *
-   * @throws ProblemException if its requester cannot be reached, or too many calls are forwarded
-   */
-  void forwardTo(
-      PeerId requester, JobId id, HttpServletRequest request, HttpServletResponse response)
-      throws IOException {
-    if (!permits.tryAcquire()) {
-      throw overloaded();
-    }
-    try (PeerHttp.Response answer = call(requester, id, request, false)) {
-      relay(answer, response);
-    } catch (IOException gone) {
-      if (!isOverAfter(gone, response)) {
-        throw unreachable(requester, id);
-      }
-    } finally {
-      permits.release();
-    }
-  }
+
 
   private static ProblemException overloaded() {
     return ProblemException.temporary(
