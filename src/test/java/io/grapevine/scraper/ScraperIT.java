@@ -3,7 +3,7 @@ package io.grapevine.scraper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.journal.ShareResultReader;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.job.JobId;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
@@ -124,9 +124,10 @@ class ScraperIT {
         .contains(root(), "\"Cookie\":\"***\"")
         .doesNotContain("hush");
     JobId job = JobId.parse(id).orElseThrow();
-    List<JobId> shares = new ShareResultReader(peer.journal()).sharesOf(job);
-    assertThat(shares).hasSize(path.equals("jobs") ? 0 : 1);
-    for (JobId stored : Stream.concat(Stream.of(job), shares.stream()).toList()) {
+    List<JobId> children =
+        peer.journal().trees().endedAfter(job, 0).stream().map(JobTrees.Ended::job).toList();
+    assertThat(children).hasSize(path.equals("jobs") ? 0 : 1);
+    for (JobId stored : Stream.concat(Stream.of(job), children.stream()).toList()) {
       await()
           .atMost(Duration.ofMinutes(1))
           .until(

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
-import io.grapevine.testing.ItemLines;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -120,7 +119,6 @@ class AnyPeerAnswersIT {
 
     assertThat(results.body().lines().filter(line -> !line.isBlank()))
         .allMatch(line -> line.matches(".*,\"runTime\":\"PT.+\",\"worker\":\"12D3KooW.+"))
-        .map(ItemLines::bare)
         .containsExactlyInAnyOrder(
             "{\"item\":1,\"result\":1}", "{\"item\":2,\"result\":2}", "{\"item\":3,\"result\":3}");
   }

@@ -245,8 +245,8 @@ class WhoMayIT {
       assertThat(ada.get(list).body()).contains(named.job(), unnamed.job());
     }
     assertThat(ben.get(BATCHES).body()).contains(named.batch()).doesNotContain(unnamed.batch());
-    assertThat(ben.get(JOBS + "?batch=" + named.batch()).body()).contains("\"submitter\":\"ada\"");
-    assertThat(ben.seesSecret(JOBS + "?batch=" + unnamed.batch())).isFalse();
+    assertThat(ben.get(JOBS + "?parent=" + named.batch()).body()).contains("\"submitter\":\"ada\"");
+    assertThat(ben.seesSecret(JOBS + "?parent=" + unnamed.batch())).isFalse();
   }
 
   @Test

@@ -12,8 +12,6 @@ public interface SharedStore {
   /** For a store that no other requester uses. */
   SharedStore NONE = new SharedStore() {};
 
-
-
   /**
    * Reports the changes that other requesters make, on a thread of the store.
    *

@@ -91,7 +91,7 @@ public interface StoredQueue {
     return 0;
   }
 
-  /** The jobs that wait for a worker, by their type.  */
+  /** The jobs that wait for a worker, by their type. */
   default Map<WorkType, Due> due() {
     return Map.of();
   }

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Delivery;
-import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
@@ -50,7 +49,7 @@ class BatchAuditTest {
   private final List<TestPeer> workers = new ArrayList<>();
   private final List<Collection<Run>> runs = new ArrayList<>();
 
-  /** Holds up the first worker after some items, so that it is lost amid a share. */
+  /** Holds up the first worker after some items, so that it is lost amid the batch. */
   private final CountDownLatch isLost = new CountDownLatch(1);
 
   private volatile boolean isAboutToBeLost;
@@ -67,7 +66,7 @@ class BatchAuditTest {
       runs.add(own);
       workers.add(BatchClient.worker(audited(own, i == 0), SLOTS));
     }
-    use(TestPeer.requester(Networks.OWN));
+    use(TestPeer.withStore(setup -> setup));
   }
 
   private void use(TestPeer newRequester) throws IOException {
@@ -137,6 +136,7 @@ class BatchAuditTest {
                 database, identity.peerId(), StoredJobs.CONFIG, InstantSource.system())) {
       journal.queues().setReward(JobSamples.ECHO, 3);
       try (TestPeer stored = TestPeer.requester(identity, journal)) {
+        stored.tendParents(journal);
         use(stored);
 
         JobId batch = loseAWorkerAmid(Delivery.AT_LEAST_ONCE);
@@ -160,7 +160,7 @@ class BatchAuditTest {
     Set<Integer> succeeded = new HashSet<>();
     lines.forEach(
         (item, line) -> {
-          if (line.contains("\"result\"")) {
+          if (!line.startsWith("Failure")) {
             succeeded.add(item);
           }
         });
@@ -172,7 +172,7 @@ class BatchAuditTest {
   void itemIsTriedUpToTheLimitOfTheClient() throws Exception {
     JobId batch = client.submit(30, Delivery.AT_LEAST_ONCE, n -> "{\"n\":" + n + failing(n) + "}");
     assertThat(client.finished(batch).status()).isEqualTo(JobStatus.FAILED);
-    assertThat(client.results(batch).get(7)).contains("\"failure\"");
+    assertThat(client.results(batch).get(7)).startsWith("Failure");
     assertThat(client.progress(batch).succeeded()).isEqualTo(29);
     assertThat(runsByItem().get(7)).isEqualTo(3);
     assertThat(runsByItem().get(8)).isEqualTo(1);
@@ -214,8 +214,7 @@ class BatchAuditTest {
     assertThat(job.status()).isEqualTo(JobStatus.EXPIRED);
     Map<Integer, String> lines = client.results(batch);
     assertThat(lines).hasSize(400);
-    assertThat(lines.values())
-        .anyMatch(line -> line.contains(FailureCode.DEADLINE_EXCEEDED.name()));
+    assertThat(lines.values()).anyMatch(line -> line.contains("timeout has passed"));
     assertThat(Duration.between(job.submittedAt(), job.finishedAt()))
         .isLessThan(Duration.ofSeconds(6));
   }

@@ -3,19 +3,16 @@ package io.grapevine.network;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.BatchProgress;
-import io.grapevine.job.batch.ItemResult;
-import io.grapevine.testing.ItemLines;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.WorkHandler;
@@ -25,7 +22,6 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
@@ -61,7 +57,7 @@ record BatchClient(TestPeer requester) {
         requester.coordination.submit(
             new JobRequest(
                 ECHO,
-                Content.of(ShareFormat.ITEMS_MEDIA_TYPE, items.getBytes(UTF_8)),
+                Content.of(ListTypes.ITEMS, items.getBytes(UTF_8)),
                 options.toBuilder().timeout(timeout).delivery(delivery).build(),
                 "test",
                 null));
@@ -69,8 +65,8 @@ record BatchClient(TestPeer requester) {
     return ((Submission.Accepted) answer).job().id();
   }
 
-  BatchProgress progress(JobId batch) {
-    return requester.coordination.batches().progress(batch).orElseThrow();
+  JobTrees.Counts progress(JobId batch) {
+    return requester.counts(batch);
   }
 
   /** The batch once it is over. */
@@ -80,25 +76,18 @@ record BatchClient(TestPeer requester) {
     return job;
   }
 
-  /** All lines by their items, of which none has two. */
+  /** The result or failure of each item, once the batch is over. */
   Map<Integer, String> results(JobId batch) throws InterruptedException {
     return results(batch, 0);
   }
 
-  /** The lines after that of an item, in their order. */
+  /** The same after that of an item, in their order. */
   Map<Integer, String> results(JobId batch, int after) throws InterruptedException {
     Map<Integer, String> byItem = new LinkedHashMap<>();
-    BatchResults lines = requester.coordination.batches().results(batch, after).orElseThrow();
-    lines.await(PATIENCE);
-    Optional<byte[]> block = lines.next();
-    while (block.isPresent()) {
-      for (String line : new String(block.get(), UTF_8).lines().toList()) {
-        String before =
-            byItem.put(ItemResult.parse(line.getBytes(UTF_8)).item(), ItemLines.bare(line));
-        assertThat(before).as("an earlier line of the same item").isNull();
-      }
-      lines.await(PATIENCE);
-      block = lines.next();
+    for (JobTrees.Ended item : requester.ended(finished(batch).id(), after)) {
+      String text =
+          item.failure() == null ? item.result().get().bytes().text() : item.failure().toString();
+      assertThat(byItem.put(item.place(), text)).as("an earlier end of the same item").isNull();
     }
     return byItem;
   }

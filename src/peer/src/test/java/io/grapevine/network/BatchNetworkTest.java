@@ -3,17 +3,20 @@ package io.grapevine.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.batch.BatchProgress;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.echo.EchoHandler;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,7 +37,7 @@ class BatchNetworkTest {
 
   @BeforeEach
   void start() throws IOException {
-    requester = TestPeer.requester(Networks.OWN);
+    requester = TestPeer.withStore(setup -> setup);
     client = new BatchClient(requester);
     for (int i = 0; i < 3; i++) {
       TestPeer worker = BatchClient.worker(new EchoHandler(SLOTS), SLOTS);
@@ -63,14 +66,11 @@ class BatchNetworkTest {
     JobId batch = client.submit(10_000, Delivery.AT_LEAST_ONCE, n -> "{\"n\":" + n + "}");
     Map<Integer, String> lines = client.results(batch);
     assertThat(lines).hasSize(10_000);
-    lines.forEach(
-        (n, line) -> assertThat(line).isEqualTo("{\"item\":%d,\"result\":{\"n\":%d}}", n, n));
+    lines.forEach((n, line) -> assertThat(line).isEqualTo("{\"n\":%d}", n));
     Job job = client.finished(batch);
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
-    BatchProgress progress = client.progress(batch);
-    assertThat(progress.succeeded()).isEqualTo(10_000);
-    assertThat(progress.workers()).isEqualTo(3);
-    assertThat(progress.shares()).as("short items share an attempt").isLessThan(5_000);
+    assertThat(client.progress(batch).succeeded()).isEqualTo(10_000);
+    assertThat(workersOf(requester, batch)).hasSize(3);
     assertThat(requester.coordination.journal().list(all()).jobs()).isEmpty();
     assertThat(client.results(batch)).isEqualTo(lines);
     List<Integer> order = List.copyOf(lines.keySet());
@@ -103,14 +103,14 @@ class BatchNetworkTest {
             });
     try (TestPeer broken = BatchClient.worker(failing, SLOTS);
         TestPeer sound = BatchClient.worker(echo, SLOTS);
-        TestPeer own = TestPeer.requester(Networks.OWN)) {
+        TestPeer own = TestPeer.withStore(setup -> setup)) {
       own.connect(broken);
       own.connect(sound);
       awaitWorkers(own, 2);
       BatchClient twoWorkers = new BatchClient(own);
       JobId batch = twoWorkers.submit(400, Delivery.AT_LEAST_ONCE, String::valueOf);
       assertThat(twoWorkers.finished(batch).status()).isEqualTo(JobStatus.SUCCEEDED);
-      assertThat(twoWorkers.progress(batch).workers()).isEqualTo(2);
+      assertThat(workersOf(own, batch)).hasSize(2);
     }
   }
 
@@ -129,9 +129,9 @@ class BatchNetworkTest {
                 });
     Map<Integer, String> lines = client.results(batch);
     assertThat(lines).hasSize(100);
-    assertThat(lines.get(10)).contains("\"retryable\":false");
-    assertThat(lines.get(11)).contains("\"retryable\":true");
-    assertThat(lines.get(13)).isEqualTo("{\"item\":13,\"result\":13}");
+    assertThat(lines.get(10)).contains("retryable=false");
+    assertThat(lines.get(11)).contains("retryable=true");
+    assertThat(lines.get(13)).isEqualTo("13");
     Job job = client.finished(batch);
     assertThat(job.status()).isEqualTo(JobStatus.FAILED);
     assertThat(client.progress(batch).failed()).isGreaterThanOrEqualTo(20);
@@ -154,26 +154,18 @@ class BatchNetworkTest {
         .until(() -> requester.coordination.snapshot().activeJobs() == 0);
   }
 
-  /** A cancellation can come before the first line of each share, so it may take several. */
-  @Test
-  void ledgerCountsTheItemsThatAShareHadFinishedBeforeItEnded() {
-    Awaitility.await()
-        .atMost(BatchClient.PATIENCE)
-        .until(
-            () -> {
-              JobId batch =
-                  client.submit(2_000, Delivery.AT_LEAST_ONCE, _ -> "{\"delay\":\"PT0.03S\"}");
-              Awaitility.await()
-                  .atMost(BatchClient.PATIENCE)
-                  .until(() -> client.progress(batch).succeeded() > 50);
-              requester.coordination.cancel(batch, "enough");
-              client.finished(batch);
-              return workers.getFirst().outcomes().stream()
-                  .anyMatch(one -> one.status() == JobStatus.CANCELLED && one.receipt() != null);
-            });
-  }
-
   private static JobQuery all() {
     return JobQuery.of(new JobQuery.Scope.Jobs(), null, 10);
+  }
+
+  private static Set<PeerId> workersOf(TestPeer peer, JobId batch) {
+    return peer
+        .coordination
+        .journal()
+        .findAll(peer.ended(batch, 0).stream().map(JobTrees.Ended::job).toList())
+        .stream()
+        .flatMap(item -> item.attempts().stream())
+        .map(attempt -> attempt.worker())
+        .collect(Collectors.toSet());
   }
 }

@@ -85,7 +85,7 @@ class BatchRestartTest {
         new BatchClient(before).submit(1_000, Delivery.AT_LEAST_ONCE, n -> item(n, "PT0.1S"));
     await()
         .atMost(BatchClient.PATIENCE)
-        .until(() -> new BatchClient(before).progress(batch).running() > 0);
+        .until(() -> new BatchClient(before).progress(batch).succeeded() > 0);
     die(before, database);
     TestPeer again = requester();
     again.coordination.cancel(batch, "enough");
@@ -112,7 +112,7 @@ class BatchRestartTest {
   }
 
   private static void echoes(int item, String line) {
-    assertThat(line).startsWith("{\"item\":" + item + ",\"result\":").contains("\"n\":" + item);
+    assertThat(line).contains("\"n\":" + item + ",");
   }
 
   /** Nothing can be written any more from here on, and nothing can be sent. */
@@ -132,10 +132,11 @@ class BatchRestartTest {
   }
 
   private TestPeer requester(Database database) throws IOException {
-    TestPeer requester =
-        TestPeer.requester(
-            identity,
-            SqlJobJournal.open(database, identity.peerId(), KEPT, InstantSource.system()));
+    SqlJobJournal journal =
+        SqlJobJournal.open(database, identity.peerId(), KEPT, InstantSource.system());
+    open.add(journal);
+    TestPeer requester = TestPeer.requester(identity, journal);
+    requester.tendParents(journal);
     open.add(requester);
     for (TestPeer worker : workers) {
       worker.connect(requester);

@@ -14,7 +14,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
@@ -56,7 +56,7 @@ class CancellationTest {
 
   @BeforeEach
   void start() throws IOException {
-    requester = TestPeer.of(Networks.OWN, setup -> setup.listener(new Awards()));
+    requester = TestPeer.withStore(setup -> setup.listener(new Awards()));
     SortedMap<WorkType, Integer> types = new TreeMap<>(Map.of(TYPE, SLOTS));
     HandlerCatalog catalog = new HandlerCatalog(List.of(new Endless()));
     worker =
@@ -117,9 +117,8 @@ class CancellationTest {
   }
 
   @Test
-  void cancellationEndsABatchAndTheCurrentItemOfEachShare() {
-    JobId batch =
-        submit(ShareFormat.ITEMS_MEDIA_TYPE, String.join("\n", BLOCKS, BLOCKS, BLOCKS, BLOCKS));
+  void cancellationEndsABatchAndItsRunningItems() {
+    JobId batch = submit(ListTypes.ITEMS, String.join("\n", BLOCKS, BLOCKS, BLOCKS, BLOCKS));
     awaitBegun(SLOTS);
     callOff(batch);
     awaitTold(SLOTS);

@@ -3,17 +3,15 @@ package io.grapevine.network;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.batch.BatchPlan;
-import io.grapevine.testing.ItemLines;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.BatchPlanner;
@@ -22,10 +20,8 @@ import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -33,7 +29,7 @@ import tools.jackson.databind.json.JsonMapper;
 class GrowingBatchTest {
   private static final WorkType TYPE = new WorkType("tree");
 
-  /** Number n leads to 2n, 2n + 1 and back to 1. Number 13 fails. */
+  /** Number n leads to 2n, 2n + 1 and back to 1. Number 3 fails. */
   private record Tree(BatchPlan plan) implements BatchPlanner {
     @Override
     public WorkType type() {
@@ -63,7 +59,7 @@ class GrowingBatchTest {
     @Override
     public WorkResult run(JobContext job) {
       int number = job.payloadAs(Integer.class);
-      if (number == 13) {
+      if (number == 3) {
         throw WorkException.permanent("bad luck");
       }
       return WorkResult.json(List.of(2 * number, 2 * number + 1, 1));
@@ -94,19 +90,13 @@ class GrowingBatchTest {
 
   @Test
   void batchGrowsToItsDepthWithEachItemOnce() throws Exception {
-    assertThat(lines(new Children(100, 1), JobStatus.SUCCEEDED))
-        .map(ItemLines::bare)
-        .containsExactlyInAnyOrder(
-            "{\"item\":1,\"result\":[2,3,1]}",
-            "{\"item\":2,\"result\":[4,5,1]}",
-            "{\"item\":3,\"result\":[6,7,1]}");
+    assertThat(lines(new Children(100, 1)))
+        .containsExactlyInAnyOrder("1 [2,3,1]", "2 [4,5,1]", "3 WORK_FAILED");
   }
 
   @Test
   void batchGrowsToItsMostItemsAndNamesOneThatFails() throws Exception {
-    assertThat(lines(new Children(20, 100), JobStatus.FAILED))
-        .hasSize(20)
-        .anyMatch(line -> line.startsWith("{\"item\":13,\"key\":\"13\",\"failure\":"));
+    assertThat(lines(new Children(20, 100))).hasSize(20).contains("3 WORK_FAILED");
   }
 
   @Test
@@ -123,33 +113,31 @@ class GrowingBatchTest {
             throw new IllegalStateException("oh");
           }
         };
-    assertThat(lines(broken, JobStatus.FAILED))
-        .filteredOn(line -> line.contains("INPUT_REJECTED"))
-        .hasSize(2);
+    assertThat(lines(broken)).filteredOn(line -> line.contains("INPUT_REJECTED")).hasSize(2);
   }
 
   /** Runs a batch that begins with the number 1. */
-  private static List<String> lines(BatchPlan plan, JobStatus expected) throws Exception {
+  private static List<String> lines(BatchPlan plan) throws Exception {
     HandlerCatalog catalog = new HandlerCatalog(List.of(new Tree(plan)));
     Map<WorkType, Integer> slots = Map.of(TYPE, 2);
     HandlerRunner runner = Runners.of(catalog, slots);
     try (TestPeer peer =
-        TestPeer.of(
-            Networks.OWN,
+        TestPeer.withStore(
             setup -> setup.catalog(catalog).worker(Settings.worker(slots).config(), runner))) {
-      Content items = Content.of(ShareFormat.ITEMS_MEDIA_TYPE, "1\n".getBytes(UTF_8));
+      Content items = Content.of(ListTypes.ITEMS, "1\n".getBytes(UTF_8));
       Submission answer =
           peer.coordination.submit(new JobRequest(TYPE, items, JobOptions.DEFAULTS, "", null));
       JobId batch = ((Submission.Accepted) answer).job().id();
-      assertThat(peer.finished(batch).status()).isEqualTo(expected);
-      List<String> lines = new ArrayList<>();
-      BatchResults results = peer.coordination.batches().results(batch, 0).orElseThrow();
-      Optional<byte[]> block = results.next();
-      while (block.isPresent()) {
-        lines.addAll(new String(block.get(), UTF_8).lines().toList());
-        block = results.next();
-      }
-      return lines;
+      assertThat(peer.finished(batch).status()).isEqualTo(JobStatus.SUCCEEDED);
+      return peer.ended(batch, 0).stream()
+          .map(
+              item ->
+                  item.key()
+                      + " "
+                      + (item.failure() == null
+                          ? item.result().get().bytes().text()
+                          : item.failure().code()))
+          .toList();
     }
   }
 }

@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
@@ -25,11 +27,18 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.GossipService;
 import io.grapevine.libp2p.pubsub.TopicReader;
 import io.grapevine.libp2p.pubsub.TopicSnapshot;
+import io.grapevine.storage.jobs.JournalConfig;
+import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.PeerComponentsBuilder;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Settings;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -50,6 +59,8 @@ public final class TestPeer implements AutoCloseable {
 
   /** When dials of discovery failed, by {@link System#nanoTime}. */
   final List<Long> unreached = new CopyOnWriteArrayList<>();
+
+  private Runnable closeStore = () -> {};
 
   private TestPeer(Networks networks, UnaryOperator<PeerComponentsBuilder> change)
       throws IOException {
@@ -118,6 +129,48 @@ public final class TestPeer implements AutoCloseable {
     return new TestPeer(networks, change);
   }
 
+  /** A peer with SQLite in memory, which batches need. */
+  public static TestPeer withStore(UnaryOperator<PeerComponentsBuilder> change) throws IOException {
+    KeyPair identity = KeyPair.generate(new SecureRandom());
+    Database database = Database.open(DatabaseConfig.of("memory"));
+    SqlJobJournal journal =
+        SqlJobJournal.open(
+            database,
+            identity.peerId(),
+            new JournalConfig(Duration.ofDays(1), 1_000, 1 << 28, Duration.ofSeconds(15)),
+            InstantSource.system());
+    TestPeer peer = of(() -> Networks.own(identity), setup -> change.apply(setup.journal(journal)));
+    peer.closeStore =
+        () -> {
+          journal.close();
+          database.close();
+        };
+    peer.tendParents(journal);
+    return peer;
+  }
+
+  /** Lets the journal of this peer make the children of parents. */
+  public void tendParents(SqlJobJournal journal) {
+    journal.tendParents(
+        coordination.childPolicy(ScheduleGuard.NONE, (_, _) -> true), PeerSettings.spool());
+  }
+
+  public JobTrees.Counts counts(JobId parent) {
+    return coordination.journal().trees().counts(parent);
+  }
+
+  /** The children that have ended after the one at a place, or all for 0. */
+  public List<JobTrees.Ended> ended(JobId parent, int place) {
+    JobTrees trees = coordination.journal().trees();
+    List<JobTrees.Ended> all = new ArrayList<>();
+    for (var page = trees.endedAfter(parent, trees.sequenceOf(parent, place));
+        !page.isEmpty();
+        page = trees.endedAfter(parent, page.getLast().sequence())) {
+      all.addAll(page);
+    }
+    return all;
+  }
+
   public PeerId id() {
     return network.host().peerId();
   }
@@ -165,6 +218,7 @@ public final class TestPeer implements AutoCloseable {
   public void close() {
     coordination.close();
     kill();
+    closeStore.run();
   }
 
   private final class Complaints implements NetworkObserver {

@@ -429,14 +429,13 @@ final class Safety {
 
   /** The attempts that are not charged, because their worker has stopped. */
   private static long handedBack(Job job) {
-    return job.spec().batch() == null && job.spec().options().delivery() == Delivery.AT_LEAST_ONCE
+    return job.spec().options().delivery() == Delivery.AT_LEAST_ONCE
         ? job.attempts().stream().filter(one -> one.end() == AttemptEnd.HANDED_BACK).count()
         : 0;
   }
 
   private static boolean mayBeHeld(JobSpec spec, AttemptId attempt) {
     return attempt.number() == 1
-        && spec.batch() == null
         && spec.maxAttempts() > 1
         && spec.options().delivery() == Delivery.AT_LEAST_ONCE;
   }
@@ -471,9 +470,7 @@ final class Safety {
         outcome.status() != JobStatus.SUCCEEDED || hasResult, "a success has a result", outcome);
     require(!outcome.hasResult() || hasResult, "a failure that names a result has it", outcome);
     watched.concluded = true;
-    if (watched.job.spec().isBatch()) {
-      return;
-    }
+
     require(watched.open.isEmpty(), "no attempt outlives its job", outcome);
     require(
         outcome.attempts() == watched.job.attempts().size(),
@@ -486,7 +483,7 @@ final class Safety {
             || !watched.requester.clock().isBefore(watched.deadline),
         "nobody is said to be there only when the time is up",
         outcome);
-    if (failure != null && watched.job.spec().batch() == null) {
+    if (failure != null) {
       requireSpentAttempts(watched.job, failure);
     }
     if (outcome.receipt() != null) {
@@ -568,8 +565,8 @@ final class Safety {
         spec.options().delivery() == Delivery.AT_LEAST_ONCE || watched.runs == 1,
         "at most once is at most once",
         spec.id());
-    JobSpec whole = spec.batch() == null ? spec : observed(spec.batch()).job.spec();
-    boolean mayHaveRunUnheard = whole.maxAttempts() > 1 && watched.mayHaveRunUnheard;
+
+    boolean mayHaveRunUnheard = spec.maxAttempts() > 1 && watched.mayHaveRunUnheard;
     require(
         watched.runs <= spec.maxAttempts() + handedBack(watched.job) + (mayHaveRunUnheard ? 1 : 0),
         "a job runs no more often than it has attempts, and once unheard or held",

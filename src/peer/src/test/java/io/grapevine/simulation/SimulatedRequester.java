@@ -5,7 +5,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.job.message.Offer;
 import io.grapevine.scheduler.Scheduler;
 import io.grapevine.scheduler.SchedulerConfig;
@@ -59,14 +58,7 @@ final class SimulatedRequester {
   }
 
   private Scheduler newScheduler() {
-    return new Scheduler(
-        config,
-        world::nextJob,
-        world.random(),
-        _ -> 0,
-        _ -> network.peers().size(),
-        _ -> true,
-        _ -> BatchPlan.FIXED);
+    return new Scheduler(config, world.random(), _ -> 0, _ -> network.peers().size(), _ -> true);
   }
 
   SchedulerConfig config() {
@@ -200,19 +192,14 @@ final class SimulatedRequester {
                     return isOfJob;
                   });
       case SchedulerEffect.ReadHistories read -> store.read(peer, read);
-      case SchedulerEffect.ReadShares request when request.share() != null ->
-          store.readShare(peer, request);
-      case SchedulerEffect.ReadShares request -> store.readShares(peer, request);
+
       case SchedulerEffect.Faulted(JobId job, String on, RuntimeException defect) ->
           throw new AssertionError(job + " failed on " + on, defect);
       case SchedulerEffect.Notify _,
           SchedulerEffect.Publish _,
           SchedulerEffect.Rejected _,
           SchedulerEffect.EntryDropped _,
-          SchedulerEffect.Resumed _,
-          SchedulerEffect.BatchProgressed _,
-          SchedulerEffect.ShareFinished _,
-          SchedulerEffect.BatchClosed _ -> {}
+          SchedulerEffect.Resumed _ -> {}
     }
   }
 

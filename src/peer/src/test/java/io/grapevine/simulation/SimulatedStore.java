@@ -2,7 +2,6 @@ package io.grapevine.simulation;
 
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.journal.InMemoryJobJournal;
-import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.limits.Comparables;
@@ -292,25 +291,6 @@ final class SimulatedStore {
       }
     }
     return found;
-  }
-
-  void readShare(SimulatedPeer requester, SchedulerEffect.ReadShares request) {
-    afterFreeze(
-        world.upTo(20),
-        () -> requester.requester().handle(new ShareResultReader(kept).answer(request)));
-  }
-
-  void readShares(SimulatedPeer requester, SchedulerEffect.ReadShares request) {
-    boolean works = world.now().isAfter(frozenUntil);
-    world.after(
-        world.upTo(20),
-        () ->
-            requester
-                .requester()
-                .handle(
-                    works
-                        ? new ShareResultReader(kept).answer(request)
-                        : new SchedulerEvent.ReadFailed(request)));
   }
 
   private void afterFreeze(Duration wait, Runnable action) {

@@ -1,7 +1,6 @@
 package io.grapevine.simulation;
 
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -9,9 +8,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
-import io.grapevine.job.batch.ItemResult;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.DeclineReason;
@@ -26,14 +23,11 @@ import io.grapevine.worker.AttemptHolders;
 import io.grapevine.worker.StoredResult;
 import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
-import java.io.ByteArrayOutputStream;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /** Carries out what the desk of one peer wants, as far as the peer's behaviour allows. */
 final class SimulatedWorker {
@@ -44,7 +38,7 @@ final class SimulatedWorker {
   private final Map<Assignment, WorkStream> streams = new LinkedHashMap<>();
   private final Map<Assignment, Copy> disk = new LinkedHashMap<>();
   private final Map<Assignment, Copy> writing = new LinkedHashMap<>();
-  private final Set<Assignment> shares = new HashSet<>();
+
   private AttemptHolders holders = new AttemptHolders();
   private long recovered;
 
@@ -262,9 +256,7 @@ final class SimulatedWorker {
       later(world.upTo(5), new WorkerEvent.RunFailed(assignment, unable));
       return;
     }
-    if (ShareFormat.isShare(start.payload())) {
-      shares.add(assignment);
-    }
+
     long longest = behaviour == Behaviour.SLOW ? 40_000 : 2_000;
     // Even among short jobs a few are long, so that those behind them go back.
     boolean isShort = network.hasShortJobs && behaviour != Behaviour.SLOW && !world.chance(0.03);
@@ -273,37 +265,12 @@ final class SimulatedWorker {
     later(inTime ? needed.dividedBy(2) : start.limit().dividedBy(2), progress(assignment));
     WorkerEvent ending = inTime ? ending(start, needed) : late(assignment);
     later(inTime ? needed : start.limit(), ending);
-    if (ShareFormat.isShare(start.payload()) && ending instanceof WorkerEvent.RunCompleted done) {
-      sendAhead(assignment, done.result(), needed);
-    }
-  }
-
-  /** Sends the lines of a share one by one, on the stream on which it began. */
-  private void sendAhead(Assignment assignment, Content result, Duration needed) {
-    WorkStream stream = streams.get(assignment);
-    List<byte[]> lines = ShareFormat.lines(result);
-    long size = 0;
-    for (int done = 1; done < lines.size(); done++) {
-      size += lines.get(done - 1).length + 1;
-      var event =
-          new AttemptEvent.LinesReceived(assignment.attempt(), result.bytes().slice(0, size));
-      world.after(
-          needed.multipliedBy(done).dividedBy(lines.size()),
-          () -> {
-            if (streams.get(assignment) == stream) {
-              send(assignment, event);
-            }
-          });
-    }
   }
 
   private WorkerEvent ending(WorkerEffect.StartRun start, Duration needed) {
     Assignment assignment = start.assignment();
     AttemptId attempt = assignment.attempt();
-    if (ShareFormat.isShare(start.payload())) {
-      Content results = results(start.payload());
-      return new WorkerEvent.RunCompleted(assignment, results, JobSamples.usage(results));
-    }
+
     if (Simulation.isPoison(attempt.job())) {
       return new WorkerEvent.RunFailed(
           assignment, Failure.permanent(FailureCode.INPUT_REJECTED, "bad input"));
@@ -317,30 +284,6 @@ final class SimulatedWorker {
     }
     Content result = Simulation.resultOf(attempt.job());
     return new WorkerEvent.RunCompleted(assignment, result, new Usage(needed, 0, result.size()));
-  }
-
-  /** Most items succeed; some fail, and some are left for another share. */
-  private Content results(Content share) {
-    ByteArrayOutputStream lines = new ByteArrayOutputStream();
-    for (BatchItem item : ShareFormat.decode(share)) {
-      ItemResult result =
-          switch (world.random().nextInt(12)) {
-            case 0 -> ItemResult.deferred(item.number(), Duration.ofSeconds(item.number() % 3));
-            case 1 ->
-                ItemResult.failed(
-                    item.number(), Failure.transientFailure(FailureCode.WORK_FAILED, "not now"));
-            case 2 ->
-                ItemResult.failed(
-                    item.number(), Failure.permanent(FailureCode.INPUT_REJECTED, "bad input"));
-            case 3 -> ItemResult.failed(item.number(), limit());
-            default ->
-                ItemResult.succeeded(
-                    item.number(), Content.of(Content.JSON, item.payload().array()));
-          };
-      lines.writeBytes(result.text().array());
-      lines.write('\n');
-    }
-    return Content.of(ShareFormat.RESULT_MEDIA_TYPE, lines.toByteArray());
   }
 
   private Failure limit() {

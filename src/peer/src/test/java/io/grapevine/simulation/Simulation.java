@@ -2,26 +2,15 @@ package io.grapevine.simulation;
 
 import static io.grapevine.simulation.Safety.require;
 import static io.grapevine.testing.JobSamples.ECHO;
-import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.journal.FinishedShares;
-import io.grapevine.coordination.journal.JournalBatchResults;
-import io.grapevine.coordination.journal.ShareResultReader;
-import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
-import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Priority;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.BatchPlan;
-import io.grapevine.job.batch.ItemResult;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Load;
@@ -29,14 +18,11 @@ import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEvent;
-import io.grapevine.scheduler.batch.ShareResult;
 import io.grapevine.scheduler.queue.JobQueueLimits;
 import io.grapevine.testing.JobSamples;
-import io.grapevine.testing.NoArchive;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
 import io.grapevine.worker.WorkerConfig;
@@ -44,10 +30,8 @@ import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -525,7 +509,7 @@ final class Simulation {
             .requirements(new Requirements(hard, List.of()))
             .build();
     return new JobSpec(
-        job.id(), job.type(), job.payload(), options, job.batch(), "client-" + random.nextInt(3));
+        job.id(), job.type(), job.payload(), options, job.parent(), "client-" + random.nextInt(3));
   }
 
   /** Submits a job, and sometimes cancels it within so many milliseconds. */
@@ -564,23 +548,19 @@ final class Simulation {
             .workers(
                 random.nextInt(8) == 0 ? Set.of(JobSamples.peer(1), JobSamples.peer(2)) : Set.of())
             .build();
-    boolean isBatch = random.nextInt(5) == 0;
+
     return new JobSpec(
         plain.id(),
         plain.type(),
-        isBatch ? items(1 + random.nextInt(60)) : plain.payload(),
+        plain.payload(),
         options.toBuilder()
             .timeout(plain.timeout())
             .labels(plain.options().labels())
             .maxAttempts(plain.maxAttempts())
             .delivery(plain.options().delivery())
             .build(),
-        isBatch ? plain.id() : null,
+        null,
         "ada");
-  }
-
-  private static Content items(int count) {
-    return Content.of(ShareFormat.ITEMS_MEDIA_TYPE, "1\n".repeat(count).getBytes(US_ASCII));
   }
 
   /** Ten times a second, everybody may have bad luck. */
@@ -686,19 +666,11 @@ final class Simulation {
     network.peers().stream().filter(peer -> !peer.isAlive()).forEach(SimulatedPeer::restart);
   }
 
-  /** A batch ends after its shares, which another requester may have to take over first. */
-  private Instant latestEnd(ObservedJob watched) {
-    return safety.jobs().values().stream()
-        .filter(share -> watched.job.id().equals(share.job.spec().batch()))
-        .map(ObservedJob::latestEnd)
-        .reduce(watched.latestEnd(), Comparables::max);
-  }
-
   private void requireEverythingIsOver() {
     for (ObservedJob watched : safety.jobs().values()) {
       if (watched.isPromised()) {
         Instant endedAt = watched.endedAt;
-        Instant latest = latestEnd(watched).plus(slack);
+        Instant latest = watched.latestEnd().plus(slack);
         Instant healed = watched.requester.clock().minus(LONGEST_TIMEOUT).minus(slack);
         require(
             endedAt != null
@@ -706,72 +678,12 @@ final class Simulation {
                     || (harmsStores && !endedAt.isAfter(healed.plus(RECOVERY)))),
             "every job ends in time",
             watched.job);
-        if (watched.job.spec().isBatch() && !watched.resultLost) {
-          requireEveryItemHasOneResult(watched);
-        }
       }
     }
     for (SimulatedPeer peer : network.peers()) {
       Load load = peer.worker().load(0, 0);
       require(load.running() + load.reserved() == 0, "no slot is lost", peer, load);
     }
-  }
-
-  private static void requireEveryItemHasOneResult(ObservedJob batch) {
-    JobJournal journal = batch.requester.requester().store().journal();
-    int items = ShareFormat.items(batch.job.spec().payload()).size();
-    FinishedShares shares = new FinishedShares();
-    new ShareResultReader(journal)
-        .sharesOf(batch.job.id())
-        .forEach(share -> shares.add(share, true));
-    shares.complete();
-    Job job = journal.find(batch.job.id()).orElseThrow();
-    JournalBatchResults results =
-        new JournalBatchResults(
-            journal,
-            new PeerNames(job.requester(), "requester", new NoArchive()),
-            job,
-            BatchPlan.FIXED,
-            items,
-            shares,
-            0);
-    List<Integer> seen = new ArrayList<>();
-    Set<Integer> succeeded = new LinkedHashSet<>();
-    Optional<byte[]> lines = results.next();
-    while (lines.isPresent()) {
-      for (byte[] line : ShareFormat.lines(Content.of(Content.JSON, lines.get()))) {
-        ItemResult result = ItemResult.parse(line);
-        seen.add(result.item());
-        if (result.kind() == ItemResult.Kind.SUCCEEDED) {
-          succeeded.add(result.item());
-        }
-      }
-      lines = results.next();
-    }
-    require(
-        seen.size() == items && Set.copyOf(seen).size() == items,
-        "every item of a batch has one result",
-        batch.job.id(),
-        seen);
-    requireSuccessesAreKept(journal, batch.job.id(), succeeded);
-  }
-
-  private static void requireSuccessesAreKept(
-      JobJournal journal, JobId batch, Set<Integer> succeeded) {
-    ShareResultReader reader = new ShareResultReader(journal);
-    Set<Integer> done = new LinkedHashSet<>();
-    for (JobId share : reader.sharesOf(batch)) {
-      for (ShareResult result : reader.read(share).stream().toList()) {
-        for (BatchItem item : result.items()) {
-          require(
-              !done.contains(item.number()), "a finished item is in no later share", share, item);
-        }
-        ShareResult.byItem(result.items(), result.results()).values().stream()
-            .filter(line -> line.kind() == ItemResult.Kind.SUCCEEDED)
-            .forEach(line -> done.add(line.item()));
-      }
-    }
-    require(done.equals(succeeded), "readers get each success, also of lost shares", batch, done);
   }
 
   /** With one honest worker and no faults, a job succeeds, whoever else bids for it. */

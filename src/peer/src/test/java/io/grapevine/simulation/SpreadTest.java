@@ -28,7 +28,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How well work spreads over unequal machines: the time until the last result. */
@@ -44,32 +43,29 @@ class SpreadTest {
 
   // Bursts
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void fewLongJobsUseAllMachines(boolean isBatch) {
+  @Test
+  void fewLongJobsUseAllMachines() {
     machines(2, 1, 2, 1, 2, 1);
-    assertThat(twoRounds(nCopies(6, 3.0), isBatch)).isLessThan(BOUND * 3);
+    assertThat(twoRounds(nCopies(6, 3.0))).isLessThan(BOUND * 3);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void burstSpreadsOverEqualMachines(boolean isBatch) {
+  @Test
+  void burstSpreadsOverEqualMachines() {
     machines(4, 1, 4, 1, 4, 1);
-    assertThat(twoRounds(nCopies(120, 1.0), isBatch)).isLessThan(BOUND * 10);
+    assertThat(twoRounds(nCopies(120, 1.0))).isLessThan(BOUND * 10);
   }
 
   @ParameterizedTest
-  @CsvSource({"100, false", "120, false", "120, true", "150, false"})
-  void slowMachineHoldsUpNoBurst(int jobs, boolean isBatch) {
+  @ValueSource(ints = {100, 120, 150})
+  void slowMachineHoldsUpNoBurst(int jobs) {
     machines(4, 1, 4, 0.5, 4, 0.1);
-    assertThat(twoRounds(nCopies(jobs, 1.0), isBatch)).isLessThan(BOUND * jobs / 6.4);
+    assertThat(twoRounds(nCopies(jobs, 1.0))).isLessThan(BOUND * jobs / 6.4);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void longJobsAtTheEndOfAMixedBurstGoToFastMachines(boolean isBatch) {
+  @Test
+  void longJobsAtTheEndOfAMixedBurstGoToFastMachines() {
     machines(8, 1, 4, 1, 2, 0.5);
-    assertThat(twoRounds(mixed(), isBatch)).isLessThan(1.5 * 106 / 13);
+    assertThat(twoRounds(mixed())).isLessThan(1.5 * 106 / 13);
   }
 
   /** Jobs that many clients send at once arrive in about the order of sending. */
@@ -85,7 +81,7 @@ class SpreadTest {
       }
       SpreadTest test = new SpreadTest();
       test.machines(8, 1, 4, 1, 2, 0.5);
-      late += test.twoRounds(works, false) > 14 ? 1 : 0;
+      late += test.twoRounds(works) > 14 ? 1 : 0;
     }
 
     assertThat(late).isZero();
@@ -153,10 +149,10 @@ class SpreadTest {
   }
 
   @Test
-  void machineThatDiesHalfWayCostsOnlyTheItemsThatItHad() {
+  void machineThatDiesHalfWayCostsOnlyTheJobsThatItHad() {
     machines(4, 1, 4, 1, 4, 1);
     world.after(Duration.ofMillis(5_500), machines.getFirst()::die);
-    requester.submitBatch(nCopies(120, 1.0));
+    nCopies(120, 1.0).forEach(requester::submit);
     assertThat(seconds(world.untilDone())).isLessThan(BOUND * (5 + 60 / 8.0));
     assertThat(requester.awards).isEqualTo(124);
   }
@@ -347,14 +343,12 @@ class SpreadTest {
   }
 
   /** Seconds of the slower one of two rounds. The second one knows the machines. */
-  private double twoRounds(List<Double> works, boolean isBatch) {
+  private double twoRounds(List<Double> works) {
     oneByOne(6, 0.001);
     double worst = 0;
     for (int round = 1; round <= 2; round++) {
-      if (isBatch) {
-        requester.submitBatch(works);
-      }
-      worst = Math.max(worst, isBatch ? seconds(world.untilDone()) : burst(works));
+
+      worst = Math.max(worst, burst(works));
       world.runFor(PAUSE);
     }
     return worst;

@@ -1,13 +1,10 @@
 package io.grapevine.simulation;
 
 import static io.grapevine.testing.JobSamples.START;
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.journal.InMemoryJobJournal;
-import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -17,11 +14,8 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Receipt;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.BatchPlan;
-import io.grapevine.job.batch.ItemResult;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.selection.Readiness;
@@ -39,13 +33,10 @@ import io.grapevine.worker.Worker;
 import io.grapevine.worker.WorkerConfig;
 import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
-import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,9 +58,6 @@ final class SpreadWorld {
 
   /** Time for a commit of the journal. */
   private static final Duration COMMIT = Duration.ofMillis(3);
-
-  /** A worker starts no further item of a share after this time. */
-  private static final Duration SLICE = Duration.ofMillis(500);
 
   private static final Duration LONGEST = Duration.ofHours(2);
 
@@ -196,13 +184,7 @@ final class SpreadWorld {
       this.id = id;
       this.scheduler =
           new Scheduler(
-              Settings.scheduler(id),
-              SpreadWorld.this::nextJob,
-              Randomised.ofSeed(0),
-              _ -> 0,
-              _ -> living,
-              _ -> true,
-              _ -> BatchPlan.FIXED);
+              Settings.scheduler(id), Randomised.ofSeed(0), _ -> 0, _ -> living, _ -> true);
     }
 
     JobId submit(double seconds) {
@@ -211,18 +193,7 @@ final class SpreadWorld {
 
     /** Submits a job that takes so long on one core of speed 1. */
     JobId submit(WorkType type, double seconds, JobOptions options) {
-      return submit(type, JobSamples.content(Double.toString(seconds)), options, false);
-    }
-
-    /** Submits a batch of such jobs. */
-    JobId submitBatch(List<Double> seconds) {
-      StringBuilder lines = new StringBuilder();
-      seconds.forEach(each -> lines.append(each).append('\n'));
-      Content items = Content.of(ShareFormat.ITEMS_MEDIA_TYPE, lines.toString().getBytes(US_ASCII));
-      return submit(COMPUTE, items, JobOptions.DEFAULTS, true);
-    }
-
-    private JobId submit(WorkType type, Content payload, JobOptions options, boolean isBatch) {
+      Content payload = JobSamples.content(Double.toString(seconds));
       JobId job = nextJob();
       JobSpec spec =
           new JobSpec(
@@ -230,7 +201,7 @@ final class SpreadWorld {
               type,
               payload,
               options.toBuilder().timeout(LONGEST).maxAttempts(3).build(),
-              isBatch ? job : null,
+              null,
               client);
       unfinished++;
       handle(new SchedulerEvent.Submitted(new JobEvent.Submitted(job, now, spec, id)));
@@ -303,8 +274,7 @@ final class SpreadWorld {
               id,
               new WorkerEvent.CancelReceived(requireNonNull(worker.assignments.remove(attempt))));
         }
-        case SchedulerEffect.ReadShares request ->
-            after(COMMIT, () -> handle(new ShareResultReader(journal).answer(request)));
+
         case SchedulerEffect.Faulted(JobId job, String on, RuntimeException defect) ->
             throw new AssertionError(job + " failed on " + on, defect);
         default -> {}
@@ -360,14 +330,10 @@ final class SpreadWorld {
 
       } else if (event instanceof JobEvent.Concluded over) {
         ends.put(event.job(), now);
-        boolean isShare =
-            journal.find(event.job()).orElseThrow().spec().batch() != null
-                && !journal.find(event.job()).orElseThrow().spec().isBatch();
-        if (!isShare) {
-          unfinished--;
-          if (over.outcome().status() != JobStatus.SUCCEEDED) {
-            throw new AssertionError("a job did not succeed: " + over.outcome());
-          }
+
+        unfinished--;
+        if (over.outcome().status() != JobStatus.SUCCEEDED) {
+          throw new AssertionError("a job did not succeed: " + over.outcome());
         }
       }
     }
@@ -577,9 +543,9 @@ final class SpreadWorld {
       List<WorkerEvent.RunCompleted> ends = new ArrayList<>();
       runs.forEach(
           (assignment, run) -> {
-            if (run.left <= 0 && run.isOver()) {
-              done += run.done;
-              Content result = run.result();
+            if (run.left <= 0) {
+              done++;
+              Content result = JobSamples.content("done");
               Usage usage = new Usage(Duration.between(run.begun, now), 0, result.size());
               ends.add(new WorkerEvent.RunCompleted(assignment, result, usage));
             }
@@ -590,54 +556,13 @@ final class SpreadWorld {
     }
   }
 
-  /** A job that runs, or the items of a share one after the other. */
+  /** A job that runs. */
   private final class Run {
     private final Instant begun = now;
-    private final Deque<BatchItem> items = new ArrayDeque<>();
-    private final boolean isShare;
-    private final ByteArrayOutputStream lines = new ByteArrayOutputStream();
     private double left;
-    private int done;
 
     Run(Content payload) {
-      isShare = ShareFormat.isShare(payload);
-      if (isShare) {
-        items.addAll(ShareFormat.decode(payload));
-        left = seconds(items.element().payload());
-      } else {
-        left = seconds(payload.bytes());
-      }
-    }
-
-    private static double seconds(Bytes text) {
-      return Double.parseDouble(new String(text.array(), US_ASCII));
-    }
-
-    /** Goes on with the next item of a share, if there is time. */
-    boolean isOver() {
-      done++;
-      if (!isShare) {
-        return true;
-      }
-      BatchItem item = items.remove();
-      add(ItemResult.succeeded(item.number(), Content.of(Content.JSON, item.payload().array())));
-      if (!items.isEmpty() && Duration.between(begun, now).compareTo(SLICE) < 0) {
-        left = seconds(items.element().payload());
-        return false;
-      }
-      items.forEach(each -> add(ItemResult.deferred(each.number(), Duration.ZERO)));
-      return true;
-    }
-
-    private void add(ItemResult line) {
-      lines.writeBytes(line.text().array());
-      lines.write('\n');
-    }
-
-    Content result() {
-      return isShare
-          ? Content.of(ShareFormat.RESULT_MEDIA_TYPE, lines.toByteArray())
-          : JobSamples.content("done");
+      left = Double.parseDouble(payload.bytes().text());
     }
   }
 }

@@ -10,6 +10,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
@@ -66,8 +67,15 @@ public final class CoordinationSamples {
   /** A job that belongs to a batch, or is one if the batch has its number. */
   public static JobEvent.Submitted submittedIn(int number, JobId batch) {
     JobSpec alone = spec(number, Map.of());
+    boolean isBatch = batch.equals(alone.id());
     JobSpec spec =
-        new JobSpec(alone.id(), alone.type(), alone.payload(), alone.options(), batch, "ada");
+        new JobSpec(
+            alone.id(),
+            alone.type(),
+            isBatch ? Content.of(ListTypes.ITEMS, new byte[] {'1'}) : alone.payload(),
+            alone.options(),
+            isBatch ? null : batch,
+            "ada");
     return new JobEvent.Submitted(spec.id(), T0, spec, SELF);
   }
 

@@ -12,6 +12,7 @@ import io.grapevine.coordination.JobLogs;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.KnownWorkTypes;
@@ -29,7 +30,6 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
@@ -65,6 +65,7 @@ public final class FakeCoordinationService
   private final List<Watcher> watchers = new CopyOnWriteArrayList<>();
   private final List<Consumer<JobEvent>> watchersOfAll = new CopyOnWriteArrayList<>();
   private final List<JobRequest> requests = new ArrayList<>();
+  private volatile JobTrees trees = JobTrees.NONE;
   private final FakeLedger ledger = new FakeLedger();
   private final List<KnownPeer> workers = new ArrayList<>();
   private NetworkSnapshot network =
@@ -86,6 +87,7 @@ public final class FakeCoordinationService
   /** Forgets everything. */
   public synchronized void reset() {
     jobs.clear();
+    trees = JobTrees.NONE;
     logs = JobLogs.NONE;
     waitReasons.clear();
     histories.clear();
@@ -266,7 +268,7 @@ public final class FakeCoordinationService
   private Job admitted(JobRequest request) {
     ids++;
     JobId id = JobId.at(1_700_000_000_000L + ids, ids, ids);
-    boolean isBatch = request.payload().mediaType().equals(ShareFormat.ITEMS_MEDIA_TYPE);
+
     JobSpec spec =
         new JobSpec(
             id,
@@ -280,7 +282,7 @@ public final class FakeCoordinationService
                 .maxAttempts(
                     request.options().maxAttempts() == null ? 3 : request.options().maxAttempts())
                 .build(),
-            isBatch ? id : null,
+            null,
             request.client());
     return given(
         new JobEvent.Submitted(
@@ -383,6 +385,42 @@ public final class FakeCoordinationService
       wait(left);
     }
     return find(id);
+  }
+
+  @Override
+  public JobTrees trees() {
+    return trees;
+  }
+
+  /** Gives every parent these children, which have ended in the order of their places. */
+  public void givenChildren(JobTrees.Ended... children) {
+    trees =
+        new JobTrees() {
+          @Override
+          public List<Ended> endedAfter(JobId parent, int sequence) {
+            return List.of(children).subList(sequence, children.length);
+          }
+
+          @Override
+          public int sequenceOf(JobId parent, int place) {
+            return place;
+          }
+        };
+  }
+
+  /** A child that has succeeded with this JSON. */
+  public static JobTrees.Ended child(int place, String json) {
+    return new JobTrees.Ended(
+        JobSamples.job(100 + place),
+        place,
+        place,
+        null,
+        null,
+        () -> Content.of(Content.JSON, json.getBytes(UTF_8)));
+  }
+
+  public void givenTrees(JobTrees value) {
+    trees = value;
   }
 
   public JournalReader journal() {

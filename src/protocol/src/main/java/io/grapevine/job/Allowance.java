@@ -26,7 +26,7 @@ public record Allowance(
 
   /** Whether an award may be made. */
   public boolean allowsStart() {
- return !isPaused && starts > 0;
+    return !isPaused && starts > 0;
   }
 
   /** What is left after so many starts. */

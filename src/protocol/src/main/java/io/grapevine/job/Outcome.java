@@ -73,8 +73,6 @@ public record Outcome(
     return receipt != null && failure == null;
   }
 
-
-
   /** The outcome of a job that failed because of a bug in Grapevine or damaged stored data. */
   public static Outcome faulted(Job job, boolean isDamaged) {
     return new Outcome(

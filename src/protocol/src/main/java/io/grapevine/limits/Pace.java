@@ -88,19 +88,13 @@ public final class Pace<K> {
     this.usual = usual;
   }
 
-  /**
-   * Records that a call starts. It counts as accepted unless it is refused
-   * later.
-   */
-  public void started(K key,  Instant now) {
+  /** Records that a call starts. It counts as accepted unless it is refused later. */
+  public void started(K key, Instant now) {
     calls.put(key, new Call(now, true));
   }
 
-  /**
-   * Delays the next call by one interval, and raises the rate if the steady period is
-   * over.
-   */
-  public void advance( Instant now) {
+  /** Delays the next call by one interval, and raises the rate if the steady period is over. */
+  public void advance(Instant now) {
     if (now.isAfter(steadyUntil) && interval.isPositive()) {
       interval = times(interval, Math.pow(FASTER, ++faster));
       if (interval.compareTo(max(usual, MIN_INTERVAL)) < 0) {
@@ -117,8 +111,7 @@ public final class Pace<K> {
    * @param asked the pause that the service asks for; absent if it names none
    * @param isLimited whether the call with a key counted towards the same limit
    */
-  public void refused(
-      K key, @Nullable Duration asked, Predicate<K> isLimited, Instant now) {
+  public void refused(K key, @Nullable Duration asked, Predicate<K> isLimited, Instant now) {
     Instant began = calls.getOrDefault(key, new Call(now, false)).at();
     calls.put(key, new Call(began, false));
     // Refusals of calls that were already in flight belong to the same overload, so they do not
@@ -154,9 +147,11 @@ public final class Pace<K> {
   }
 
   private int passedSince(Instant since, Predicate<K> isLimited) {
-    return (int) calls.entrySet().stream()
-        .filter(call -> !call.getValue().at().isBefore(since) && isLimited.test(call.getKey()))
-        .filter(call -> call.getValue().isAccepted()).count();
+    return (int)
+        calls.entrySet().stream()
+            .filter(call -> !call.getValue().at().isBefore(since) && isLimited.test(call.getKey()))
+            .filter(call -> call.getValue().isAccepted())
+            .count();
   }
 
   private static Duration times(Duration time, double factor) {

@@ -706,8 +706,6 @@ final class Dispatcher {
     return limits.size() == able.size() ? limits : List.of();
   }
 
-
-
   /** Explains to a client why a job, or the first one of a lane, has no worker yet. */
   WaitReason waitReason(JobId id, Instant now) {
     WaitingJob waiting = jobs.apply(id);

@@ -1,6 +1,5 @@
 package io.grapevine.scheduler;
 
-import static java.util.Objects.requireNonNull;
 import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 import static java.util.Objects.requireNonNullElse;
@@ -442,7 +441,8 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
    */
   private boolean isHeldBackByRate() {
     Allowance allowance = dispatcher.allowances().of(spec);
-    return !allowance.allowsStart() || (allowance.hasRateLimit() && !registry.offers().isRecent(now()));
+    return !allowance.allowsStart()
+        || (allowance.hasRateLimit() && !registry.offers().isRecent(now()));
   }
 
   void end(Outcome outcome, @Nullable Content result) {

@@ -32,8 +32,6 @@ final class Throttle {
   /** How long a worker stays throttled after the end of the pause that it asked for. */
   private static final Duration LIMITED = Duration.ofMinutes(1);
 
-  
-
   private final Map<PeerId, Report> reports = new BoundedMap<>(WorkerRegistry.MAX_WORKERS);
 
   /** The unfinished jobs that a limit has refused. */
@@ -49,7 +47,7 @@ final class Throttle {
   private record Report(Instant until, String detail, Instant turnAt) {}
 
   /** Records the start of an attempt. */
-  void started(Attempt attempt,  Instant now) {
+  void started(Attempt attempt, Instant now) {
     if (!reports.isEmpty()) {
       reports.values().removeIf(report -> !now.isBefore(report.until()));
       if (reports.isEmpty()) {
@@ -59,7 +57,7 @@ final class Throttle {
     pace.started(attempt, now);
     Report report = reports.get(attempt.worker);
     if (report != null) {
-      pace.advance( now);
+      pace.advance(now);
       // Each worker may have a limit of its own, so the quickest one must not get all awards.
       Duration round = pace.interval().multipliedBy(2L * reports.size() - 1).dividedBy(2);
       reports.put(attempt.worker, new Report(report.until(), report.detail(), now.plus(round)));
@@ -67,7 +65,7 @@ final class Throttle {
   }
 
   /** Records that a rate limit stopped an attempt. */
-  void refused(JobSpec job, Attempt attempt,  Failure failure, Instant now) {
+  void refused(JobSpec job, Attempt attempt, Failure failure, Instant now) {
     refused.add(job.id());
     Duration asked = failure.retryAfter();
     Instant until = now.plus(LIMITED).plus(Objects.requireNonNullElse(asked, Duration.ZERO));
@@ -78,8 +76,7 @@ final class Throttle {
   }
 
   /**
-   * Notes that a job has left the scheduler, and lifts the pause if it was the last
-   * refused one.
+   * Notes that a job has left the scheduler, and lifts the pause if it was the last refused one.
    */
   void left(JobId job, Instant now) {
     if (refused.remove(job) && refused.isEmpty() && now.isBefore(pausedUntil())) {
@@ -104,8 +101,6 @@ final class Throttle {
     Report report = reports.get(worker);
     return report == null ? Instant.MIN : min(max(pace.nextAt(), report.turnAt()), report.until());
   }
-
-
 
   /** The rate limit that this worker reported; empty if the worker is not throttled. */
   Optional<Refusal> reason(PeerId worker, Instant now) {

@@ -7,7 +7,7 @@
  * the attempts of one job, {@link io.grapevine.scheduler.FailureDetector} decides when a worker is
  * lost, {@link io.grapevine.scheduler.WriteAhead} delays its messages until the journal has what
  * they depend on, and {@link io.grapevine.scheduler.JobRecovery} has the jobs that wait for a
- * journal that failed. 
+ * journal that failed.
  */
 @NullMarked
 package io.grapevine.scheduler;

@@ -2,7 +2,6 @@ package io.grapevine.job;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.grapevine.job.batch.ItemResult;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
@@ -13,20 +12,14 @@ import io.grapevine.libp2p.fuzz.InputCursor;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Requirements and what is compared with them; places in traces; the lines in which shares and
- * their results come.
- */
+/** Requirements and what is compared with them; places in traces. */
 public final class JobFuzz {
   private JobFuzz() {}
 
   /** One target for each. */
   public static List<FuzzTarget> targets() {
     return List.of(
-        target("requirement", JobFuzz::requirement),
-        target("traceparent", JobFuzz::traceParent),
-        target("share", JobFuzz::share),
-        target("result-lines", JobFuzz::resultLines));
+        target("requirement", JobFuzz::requirement), target("traceparent", JobFuzz::traceParent));
   }
 
   private static FuzzTarget target(String name, DecoderFuzz.Check check) {
@@ -73,19 +66,5 @@ public final class JobFuzz {
                   "a place that is none");
               Claims.equal(read, TraceParent.parse(read.text()).orElseThrow(), "read again");
             });
-  }
-
-  private static void share(byte[] input) {
-    List<BatchItem> items = ShareFormat.decode(Content.of(ShareFormat.MEDIA_TYPE, input));
-    Claims.that(items.size() <= BatchItem.MAX_NUMBER, "too many items");
-    Claims.equal(items, ShareFormat.decode(ShareFormat.encode(items)), "items");
-  }
-
-  private static void resultLines(byte[] input) {
-    for (byte[] line : ShareFormat.lines(Content.of(ShareFormat.RESULT_MEDIA_TYPE, input))) {
-      ItemResult read = ItemResult.parse(line);
-      Claims.that(read.item() >= 1 && read.item() <= BatchItem.MAX_NUMBER, "an item of no batch");
-      Claims.same(line, read.text().array(), "line");
-    }
   }
 }

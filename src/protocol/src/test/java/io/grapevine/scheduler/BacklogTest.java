@@ -45,17 +45,6 @@ class BacklogTest {
   }
 
   @Test
-  void batchStaysInTheStoreUntilAWorkerBids() {
-    fixture.submitBatch(1, 3);
-    fixture.run(SECOND.multipliedBy(5));
-    assertThat(inMemory()).isZero();
-    assertThat(fixture.stored.has(job(1))).isTrue();
-    fixture.worker(1, 1, SHORT);
-    fixture.run(SECOND.multipliedBy(5));
-    assertThat(fixture.outcome(1).orElseThrow().status()).isEqualTo(JobStatus.SUCCEEDED);
-  }
-
-  @Test
   void millionStoredJobsHoldNoMemoryAndDelayNoOtherType() {
     JobSpec report = spec(9_999, REPORT, "ada", Priority.HIGH);
     var million = new LanesSeen(List.of(new LanesSeen.Count(Lanes.of(report), report, 1_000_000)));
@@ -304,16 +293,6 @@ class BacklogTest {
     assertThat(effects(SchedulerEffect.GiveBack.class)).isNotEmpty();
     assertThat(effects(SchedulerEffect.Enqueue.class)).isNotEmpty();
     assertThat(started()).hasSize(30).isSorted();
-  }
-
-  @Test
-  void batchDoesNotStarveStoredJobsOfItsKind() {
-    fixture.worker(1, 1, SHORT);
-    fixture.submitBatch(100, 10_000);
-    store(1, 10, BacklogTest::plain);
-    fixture.run(SECOND.multipliedBy(10));
-    assertThat(started()).filteredOn(number -> number <= 10).hasSize(10);
-    assertThat(fixture.outcome(100)).as("the batch is still running").isEmpty();
   }
 
   /** Lets job 1 get the only slot. The test answers the claim, so it must let no time pass. */

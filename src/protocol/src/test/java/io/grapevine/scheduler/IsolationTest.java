@@ -21,9 +21,7 @@ import io.grapevine.job.message.Offer;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
-import io.grapevine.scheduler.queue.JobQueueLimits;
 import io.grapevine.testing.JobSamples;
-import io.grapevine.testing.Settings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,11 +95,11 @@ class IsolationTest {
   }
 
   @Test
-  void jobAndBatchAmongTypesWithoutWorkersStartSoonAfterTheirWorkersCome() {
+  void jobsAmongTypesWithoutWorkersStartSoonAfterTheirWorkersCome() {
     storeTypesWithoutWorkers(200);
     fixture.run(SECOND);
     store(1, type(200), "ada", NORMAL);
-    submitBatch(900, "ada", ECHO, 1);
+    fixture.submit(900);
     fixture.run(SECOND);
     for (WorkType type : List.of(ECHO, type(200).type())) {
       fixture.announced.add(type);
@@ -201,41 +199,6 @@ class IsolationTest {
     assertThat(fixture.succeeded()).isEqualTo(20);
   }
 
-  // Batches
-
-  @Test
-  void largeBatchesWithoutWorkersStayInTheStore() {
-    limitBatchesTo500Items();
-    fixture.worker(1, 1, SHORT).only(ECHO);
-    submitBatch(1, "bob", type(1).type(), 240);
-    submitBatch(2, "bob", type(1).type(), 270);
-    submitBatch(3, "ada", ECHO, 1);
-    fixture.run(SECOND);
-    assertSucceeded(3);
-    assertThat(fixture.stored.size()).isEqualTo(2);
-  }
-
-  @Test
-  void runningBatchesOfOneClientLeaveRoomForAnother() {
-    limitBatchesTo500Items();
-    fixture.worker(1, 2, SECOND);
-    IntStream.rangeClosed(1, 3).forEach(number -> submitBatch(number, "bob", ECHO, 600));
-    fixture.run(SECOND.multipliedBy(3));
-    submitBatch(4, "ada", ECHO, 1);
-    fixture.run(SECOND.multipliedBy(4));
-    assertSucceeded(4);
-    assertThat(fixture.stored.size()).isEqualTo(2);
-  }
-
-  @Test
-  void batchThatWaitsForRoomDoesNotHoldUpTheBatchThatFillsIt() {
-    limitBatchesTo500Items();
-    fixture.worker(1, 1, Duration.ofMillis(5));
-    IntStream.rangeClosed(1, 3).forEach(number -> submitBatch(number, "bob", ECHO, 300));
-    fixture.run(SECOND.multipliedBy(10));
-    assertSucceeded(1, 2, 3);
-  }
-
   // Reasons of expiry
 
   @Test
@@ -280,16 +243,6 @@ class IsolationTest {
           new SchedulerEvent.QueuesSeen(Map.of(ECHO, new Allowance(false, null, 1, 1, 0))));
       fixture.run(period);
     }
-  }
-
-  private void limitBatchesTo500Items() {
-    JobQueueLimits limits = new JobQueueLimits(100, 1_000, 100, 1_000);
-    fixture = new SchedulerFixture(Settings.scheduler(SchedulerFixture.SELF, limits));
-  }
-
-  private void submitBatch(int number, String client, WorkType type, int items) {
-    fixture.client = client;
-    fixture.submitBatch(number, items, type, null);
   }
 
   private void store(int count, Kind kind, String client, Priority priority) {

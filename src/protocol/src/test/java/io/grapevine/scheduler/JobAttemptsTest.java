@@ -6,7 +6,6 @@ import static io.grapevine.testing.JobSamples.peer;
 import static io.grapevine.testing.JobSamples.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
@@ -15,11 +14,9 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.RefusalReason;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.SendPayload;
-import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -527,47 +524,5 @@ class JobAttemptsTest {
         plain.options().toBuilder().attemptTimeout(attemptTimeout).workers(workers).build(),
         null,
         "ada");
-  }
-
-  private static JobSpec share() {
-    JobSpec job = JobSamples.spec(1, 1, Delivery.AT_LEAST_ONCE);
-    Content items =
-        ShareFormat.encode(List.of(new BatchItem(1, 1, JobSamples.content("1").bytes())));
-    return new JobSpec(job.id(), job.type(), items, job.options(), JobSamples.job(9), job.client());
-  }
-
-  @Test
-  void payloadOfAShareWaitsForTheConfirmationIfItsBatchRunsAtMostOnce() {
-    JobFixture share = JobFixture.of(share());
-    ((ShareAttempts) share.attempts).cutFrom(spec(9, 3, Delivery.AT_MOST_ONCE));
-    assertThat(share.award(1).lines()).containsExactly("record Awarded", "dial #1 worker 1");
-  }
-
-  @Test
-  void lostShareHasItsLinesAsItsResult() {
-    JobFixture share = JobFixture.of(share()).award(1).confirmed(1);
-    share.linesReceived(1, "a\nb\n").connectionLost(1).confirmed(1).linesReceived(1, "a\n");
-
-    share.untilPatienceEnds().award(2);
-
-    assertThat(share.outcome().status()).isEqualTo(JobStatus.FAILED);
-    assertThat(share.result()).isEqualTo(ShareFormat.result(JobSamples.content("a\nb\n").bytes()));
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
-  void lostShareHasTheReceiptForItsLinesIfItsOwnWorkerSignedIt(int signer) {
-    JobFixture share = JobFixture.of(share()).award(1).confirmed(1);
-
-    share.signedLinesReceived(1, "a\n", signer).during(Duration.ofMinutes(1));
-
-    assertThat(share.outcome().receipt() != null).isEqualTo(signer == 1);
-    assertThat(share.outcome().hasResult()).isFalse();
-  }
-
-  @Test
-  void linesOfAWorkerWithAnInvalidResultAreDropped() {
-    JobFixture share = JobFixture.of(share()).award(1).confirmed(1);
-    assertThat(share.linesReceived(1, "a\n").invalidResult(1).result()).isNull();
   }
 }

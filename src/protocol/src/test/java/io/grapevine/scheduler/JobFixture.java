@@ -33,7 +33,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -184,19 +183,6 @@ final class JobFixture {
     return send(new AttemptEvent.OutputBegun(attempt(attempt)));
   }
 
-  JobFixture signedLinesReceived(int attempt, String lines, int signer) {
-    var receipt =
-        JobSamples.receipt(
-            attempt(attempt), JobSamples.peer(REQUESTER), JobSamples.peer(signer), content(lines));
-    return send(
-        new AttemptEvent.LinesReceived(
-            attempt(attempt), content(lines).bytes(), () -> Optional.of(receipt)));
-  }
-
-  JobFixture linesReceived(int attempt, String lines) {
-    return send(new AttemptEvent.LinesReceived(attempt(attempt), content(lines).bytes()));
-  }
-
   JobFixture result(int attempt, int worker) {
     return result(attempt, worker, content("result"));
   }
@@ -311,7 +297,7 @@ final class JobFixture {
 
   boolean wantsSlot() {
     effects.begin(now);
-    return attempts.slotsWanted() > 0;
+    return attempts.wantsSlot();
   }
 
   boolean isWaiting() {

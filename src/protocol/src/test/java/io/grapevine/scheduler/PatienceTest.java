@@ -233,10 +233,9 @@ class PatienceTest {
 
   // The whole scheduler
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void jobOrShareStaysAtItsOnlyWorkerThroughManyGaps(boolean isBatch) {
-    Machine only = start(isBatch);
+  @Test
+  void jobStaysAtItsOnlyWorkerThroughManyGaps() {
+    Machine only = start();
     for (int gap = 0; gap < 5; gap++) {
       network.disconnect(only);
       network.run(MINUTE);
@@ -247,20 +246,18 @@ class PatienceTest {
     assertEnds(JobStatus.SUCCEEDED, 1);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void jobOrShareMovesWhenAnotherWorkerAppears(boolean isBatch) {
-    network.lose(start(isBatch));
+  @Test
+  void jobMovesWhenAnotherWorkerAppears() {
+    network.lose(start());
     network.run(MINUTE);
     network.worker(2, 1, SECOND);
 
     assertEnds(JobStatus.SUCCEEDED, 2);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void jobOrShareThatIsCancelledWhileOverdueDoesNotMove(boolean isBatch) {
-    network.lose(start(isBatch));
+  @Test
+  void jobThatIsCancelledWhileOverdueDoesNotMove() {
+    network.lose(start());
     network.run(STALL);
     network.cancel(1);
     network.worker(2, 1, SECOND);
@@ -269,9 +266,9 @@ class PatienceTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"false, PT0.005S", "false, PT1S", "true, PT0.005S", "true, PT1S"})
-  void backlogDoesNotStarveAnOverdueJobOrShare(boolean isBatch, Duration runTime) {
-    Machine first = start(isBatch);
+  @ValueSource(strings = {"PT0.005S", "PT1S"})
+  void backlogDoesNotStarveAnOverdueJob(Duration runTime) {
+    Machine first = start();
     network.worker(2, 1, runTime);
     network.submit(IntStream.range(2, 900).toArray());
     network.run(SECOND);
@@ -285,7 +282,7 @@ class PatienceTest {
 
   @Test
   void overdueJobDoesNotMoveWhileItsQueueIsPaused() {
-    Machine first = start(false);
+    Machine first = start();
     network.handle(new SchedulerEvent.QueuesSeen(Map.of(ECHO, new Allowance(true, null, 0, 0, 0))));
     network.worker(2, 1, SECOND);
     network.lose(first);
@@ -299,7 +296,7 @@ class PatienceTest {
 
   @Test
   void drainingRequesterLeavesAnOverdueJobWithItsWorker() {
-    Machine first = start(false);
+    Machine first = start();
     network.disconnect(first);
     network.run(STALL);
     network.handle(new SchedulerEvent.Drain());
@@ -310,14 +307,10 @@ class PatienceTest {
     assertEnds(JobStatus.SUCCEEDED, 1);
   }
 
-  /** Starts job 1, or a batch of one item, and returns its worker. */
-  private Machine start(boolean isBatch) {
+  /** Starts job 1, and returns its worker. */
+  private Machine start() {
     Machine machine = network.worker(1, 1, WORK);
-    if (isBatch) {
-      network.submitBatch(1, 1, ECHO, DAY);
-    } else {
-      network.submit(spec(options()));
-    }
+    network.submit(spec(options()));
     network.run(STALL);
     return machine;
   }

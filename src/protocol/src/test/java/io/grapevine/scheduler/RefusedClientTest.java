@@ -36,19 +36,6 @@ class RefusedClientTest {
     assertThat(String.valueOf(refused.failure())).contains("this client is not allowed");
   }
 
-  @Test
-  void batchOfARefusedClientGoesToTheWorkerThatAllowsIt() {
-    fixture.client = "ben";
-    fixture.submitBatch(1, 100);
-    fixture.run(SECOND);
-    fixture.worker(2, 1, RUN_TIME);
-
-    fixture.run(Duration.ofSeconds(20));
-
-    assertThat(fixture.outcome(1)).map(Outcome::status).contains(JobStatus.SUCCEEDED);
-    assertThat(fixture.awardsByWorker()).containsEntry(1, 1L);
-  }
-
   private void submit(String client, int... numbers) {
     fixture.client = client;
     for (int number : numbers) {

@@ -11,11 +11,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
-import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -25,12 +23,9 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.BatchPlan;
-import io.grapevine.job.batch.ItemResult;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.DeclineReason;
@@ -40,13 +35,10 @@ import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
-import io.grapevine.scheduler.batch.FoundItems;
-import io.grapevine.scheduler.batch.ShareResult;
 import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
 import io.grapevine.testing.StoredLanes;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -98,7 +90,6 @@ final class SchedulerFixture {
 
   Instant now = START;
   String client = "client";
-  BatchPlan plan = BatchPlan.FIXED;
 
   /** So many of the next claims fail. */
   int failingClaims;
@@ -109,11 +100,9 @@ final class SchedulerFixture {
   private boolean isWatching;
   private final Map<PeerId, Machine> machines = new LinkedHashMap<>();
   private final Map<AttemptId, Machine> running = new LinkedHashMap<>();
-  private final Map<AttemptId, JobSpec> specs = new LinkedHashMap<>();
   private final PriorityQueue<Later> network =
       new PriorityQueue<>(Comparator.comparing(Later::at).thenComparingInt(Later::order));
   private int order;
-  private int shares = 1_000;
 
   private record Later(Instant at, int order, Runnable event) {}
 
@@ -192,12 +181,10 @@ final class SchedulerFixture {
     scheduler =
         new Scheduler(
             config,
-            () -> job(shares++),
             Randomised.ofSeed(1),
             _ -> 0,
             type -> announced.contains(type) ? 1 : 0,
-            _ -> true,
-            _ -> plan);
+            _ -> true);
   }
 
   static Bid bid(long offer, int worker, int slots) {
@@ -304,29 +291,6 @@ final class SchedulerFixture {
     }
   }
 
-  void submitBatch(int number, int items) {
-    submitBatch(number, items, spec(number, 3, Delivery.AT_LEAST_ONCE).type(), null);
-  }
-
-  /**
-   * @param timeout absent for the usual one
-   */
-  void submitBatch(int number, int items, WorkType type, @Nullable Duration timeout) {
-    byte[] lines = "1\n".repeat(items).getBytes(StandardCharsets.UTF_8);
-    JobSpec plain = spec(number, 3, Delivery.AT_LEAST_ONCE);
-    submit(
-        new JobSpec(
-            plain.id(),
-            type,
-            Content.of(ShareFormat.ITEMS_MEDIA_TYPE, lines),
-            plain.options().toBuilder()
-                .maxAttempts(3)
-                .timeout(Objects.requireNonNullElse(timeout, plain.timeout()))
-                .build(),
-            plain.id(),
-            client));
-  }
-
   void news(AttemptEvent event) {
     handle(event);
   }
@@ -392,22 +356,8 @@ final class SchedulerFixture {
       case SchedulerEffect.Dial dial -> dialled(dial);
       case SchedulerEffect.SendPayload payload -> later(LATENCY, () -> work(payload.attempt()));
       case SchedulerEffect.AbandonAttempt(AttemptId attempt, AttemptEnd _) -> free(attempt);
-      case SchedulerEffect.ReadShares request when request.share() != null ->
-          later(LATENCY, () -> readShare(request));
-      case SchedulerEffect.ReadShares request when hasNoShares(request.batch()) ->
-          later(
-              LATENCY,
-              () ->
-                  handle(
-                      new SchedulerEvent.SharesRead(
-                          request, List.of(), List.of(), new FoundItems(request.plan()))));
       default -> {}
     }
-  }
-
-  private boolean hasNoShares(JobId batch) {
-    return journal.containsKey(batch)
-        && specs.values().stream().noneMatch(job -> batch.equals(job.batch()));
   }
 
   private void addToLane(JobId job, Duration pause) {
@@ -493,7 +443,6 @@ final class SchedulerFixture {
         machine.held.add(dial.attempt());
       }
       running.put(dial.attempt(), machine);
-      specs.put(dial.attempt(), dial.job());
       later(LATENCY, () -> news(new AttemptEvent.AwardConfirmed(dial.attempt())));
     }
   }
@@ -509,9 +458,8 @@ final class SchedulerFixture {
       news(new AttemptEvent.WorkFailed(attempt, failure, true, HELD));
       return;
     }
-    JobSpec spec = Objects.requireNonNull(specs.get(attempt));
-    int items = spec.batch() == null ? 1 : ShareFormat.count(spec.payload());
-    Instant end = now.plus(machine.runTime.multipliedBy(items));
+
+    Instant end = now.plus(machine.runTime);
     beat(attempt);
     later(
         Duration.between(now, end),
@@ -520,7 +468,7 @@ final class SchedulerFixture {
             Duration slotFor = machine.held.isEmpty() ? HELD : Duration.ZERO;
             free(attempt);
             Content result = content("result");
-            Usage usage = new Usage(machine.runTime.multipliedBy(items), 0, result.size());
+            Usage usage = new Usage(machine.runTime, 0, result.size());
             Receipt receipt =
                 new Receipt(
                     attempt,
@@ -554,38 +502,6 @@ final class SchedulerFixture {
     }
   }
 
-  /** Each item of a share that succeeded has a result. */
-  private void readShare(SchedulerEffect.ReadShares request) {
-    JobId id = Objects.requireNonNull(request.share());
-    List<JobEvent> history = journal.getOrDefault(id, List.of());
-    if (history.isEmpty() || !(history.getLast() instanceof JobEvent.Concluded end)) {
-      handle(new SchedulerEvent.ReadFailed(request));
-      return;
-    }
-    Outcome outcome = end.outcome();
-    List<BatchItem> items =
-        ShareFormat.decode(((JobEvent.Submitted) history.getFirst()).spec().payload());
-    List<ItemResult> results =
-        outcome.failure() == null
-            ? items.stream().map(item -> ItemResult.succeeded(item.number(), content("x"))).toList()
-            : List.of();
-    ShareResult result =
-        new ShareResult(
-            id,
-            items,
-            results,
-            outcome.failure(),
-            outcome.worker(),
-            history.stream().anyMatch(JobEvent.AttemptStarted.class::isInstance)
-                ? Job.of(history).attempts().getLast().end()
-                : null,
-            end.at(),
-            outcome.failure() == null ? Duration.between(history.getFirst().at(), end.at()) : null);
-    handle(
-        new SchedulerEvent.SharesRead(
-            request, List.of(result), List.of(), new FoundItems(request.plan())));
-  }
-
   // Questions
 
   /** How many awards each worker got. */
@@ -611,7 +527,7 @@ final class SchedulerFixture {
         : Optional.empty();
   }
 
-  /** The number of single jobs and batches that succeeded. */
+  /** The number of jobs that succeeded. */
   long succeeded() {
     return journal.values().stream()
         .filter(

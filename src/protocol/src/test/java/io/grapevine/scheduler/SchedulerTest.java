@@ -19,7 +19,6 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Bid;
@@ -39,8 +38,6 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class SchedulerTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
@@ -92,36 +89,6 @@ class SchedulerTest {
   }
 
   @Test
-  void batchPilesUpNoSharesAtAWorkerThatDeclines() {
-    fixture.worker(1, 0, SECOND);
-    fixture.submitBatch(1, 2_000);
-    for (int bids = 0; bids < 100; bids++) {
-      long offer = fixture.offers.getLast().id();
-      fixture.handle(new SchedulerEvent.BidReceived(SchedulerFixture.bid(offer, 1, 16)));
-      fixture.run(Duration.ofMillis(100));
-    }
-    assertThat(fixture.scheduler.load().unfinished()).as("with their batch").isEqualTo(16 + 1);
-  }
-
-  @Test
-  void declinedShareKeepsThePlaceOfItsBatch() {
-    fixture.worker(1, 1, SECOND);
-    for (int batch = 1; batch <= 3; batch++) {
-      fixture.client = "client " + batch;
-      fixture.submitBatch(batch, 100);
-    }
-    fixture.run(SECOND.multipliedBy(15));
-    fixture.worker(2, 0, SECOND);
-    long offer = fixture.offers.getLast().id();
-    fixture.handle(new SchedulerEvent.BidReceived(SchedulerFixture.bid(offer, 2, 1)));
-    String declined = fixture.awards.getLast();
-    assertThat(declined).endsWith(" at 2");
-    fixture.awards.clear();
-    fixture.run(SECOND.multipliedBy(5));
-    assertThat(fixture.awards).startsWith(declined.replace(" at 2", " at 1"));
-  }
-
-  @Test
   void burstSpreadsAlthoughOneWorkerIsKnownAlready() {
     for (int worker = 1; worker <= 3; worker++) {
       fixture.worker(worker, 16, SECOND);
@@ -132,19 +99,6 @@ class SchedulerTest {
     fixture.submit(range(1, 30));
     fixture.run(Duration.ofMillis(500));
     assertThat(fixture.awardsByWorker().values()).hasSize(3).allMatch(count -> count >= 9);
-  }
-
-  @Test
-  void batchThatWaitsForAnotherWorkerHoldsUpNoJob() {
-    Failure failure = Failure.transientFailure(FailureCode.WORK_FAILED, "it broke");
-    SchedulerFixture.Machine free = fixture.worker(1, 1, SECOND).failing(failure);
-    fixture.worker(2, 0, SECOND);
-    fixture.submitBatch(1, 1);
-    fixture.run(SECOND);
-    free.failing(null);
-    fixture.submit(2);
-    fixture.run(SECOND.multipliedBy(3));
-    assertThat(fixture.awards).containsExactly("1000 at 1", "2 at 1");
   }
 
   @Test
@@ -396,7 +350,6 @@ class SchedulerTest {
   @Test
   void slotThatComesAfterTheDeadlineIsNotUsed() {
     fixture.submit(1);
-    fixture.submitBatch(2, 3);
     fixture.run(SECOND);
     long offer = fixture.offers.getLast().id();
     fixture.now = START.plus(Duration.ofMinutes(2));
@@ -404,7 +357,6 @@ class SchedulerTest {
     assertThat(fixture.awards).isEmpty();
     fixture.run(SECOND);
     assertThat(fixture.outcome(1)).isPresent();
-    assertThat(fixture.outcome(2).orElseThrow().status()).isEqualTo(JobStatus.EXPIRED);
   }
 
   @Test
@@ -703,74 +655,6 @@ class SchedulerTest {
         .contains("damaged");
     assertThat(only(fixture.effects, SchedulerEffect.AbandonAttempt.class).attempt())
         .isEqualTo(new AttemptId(job(1), 1));
-  }
-
-  // Batches
-
-  @Test
-  void defectInABatchStopsItsShares() {
-    fixture.worker(1, 2, Duration.ofMinutes(10));
-    fixture.submitBatch(1, 5);
-    fixture.run(Duration.ofSeconds(10));
-
-    fixture.handle(new SchedulerEvent.EffectFailed(job(1), "a test", new IllegalStateException()));
-    fixture.handle(new SchedulerEvent.DeadlineReached());
-    fixture.handle(new SchedulerEvent.HistoriesRead(fixture.journal.keySet(), fixture.journal));
-
-    assertThat(fixture.outcome(1).orElseThrow().failure())
-        .extracting("code")
-        .isEqualTo(FailureCode.INTERNAL);
-    assertThat(fixture.effects)
-        .filteredOn(SchedulerEffect.AbandonAttempt.class::isInstance)
-        .hasSize(2);
-    assertThat(fixture.scheduler.load().unfinished()).isZero();
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void cancelledBatchStopsItsSharesAndNoOtherJob(boolean isSuspended) {
-    fixture.worker(1, 2, LONG_RUN);
-    fixture.submit(1);
-    fixture.submitBatch(2, 1);
-    fixture.run(SECOND);
-    if (isSuspended) {
-      fixture.handle(new SchedulerEvent.Disowned(Set.of(job(2))));
-    }
-    fixture.cancel(2);
-    assertThat(only(fixture.effects, SchedulerEffect.AbandonAttempt.class).attempt().job())
-        .isEqualTo(job(1_000));
-  }
-
-  @Test
-  void batchUsesSlotsLikeJobs() {
-    fixture.worker(1, 4, Duration.ofMillis(10));
-    fixture.worker(2, 4, Duration.ofMillis(10));
-    fixture.submitBatch(1, 1_000);
-    fixture.run(Duration.ofMillis(100));
-    fixture.submit(2);
-    fixture.run(Duration.ofMillis(400));
-    assertThat(fixture.outcome(2)).as("it does not wait for the batch").isPresent();
-    fixture.run(SECOND.multipliedBy(2));
-    assertThat(fixture.outcome(1).orElseThrow().status()).isEqualTo(JobStatus.SUCCEEDED);
-    assertThat(fixture.awardsByWorker()).containsOnlyKeys(1, 2);
-  }
-
-  @Test
-  void lostWorkerCostsABatchOnlyTheItemsUnderWay() {
-    SchedulerFixture.Machine first = fixture.worker(1, 1, Duration.ofMillis(100));
-    fixture.worker(2, 1, Duration.ofMillis(100));
-    fixture.submitBatch(1, 60);
-    fixture.run(SECOND);
-    fixture.lose(first);
-    fixture.run(SECOND.multipliedBy(8));
-    assertThat(fixture.outcome(1).orElseThrow().status()).isEqualTo(JobStatus.SUCCEEDED);
-    long items =
-        fixture.journal.values().stream()
-            .map(history -> ((JobEvent.Submitted) history.getFirst()).spec())
-            .filter(spec -> spec.batch() != null && !spec.isBatch())
-            .mapToLong(spec -> ShareFormat.count(spec.payload()))
-            .sum();
-    assertThat(items).as("those of the lost share were sent twice").isBetween(61L, 64L);
   }
 
   /** Job 1 runs at worker 1. */

@@ -13,9 +13,7 @@ import io.grapevine.job.RefusalReason;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WaitReason.AwaitedWorker;
 import io.grapevine.job.WaitReason.Cause;
-import io.grapevine.job.WorkType;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
@@ -23,24 +21,6 @@ class WaitReasonTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
 
   private final SchedulerFixture fixture = new SchedulerFixture();
-
-  @Test
-  void waitingCountHasItemsByTypeButNotThoseThatRun() {
-    SchedulerFixture requester = new SchedulerFixture();
-    WorkType other = new WorkType("other");
-    requester.announced.add(other);
-    requester.submit(1, 2);
-    requester.submitBatch(3, 200, other, null);
-    assertThat(requester.scheduler.waitingByType())
-        .as("the store counts single jobs")
-        .isEqualTo(Map.of(other, 200L));
-
-    requester.worker(1, 3, Duration.ofSeconds(30));
-    requester.run(Duration.ofSeconds(10));
-    assertThat(requester.started).hasSize(3);
-    long waitingJobs = requester.stored.size();
-    assertThat(requester.scheduler.waitingByType()).isEqualTo(Map.of(other, 199L - waitingJobs));
-  }
 
   @Test
   void busyWorkerHasAnExpectedEndAfterItsFirstResult() {

@@ -84,7 +84,6 @@ class CapacityTest {
     WorkType own = new WorkType("own");
     Capacity capacity = new Capacity(PROCESSORS, 7, Map.of(ECHO, 0, SCRAPE, 0, own, 2));
     take(capacity, ECHO, 5);
-    capacity.stalled(ECHO, 1);
     assertThat(capacity.room(SCRAPE)).isEqualTo(2);
     take(capacity, SCRAPE, 2);
     assertThat(capacity.room(ECHO)).isZero();

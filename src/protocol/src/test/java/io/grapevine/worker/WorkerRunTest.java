@@ -11,7 +11,6 @@ import static io.grapevine.worker.WorkerFixture.former;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Content;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Settings;
 import java.time.Duration;
@@ -89,25 +88,6 @@ class WorkerRunTest {
     WorkerFixture fixture = WorkerFixture.running().offer(OTHER, 1).completed(1);
     assertThat(fixture.only(WorkerEffect.SendResult.class).slotFor()).isZero();
     assertThat(fixture.award(2).lines()).containsExactly("decline #2 NO_CAPACITY");
-  }
-
-  @Test
-  void itemsThatHangLeaveRoomForOthersUntilTheyEnd() {
-    WorkerFixture fixture = new WorkerFixture(Settings.worker(Map.of(JobSamples.ECHO, 0)).config());
-    fixture.send(new WorkerEvent.RunTimesFound(JobSamples.ECHO, List.of(Duration.ofMillis(10))));
-    int slots = fixture.offer(1_000).held();
-    Content share = Content.of(ShareFormat.MEDIA_TYPE, WorkerFixture.PAYLOAD.bytes().array());
-    for (int job = 1; job <= slots; job++) {
-      fixture.award(job).payload(job, 1, share);
-    }
-    assertThat(fixture.offer(1_000).held()).isZero();
-
-    assertThat(fixture.after(Duration.ofSeconds(2)).offer(1_000).held()).as("may compute").isZero();
-    assertThat(fixture.after(Duration.ofSeconds(13)).offer(1_000).held()).as("a probe").isOne();
-    fixture.award(slots + 1).payload(slots + 1, 1, share).completed(slots + 1);
-
-    assertThat(fixture.offer(1_000).held()).isEqualTo(slots);
-    assertThat(fixture.cancelled(1).held()).isEqualTo(slots);
   }
 
   @Test

@@ -252,11 +252,6 @@ public abstract class RestTest {
     }
 
     @Bean
-    FakeBatchService batchService() {
-      return new FakeBatchService();
-    }
-
-    @Bean
     HealthIndicator loopHealthIndicator() {
       return () -> Health.up().build();
     }

@@ -155,7 +155,7 @@ public final class JobLog implements CoordinationListener {
         verb(outcome.status()),
         worker == null ? "" : " on " + names.label(worker),
         time,
-        attempts( outcome.attempts()),
+        attempts(outcome.attempts()),
         reason(outcome.failure(), job.filter(known -> known.isLive).isPresent()),
         job.map(LoggedJob::stackTrace).orElse(""));
   }
@@ -173,8 +173,7 @@ public final class JobLog implements CoordinationListener {
     return kind == JobKind.CHILD ? Level.DEBUG : Level.INFO;
   }
 
-  
-  private static String attempts( int count) {
+  private static String attempts(int count) {
     return count <= 1 ? "" : " after " + count + " attempts";
   }
 

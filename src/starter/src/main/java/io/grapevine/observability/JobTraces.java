@@ -24,8 +24,9 @@ import java.util.Optional;
  * Traces of a peer's jobs, as requester and as worker.
  *
  * <p>The requester has a span for each job, and below it one for each attempt, with the times of
- * the job's history. The parent of a job is the request that submitted it. The log is written within the spans, so that its lines have the trace. The submitter's
- * trace is stored with the job, so it continues after a wait or a restart.
+ * the job's history. The parent of a job is the request that submitted it. The log is written
+ * within the spans, so that its lines have the trace. The submitter's trace is stored with the job,
+ * so it continues after a wait or a restart.
  *
  * <p>The worker has one span for each run, so that a hostile requester causes little work. The
  * requester decides whether it is sampled.

@@ -20,6 +20,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
@@ -108,11 +109,11 @@ class JobLogTest {
   }
 
   @Test
-  void batchHasLinesAndItsSharesHaveNone() {
+  void batchHasLinesAndItsChildrenHaveNone() {
     Job single = service.given("echo", "1", Map.of());
     JobSpec batch = ofBatch(single.spec(), single.id());
-    JobSpec share = ofBatch(service.given("echo", "1", Map.of()).spec(), batch.id());
-    for (JobSpec spec : List.of(batch, share)) {
+    JobSpec child = ofBatch(service.given("echo", "1", Map.of()).spec(), batch.id());
+    for (JobSpec spec : List.of(batch, child)) {
       log.jobEvent(new JobEvent.Submitted(spec.id(), JobStories.NOW, spec, Peers.SELF));
     }
 
@@ -133,7 +134,9 @@ class JobLogTest {
   }
 
   private static JobSpec ofBatch(JobSpec spec, JobId batch) {
-    return new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), batch, "ada");
+    return batch.equals(spec.id())
+        ? spec.withPayload(Content.of(ListTypes.ITEMS, new byte[] {'1'}))
+        : new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), batch, "ada");
   }
 
   @Test

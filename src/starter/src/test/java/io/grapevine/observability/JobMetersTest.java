@@ -6,10 +6,12 @@ import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
@@ -104,22 +106,24 @@ class JobMetersTest {
   }
 
   @Test
-  void batchesAndSharesAreCountedApartFromSingleJobs() {
+  void batchesAndChildrenAreCountedApartFromSingleJobs() {
     new Story("echo");
     JobSpec single = service.given("echo", "1", Map.of()).spec();
     JobSpec batch = ofBatch(single, single.id());
-    JobSpec share = ofBatch(service.given("echo", "1", Map.of()).spec(), batch.id());
-    for (JobSpec spec : List.of(batch, share, share)) {
+    JobSpec child = ofBatch(service.given("echo", "1", Map.of()).spec(), batch.id());
+    for (JobSpec spec : List.of(batch, child, child)) {
       meters.jobEvent(new JobEvent.Submitted(spec.id(), JobStories.NOW, spec, Peers.SELF));
     }
 
     assertThat(count("grapevine.jobs.submitted", "kind", "single")).isEqualTo(1);
     assertThat(count("grapevine.jobs.submitted", "kind", "batch")).isEqualTo(1);
-    assertThat(count("grapevine.jobs.submitted", "kind", "share")).isEqualTo(2);
+    assertThat(count("grapevine.jobs.submitted", "kind", "child")).isEqualTo(2);
   }
 
   private static JobSpec ofBatch(JobSpec spec, JobId batch) {
-    return new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), batch, "ada");
+    return batch.equals(spec.id())
+        ? spec.withPayload(Content.of(ListTypes.ITEMS, new byte[] {'1'}))
+        : new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), batch, "ada");
   }
 
   @Test

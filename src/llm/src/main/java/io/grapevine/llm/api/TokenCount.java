@@ -39,7 +39,6 @@ final class TokenCount {
   private long input;
   private long cached;
   private long output;
-  
 
   void add(Bytes answer) {
     try {
@@ -60,7 +59,6 @@ final class TokenCount {
         events += news.group("event") == null ? 0 : 1;
         // Clients hang up at the last event, before the job is over.
         hasEnded |= news.group("end") != null;
-        
       }
     }
     tail = text.substring(Math.max(0, text.length() - MAX_MATCH_LENGTH));
@@ -72,18 +70,16 @@ final class TokenCount {
         : Math.max(known, Long.parseLong(news.group("count")));
   }
 
-
-
   /** The tokens of a request with so many bytes; at least an estimate for a broken answer. */
-  long input( long bytes, boolean isWhole) {
-    long stated = Math.min( input + cached, bytes +  TEMPLATE_TOKENS);
+  long input(long bytes, boolean isWhole) {
+    long stated = Math.min(input + cached, bytes + TEMPLATE_TOKENS);
     long estimate = Math.min(bytes / BYTES_PER_TOKEN, MAX_ESTIMATE);
     return (isWhole || hasEnded) && stated > 0 ? stated : Math.max(stated, estimate);
   }
 
   /** The tokens of the answer; likewise. */
   long output(boolean isWhole) {
-    long stated = Math.min( output, size);
+    long stated = Math.min(output, size);
     return (isWhole || hasEnded) && stated + input > 0 ? stated : Math.max(stated, events);
   }
 }

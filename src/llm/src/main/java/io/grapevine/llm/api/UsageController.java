@@ -109,7 +109,7 @@ final class UsageController {
             .flatMap(models::find)
             .map(entry -> entry.model().name())
             .orElse("other");
-    long input = answer.input( payload.size(), isWhole);
+    long input = answer.input(payload.size(), isWhole);
     String machine = names.label(requireNonNull(job.worker()));
     Use use = new Use(client, model, machine, 1, input, answer.output(isWhole));
     store.add(today(), use);

@@ -23,7 +23,7 @@ class TokenCountTest {
       inPieces.add(bytes.slice(at, at + 1));
     }
     assertThat(inPieces).usingRecursiveComparison().isEqualTo(whole);
-    return List.of(whole.input( REQUEST_SIZE, hasSucceeded), whole.output(hasSucceeded));
+    return List.of(whole.input(REQUEST_SIZE, hasSucceeded), whole.output(hasSucceeded));
   }
 
   @ParameterizedTest
@@ -58,8 +58,6 @@ class TokenCountTest {
     String end = ": usage data: {'prompt_tokens':12,'completion_tokens':5}\n\ndata: [DONE]\n\n";
     assertThat(count(EVENT.repeat(7) + end, false)).containsExactly(12L, 5L);
   }
-
-
 
   @Test
   void workerCannotStateMoreThanTheSizesAllow() {

@@ -1,6 +1,6 @@
 /**
- * Writes the histories of jobs. {@link
- * io.grapevine.coordination.journal.LiveJobJournal} keeps live jobs off the disk.
+ * Writes the histories of jobs. {@link io.grapevine.coordination.journal.LiveJobJournal} keeps live
+ * jobs off the disk.
  */
 @NullMarked
 package io.grapevine.coordination.journal;

@@ -544,10 +544,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     return activity.minutes();
   }
 
-  /**
-   * Counts the due jobs that wait for a worker, and notifies the listeners. Loop thread
-   * only.
-   */
+  /** Counts the due jobs that wait for a worker, and notifies the listeners. Loop thread only. */
   private int queueDepth() {
     Map<WorkType, StoredQueue.Due> stored = journal().queue().due();
     Map<WorkType, Long> inMemory = scheduler.waitingByType();

@@ -156,8 +156,7 @@ public final class SqlJobJournal implements JobJournal {
     this.retention = new Retention(database, tables, counts, config, clock, this::forget);
     this.isDurable = database.isDurable();
     this.callbacks = new SqlCallbackStore(self, database, tables);
-    this.shared =
-        config.mayBeShared() ? new SqlSharedStore(database) : SharedStore.NONE;
+    this.shared = config.mayBeShared() ? new SqlSharedStore(database) : SharedStore.NONE;
 
     this.clock = clock;
   }

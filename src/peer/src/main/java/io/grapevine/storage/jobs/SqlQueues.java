@@ -168,8 +168,6 @@ final class SqlQueues implements Queues {
     return startUpTo(batch, type, 1) == 1;
   }
 
-
-
   /**
    * Takes the locks for the rules of a type. Returns false if it has none, and so needs no lock.
    */
@@ -183,8 +181,7 @@ final class SqlQueues implements Queues {
   }
 
   /** Counts as many of the wanted starts as the rules allow, and returns their number. */
-int startUpTo(WriteBatch batch, WorkType type, int wanted)
-      throws SQLException {
+  int startUpTo(WriteBatch batch, WorkType type, int wanted) throws SQLException {
     if (wanted == 0 || !lockRules(batch, type)) {
       return wanted;
     }

@@ -6,21 +6,14 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Notifications;
 import java.util.function.Consumer;
 
-/**
- * Shares change notifications between the requesters on one PostgreSQL database.
- */
+/** Shares change notifications between the requesters on one PostgreSQL database. */
 final class SqlSharedStore implements SharedStore {
 
   private final Database database;
 
-SqlSharedStore(Database database) {this.database = database;
+  SqlSharedStore(Database database) {
+    this.database = database;
   }
-
-
-
-
-
-
 
   @Override
   public void watch(Consumer<JobId> changed, Runnable missed) {

@@ -13,9 +13,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Wraps a handler's batch plan, so that an exception in it cannot keep the batch from ending.
- */
+/** Wraps a handler's batch plan, so that an exception in it cannot keep the batch from ending. */
 final class GuardedPlan implements BatchPlan {
   private static final Logger LOG = LoggerFactory.getLogger(GuardedPlan.class);
 

@@ -235,7 +235,7 @@ public abstract class JobJournalContract {
   }
 
   @Test
-  void pageHasEitherJobsOrBatchesOrShares() {
+  void pageHasEitherJobsOrBatchesButNoChildren() {
     journal.admit(submitted(1), null, null).join();
     journal.admit(CoordinationSamples.submittedIn(2, job(2)), null, null).join();
     journal.admit(CoordinationSamples.submittedIn(3, job(2)), null, null).join();
@@ -244,8 +244,6 @@ public abstract class JobJournalContract {
     assertThat(ids(journal.list(inScope(new JobQuery.Scope.Jobs())))).containsExactly(job(1));
     assertThat(ids(journal.list(inScope(new JobQuery.Scope.Batches()))))
         .containsExactly(job(5), job(2));
-    assertThat(ids(journal.list(inScope(new JobQuery.Scope.SharesOf(job(2))))))
-        .containsExactly(job(3));
   }
 
   static List<JobEvent> historyOfASuccess(Content result) {

@@ -132,8 +132,6 @@ class SpoolTest {
     assertThatThrownBy(() -> bytes.stream().read()).hasMessageContaining("deleted");
   }
 
-
-
   @Test
   @DisabledOnOs(OS.WINDOWS)
   void fileIsAdoptedOnlyIfItHasNoOtherName() throws IOException {

@@ -121,7 +121,7 @@ final class FakeNetwork implements JobNetwork {
   }
 
   @Override
-  public void sendOutput(Assignment assignment, String mediaType, long position, Bytes piece) {
+  public void sendOutput(Assignment assignment, String mediaType, Bytes piece) {
     throw new IllegalStateException("no attempt is live");
   }
 

@@ -17,7 +17,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
@@ -104,13 +104,13 @@ class RequestAdmissionTest {
   void modelInPayloadIsRequiredOfTheWorker() {
     String item = ITEM.formatted("tiny");
     assertThat(hard(submit(Content.JSON, item))).containsExactly(TINY);
-    assertThat(hard(submit(ShareFormat.ITEMS_MEDIA_TYPE, item + item))).containsExactly(TINY);
+    assertThat(hard(submit(ListTypes.ITEMS, item + item))).containsExactly(TINY);
   }
 
   @Test
   void requirementsOfTheClientStay() {
     String item = ITEM.formatted("large");
-    assertThat(hard(submit(ShareFormat.ITEMS_MEDIA_TYPE, item, TINY))).containsExactly(TINY);
+    assertThat(hard(submit(ListTypes.ITEMS, item, TINY))).containsExactly(TINY);
     assertThat(hard(submit(Content.JSON, ITEM.formatted("tiny"), NEAR)))
         .containsExactly(NEAR, TINY);
     Requirement[] all =
@@ -124,14 +124,14 @@ class RequestAdmissionTest {
   @Test
   void batchForSeveralModelsIsRefusedWithTheItem() {
     String items = ITEM.formatted("tiny") + ITEM.formatted("tiny") + ITEM.formatted("large");
-    assertThat(submit(ShareFormat.ITEMS_MEDIA_TYPE, items))
+    assertThat(submit(ListTypes.ITEMS, items))
         .isEqualTo(
             new Submission.InvalidPayload(
                 List.of(
                     new PayloadError(
                         "/2",
                         "needs model large, unlike the first item; submit one batch for each"))));
-    assertThat(hard(submit(ShareFormat.ITEMS_MEDIA_TYPE, items, TINY))).containsExactly(TINY);
+    assertThat(hard(submit(ListTypes.ITEMS, items, TINY))).containsExactly(TINY);
   }
 
   @Test
@@ -152,7 +152,7 @@ class RequestAdmissionTest {
 
   @Test
   void defaultTimeoutIsTheLongestForABatchAndAMinuteForALiveJob() {
-    Content items = Content.of(ShareFormat.ITEMS_MEDIA_TYPE, "1\n".getBytes(UTF_8));
+    Content items = Content.of(ListTypes.ITEMS, "1\n".getBytes(UTF_8));
     JobRequest batch = new JobRequest(JobSamples.ECHO, items, JobOptions.DEFAULTS, "", null);
     assertThat(admission.spec(batch, JobSamples.job(1)).timeout()).isEqualTo(CONFIG.maxTimeout());
     assertThat(spec(JobOptions.builder().delivery(Delivery.LIVE)).timeout()).hasMinutes(1);

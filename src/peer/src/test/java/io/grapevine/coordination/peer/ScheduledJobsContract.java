@@ -18,6 +18,7 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Queues;
 import io.grapevine.coordination.Retries;
 import io.grapevine.coordination.Schedule;
+import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.ScheduleService;
 import io.grapevine.coordination.StoreLimits;
 import io.grapevine.coordination.StoredQueue.Reason;
@@ -36,7 +37,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.Offer;
@@ -187,15 +188,16 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
-  void deletionLeavesUnfinishedJobsAndBatchesAndStrandsNoSuccessor() {
+  void deletionLeavesUnfinishedJobsAndStrandsNoSuccessor() {
     JobId first = requester.submit(JobOptions.builder());
     JobId batch = requester.submit(batch(JobOptions.builder()));
     JobId next = requester.submit(after(first));
-    requester.succeedBatch(batch);
+    requester.succeed(batch);
     requester.succeed(first);
 
     assertThat(requester.peer.delete(List.of())).isEmpty();
-    assertThat(requester.peer.delete(List.of(first, batch, next))).containsExactly(first);
+    assertThat(requester.peer.delete(List.of(first, batch, next)))
+        .containsExactlyInAnyOrder(first, batch);
 
     assertThat(requester.journal.find(first)).isEmpty();
     requester.succeed(next);
@@ -286,7 +288,7 @@ abstract class ScheduledJobsContract {
     assertWaits(last, Reason.PREDECESSOR);
     assertThat(waitOf(last).orElseThrow().predecessors()).containsExactly(batch);
 
-    requester.succeedBatch(batch);
+    requester.succeed(batch);
     requester.succeed(last);
     requester.succeed(requester.submit(after(first)));
   }
@@ -524,7 +526,7 @@ abstract class ScheduledJobsContract {
     assertWaits(successor, Reason.PREDECESSOR);
 
     clock.jump(HOUR);
-    requester.succeedBatch(batch);
+    requester.succeed(batch);
     requester.succeed(successor);
   }
 
@@ -691,7 +693,7 @@ abstract class ScheduledJobsContract {
 
     queues().setPaused(MAIL, false);
     requester.succeed(job);
-    requester.succeedBatch(batch);
+    requester.succeed(batch);
   }
 
   @Test
@@ -890,10 +892,10 @@ abstract class ScheduledJobsContract {
         .withMessageContaining(charge.toString());
 
     JobId secondCharge = retry(charge);
-    JobId secondShip = retry(ship);
+    JobId secondShip = requester.journal.retriedBy(ship).orElseThrow();
     requester.fail(secondCharge, 1);
     assertCancelledUnrun(secondShip, secondCharge.toString());
-    assertRepeats(new Retries(requester.peer, requester.journal).requestFor(job(ship)), secondShip);
+    assertThat(retry(ship)).isEqualTo(secondShip);
 
     requester.succeed(retry(secondCharge));
     requester.succeed(retry(secondShip));
@@ -952,19 +954,14 @@ abstract class ScheduledJobsContract {
   }
 
   private static JobRequest mails(int count) {
-    Content items = Content.of(ShareFormat.ITEMS_MEDIA_TYPE, "1\n".repeat(count).getBytes(UTF_8));
+    Content items = Content.of(ListTypes.ITEMS, "1\n".repeat(count).getBytes(UTF_8));
     return new JobRequest(
         MAIL, items, JobOptions.builder().attemptTimeout(YEAR).build(), "ada", null);
   }
 
-  /** Checks how many mails the running requesters have sent to the worker, counting each item. */
+  /** Checks how many mails the running requesters have sent to the worker. */
   void assertStarts(int expected) {
-    IntSupplier starts =
-        () ->
-            started.stream()
-                .flatMap(one -> one.mailsSent.values().stream())
-                .mapToInt(items -> items)
-                .sum();
+    IntSupplier starts = () -> started.stream().mapToInt(one -> one.mailsSent.size()).sum();
     requester.awaitPass();
     await(() -> starts.getAsInt() >= expected);
     requester.awaitPass();
@@ -989,7 +986,10 @@ abstract class ScheduledJobsContract {
   }
 
   private JobId retry(JobId dead) throws Retries.NotRetriedException {
-    return requester.submit(new Retries(requester.peer, requester.journal).requestFor(job(dead)));
+    var _ =
+        new Retries(requester.peer, requester.journal)
+            .retry(job(dead), JobOptions.DEFAULTS, requester.peer::submit);
+    return requester.journal.retriedBy(dead).orElseThrow();
   }
 
   private Schedule schedule() {
@@ -1019,7 +1019,7 @@ abstract class ScheduledJobsContract {
   }
 
   private static JobRequest batch(JobOptions.Builder options) {
-    Content item = Content.of(ShareFormat.ITEMS_MEDIA_TYPE, "1\n".getBytes(UTF_8));
+    Content item = Content.of(ListTypes.ITEMS, "1\n".getBytes(UTF_8));
     return new JobRequest(ECHO, item, options.build(), "ada", null);
   }
 
@@ -1147,11 +1147,10 @@ abstract class ScheduledJobsContract {
     private final PeerFixture fixture;
     volatile boolean reachesWorker = true;
 
-    /** The number of items in each award of a mail. */
-    private final Map<AttemptId, Integer> mailAwards = new ConcurrentHashMap<>();
+    private final Set<AttemptId> mailAwards = ConcurrentHashMap.newKeySet();
 
     /** After a jump of the clock, the requester sends the payload of the same attempt again. */
-    private final Map<AttemptId, Integer> mailsSent = new ConcurrentHashMap<>();
+    private final Set<AttemptId> mailsSent = ConcurrentHashMap.newKeySet();
 
     private Requester(PeerId id, Duration lease) {
       this.id = id;
@@ -1166,16 +1165,17 @@ abstract class ScheduledJobsContract {
               bounds,
               setup -> setup.journal(journal).clock(clock.monotonic()).random(new SecureRandom()));
       peer = fixture.peer;
+      journal.tendParents(
+          peer.childPolicy(ScheduleGuard.NONE, (_, _) -> true), PeerSettings.spool());
       schedules = new Schedules(journal.schedules(), peer, clock);
     }
 
     private void countMails(Object sent) {
       if (sent instanceof Dial dial && dial.job().type().equals(MAIL)) {
-        mailAwards.put(
-            dial.attempt(),
-            dial.job().batch() == null ? 1 : ShareFormat.count(dial.job().payload()));
-      } else if (sent instanceof SchedulerEffect.SendPayload payload) {
-        mailsSent.put(payload.attempt(), mailAwards.getOrDefault(payload.attempt(), 0));
+        mailAwards.add(dial.attempt());
+      } else if (sent instanceof SchedulerEffect.SendPayload payload
+          && mailAwards.contains(payload.attempt())) {
+        mailsSent.add(payload.attempt());
       }
     }
 
@@ -1218,7 +1218,7 @@ abstract class ScheduledJobsContract {
       await(() -> journal.queue().waitOf(marker).isEmpty());
     }
 
-    /** Waits until an attempt of a job, or of a share of a batch, is under way. */
+    /** Waits until an attempt of a job, or of an item of a batch, is under way. */
     Dial dial(JobId job, int attempt) {
       awaitPass();
       Dial award =
@@ -1226,7 +1226,7 @@ abstract class ScheduledJobsContract {
               Dial.class,
               dial ->
                   dial.attempt().number() == attempt
-                      && (job.equals(dial.job().id()) || job.equals(dial.job().batch())));
+                      && (job.equals(dial.job().id()) || job.equals(dial.job().parent())));
       fixture.network.sent(
           SchedulerEffect.SendPayload.class, sent -> sent.attempt().equals(award.attempt()));
       return award;
@@ -1245,11 +1245,6 @@ abstract class ScheduledJobsContract {
       fixture.network.sent(
           SchedulerEffect.SendPayload.class, sent -> sent.attempt().equals(award.attempt()));
       fixture.deliver(award, result);
-    }
-
-    void succeedBatch(JobId batch) {
-      byte[] line = "{\"item\":1,\"result\":1}\n".getBytes(UTF_8);
-      succeed(batch, Content.of(ShareFormat.RESULT_MEDIA_TYPE, line));
     }
 
     void fail(JobId job, int attempt) {

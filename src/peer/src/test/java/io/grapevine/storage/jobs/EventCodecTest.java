@@ -179,6 +179,12 @@ class EventCodecTest {
     all.add(new JobEvent.Deferred(job(7), START, START.plusSeconds(30)));
     all.add(
         new JobEvent.ContactChanged(job(7), START.plusSeconds(30), ATTEMPT, Contact.SILENT, START));
+    all.add(new JobEvent.FannedOut(job(7), START, null, null));
+    var delivered =
+        (JobEvent.Concluded) StoredJobs.success(8, JobSamples.content("done")).getLast();
+    all.add(
+        new JobEvent.FannedOut(
+            job(8), delivered.at(), delivered.outcome(), Bytes.wrap(new byte[] {1, 2, 3})));
     return all;
   }
 

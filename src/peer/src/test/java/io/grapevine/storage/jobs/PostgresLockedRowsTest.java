@@ -135,20 +135,6 @@ class PostgresLockedRowsTest {
   }
 
   @Test
-  void lockedShareKeepsItsBatchUntilALaterPassOfRetention() throws SQLException {
-    for (int number = 1; number <= 3; number++) {
-      finish(StoredJobs.share(number, 1), number);
-    }
-    finish(submitted(4), 4);
-
-    lock(2);
-    assertThat(keptAfterRetention(BY_AGE)).containsExactly(job(1), job(2));
-
-    operator.rollback();
-    assertThat(keptAfterRetention(BY_AGE)).isEmpty();
-  }
-
-  @Test
   void arrivalThatSharesItsCommitWithAPassIsLeftForTheNextOne() {
     finish(submitted(1), 1);
     var entry = submitted(2, "ada", options -> options.afterAny(List.of(job(1))));

@@ -119,7 +119,7 @@ class QueryPlansTest {
           .matcher(new String(file.readAllBytes(), UTF_8))
           .results()
           .map(found -> found.group(1))
-          .filter(name -> !name.equals("readable"))
+          .filter(name -> !name.matches("readable|not_needed_by_retry"))
           .toList();
     }
   }
@@ -128,7 +128,7 @@ class QueryPlansTest {
     try (SqlJobJournal journal =
         SqlJobJournal.open(database, SELF, CONFIG, InstantSource.system())) {
       for (int number = 1; number <= 2; number++) {
-        journal.admit(StoredJobs.share(number, 1), null, null).join();
+        journal.admit(StoredJobs.inBatch(number, 1), null, null).join();
         journal.append(StoredJobs.refused(number), null).join();
       }
     }
@@ -143,7 +143,7 @@ class QueryPlansTest {
             InstantSource.fixed(START),
             deleted::add);
     retention.apply();
-    assertThat(deleted).hasSize(2);
+    assertThat(deleted).hasSize(1);
     assertThat(retention.bytesSparedFor("ada")).isZero();
   }
 

@@ -10,7 +10,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.CallbackStore;
 import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.Submission;
@@ -145,9 +144,11 @@ abstract class RetentionTest {
   }
 
   @Test
-  void batchWithAPendingCallbackStaysWithItsSharesAndDisplacesNoOtherJob() {
-    journal.admit(StoredJobs.withCallback(StoredJobs.share(1, 1), "http://a/"), null, null).join();
-    journal.admit(StoredJobs.share(2, 1), null, null).join();
+  void batchWithAPendingCallbackStaysWithItsItemsAndDisplacesNoOtherJob() {
+    journal
+        .admit(StoredJobs.withCallback(StoredJobs.inBatch(1, 1), "http://a/"), null, null)
+        .join();
+    journal.admit(StoredJobs.inBatch(2, 1), null, null).join();
     journal.append(refused(2), null).join();
     journal.append(refused(1), null).join();
     finish(3, 2);
@@ -160,7 +161,7 @@ abstract class RetentionTest {
     CallbackStore.Entry callback = journal.callbacks().pending(Set.of(), Set.of(), 1).getFirst();
     journal.callbacks().record(callback.with(callback.status().delivered()));
 
-    assertThat(apply(oneJob, muchLater)).containsExactlyInAnyOrder(job(1), job(2));
+    assertThat(apply(oneJob, muchLater)).containsExactly(job(1));
     assertThat(count("callbacks")).isZero();
   }
 
@@ -336,54 +337,24 @@ abstract class RetentionTest {
   }
 
   @Test
-  void sharesOfAnUnfinishedBatchAreKept() {
+  void itemsOfAnUnfinishedBatchAreKept() {
     batch(1, 150);
     finish(500, 3);
     InstantSource later = InstantSource.fixed(START.plus(LONG).plus(LONG));
     assertThat(apply(new JournalConfig(LONG, 2, 1, LEASE), later))
         .containsExactly(job(500), job(501), job(502));
-    assertThat(journal.list(StoredJobs.query(new JobQuery.Scope.SharesOf(job(1)))).jobs())
-        .hasSize(100);
+
     assertThat(count("jobs")).isEqualTo(151);
     assertThat(apply(new JournalConfig(LONG, 2, 1, LEASE), later)).isEmpty();
   }
 
   @Test
-  void batchIsDeletedWithAllItsShares() {
-    batch(1, 250);
-    finish(500, 3);
-    journal.append(refused(1), null).join();
-    batch(600, 3);
-    InstantSource later = InstantSource.fixed(START.plusSeconds(2).plus(LONG));
-    assertThat(apply(new JournalConfig(LONG, 1_000, 1 << 20, LEASE), later))
-        .hasSize(251)
-        .contains(job(1));
-    assertThat(count("jobs")).as("three jobs, a batch and three shares").isEqualTo(7);
-    assertThat(journal.find(job(2))).isEmpty();
-    assertThat(journal.payload(job(251))).isEmpty();
-    assertThat(journal.find(job(601))).isPresent();
-  }
-
-  @Test
-  void sharesOfABatchCountAsJobs() {
+  void batchWithItsItemsCountsAsOneJob() {
     batch(1, 50);
     journal.append(refused(1), null).join();
     finish(500, 3);
-    assertThat(apply(new JournalConfig(LONG, 53, 1 << 20, LEASE))).hasSize(51).contains(job(1));
-    assertThat(count("jobs")).isEqualTo(3);
-  }
-
-  @Test
-  void deletionOfABatchThatWasInterruptedIsCompleted() {
-    batch(1, 120);
-    journal.append(refused(1), null).join();
-    database.writer().submit(batch -> tables().delete(batch, List.of(job(2)))).join();
-    batch(500, 2);
-    InstantSource later = InstantSource.fixed(START.plusSeconds(2).plus(LONG));
-    assertThat(apply(new JournalConfig(LONG, 1_000, 1 << 20, LEASE), later))
-        .hasSize(120)
-        .endsWith(job(1));
-    assertThat(count("jobs")).isEqualTo(3);
+    assertThat(apply(new JournalConfig(LONG, 4, 1 << 20, LEASE))).isEmpty();
+    assertThat(apply(new JournalConfig(LONG, 3, 1 << 20, LEASE))).containsExactly(job(1));
   }
 
   List<JobId> apply(JournalConfig config) {
@@ -402,12 +373,12 @@ abstract class RetentionTest {
     return new JobTables(StoredJobs.SELF, database, InstantSource.system());
   }
 
-  /** A batch under way, with so many finished shares. */
-  private void batch(int number, int shares) {
-    journal.admit(StoredJobs.share(number, number), null, null).join();
-    for (int share = number + 1; share <= number + shares; share++) {
-      journal.admit(StoredJobs.share(share, number), null, null).join();
-      journal.append(refused(share), null).join();
+  /** A batch under way, with so many finished items. */
+  private void batch(int number, int items) {
+    journal.admit(StoredJobs.inBatch(number, number), null, null).join();
+    for (int item = number + 1; item <= number + items; item++) {
+      journal.admit(StoredJobs.inBatch(item, number), null, null).join();
+      journal.append(refused(item), null).join();
     }
   }
 

@@ -252,19 +252,6 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     assertThat(journal.list(queries.getFirst()).jobs()).hasSize(4);
   }
 
-  @Test
-  void listSeparatesJobsBatchesAndShares() {
-    SqlJobJournal journal = reopened();
-    journal.admit(submitted(1), null, null).join();
-    journal.admit(StoredJobs.share(2, 2), null, null).join();
-    journal.admit(StoredJobs.share(3, 2), null, null).join();
-    journal.admit(StoredJobs.share(4, 2), null, null).join();
-    journal.admit(StoredJobs.share(5, 5), null, null).join();
-    assertThat(ids(journal, new Scope.Jobs())).containsExactly(job(1));
-    assertThat(ids(journal, new Scope.Batches())).containsExactly(job(5), job(2));
-    assertThat(ids(journal, new Scope.SharesOf(job(2)))).containsExactly(job(4), job(3));
-  }
-
   private static List<JobId> ids(JobJournal journal, Scope scope) {
     return journal.list(StoredJobs.query(scope)).jobs().stream().map(Job::id).toList();
   }
@@ -410,10 +397,9 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   }
 
   @Test
-  void openJobsAreTheUnfinishedJobsAndBatchesWithoutTheirShares() {
+  void openJobsAreTheUnfinishedJobsAndBatches() {
     SqlJobJournal journal = reopened();
-    for (var each :
-        List.of(submitted(1), submitted(2), StoredJobs.share(3, 3), StoredJobs.share(4, 3))) {
+    for (var each : List.of(submitted(1), submitted(2), StoredJobs.inBatch(3, 3))) {
       journal.admit(each, null, null).join();
     }
     journal.append(StoredJobs.refused(1), null).join();

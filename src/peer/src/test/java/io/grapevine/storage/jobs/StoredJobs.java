@@ -19,6 +19,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.ReservationId;
@@ -99,16 +100,23 @@ public final class StoredJobs {
     JobSpec old = plain.spec();
     JobOptions options = old.options().toBuilder().callback(url).build();
     JobSpec spec =
-        new JobSpec(old.id(), old.type(), old.payload(), options, old.batch(), old.client());
+        new JobSpec(old.id(), old.type(), old.payload(), options, old.parent(), old.client());
     return new JobEvent.Submitted(plain.job(), plain.at(), spec, plain.requester());
   }
 
-  /** A share of a batch, or the batch itself if the numbers are the same. */
-  static JobEvent.Submitted share(int number, int batch) {
+  /** An item of a batch, or the batch itself if the numbers are the same. */
+  static JobEvent.Submitted inBatch(int number, int batch) {
     JobEvent.Submitted alone = submitted(number);
     JobSpec spec =
         new JobSpec(
-            job(number), ECHO, alone.spec().payload(), JobSamples.OPTIONS, job(batch), "ada");
+            job(number),
+            ECHO,
+            number == batch
+                ? Content.of(ListTypes.ITEMS, new byte[] {'1'})
+                : alone.spec().payload(),
+            JobSamples.OPTIONS,
+            number == batch ? null : job(batch),
+            "ada");
     return new JobEvent.Submitted(job(number), alone.at(), spec, SELF);
   }
 

@@ -81,7 +81,7 @@ class HandlerRunnerTest {
         Runners.of(
             new HandlerCatalog(List.of(handler)),
             Map.of(TestHandler.TYPE, 2),
-            new RunnerConfig(PeerSettings.spool(), MAX_RESULT_SIZE, grace, progressInterval, 2));
+            new RunnerConfig(PeerSettings.spool(), grace, progressInterval, 2));
     made.set(runner);
     return runner;
   }

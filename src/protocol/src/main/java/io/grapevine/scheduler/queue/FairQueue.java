@@ -44,8 +44,6 @@ import org.jspecify.annotations.Nullable;
 public final class FairQueue {
   private static final int MAX_CLIENTS = 10_000;
 
-  
-
   private static final Comparator<Entry> BY_PLACE =
       Comparator.comparingLong((Entry entry) -> entry.place().since())
           .thenComparingLong(entry -> entry.place().serial());
@@ -89,8 +87,6 @@ public final class FairQueue {
   public Place behind(Place place) {
     return new Place(place.priority(), place.since(), ++clock);
   }
-
-
 
   /**
    * Adds a job, or moves it to another queue or place.
@@ -250,7 +246,7 @@ public final class FairQueue {
     Head headOf(Entry entry) {
       long since = entry.place().since();
       long lastStart = lastStarts.getOrDefault(entry.account(), since);
-      return new Head( Math.max(since, lastStart), entry);
+      return new Head(Math.max(since, lastStart), entry);
     }
 
     @Override

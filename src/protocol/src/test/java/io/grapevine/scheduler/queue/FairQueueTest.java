@@ -103,7 +103,7 @@ class FairQueueTest {
   }
 
   @Test
-  void jobsOfAKindAreCountedWithTheItemsOfBatches() {
+  void jobsOfAKindAreCountedWithThoseOfItsLanes() {
     queue.add(job(1), ECHO, queue.newPlace(spec(Priority.HIGH)), 1);
     queue.add(job(2), ECHO, queue.newPlace(spec(Priority.LOW)), 70);
     assertThat(queue.size(ECHO.kind())).isEqualTo(71);

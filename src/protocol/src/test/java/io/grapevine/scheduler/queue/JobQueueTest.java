@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class JobQueueTest {
@@ -43,12 +42,6 @@ class JobQueueTest {
     assertThat(queue.fairQueue().next(KINDS)).as("none is written yet").isEmpty();
     queue.leave(job(2));
     assertThat(queue.hasRoomToSpare(spec(3, 1))).isTrue();
-  }
-
-  @Test
-  void batchesHaveARoomOfTheirOwn() {
-    submit(1, 200);
-    assertThat(List.of(spec(2, 1), batch(4))).filteredOn(queue::hasRoom).containsExactly(batch(4));
   }
 
   @Test
@@ -85,44 +78,6 @@ class JobQueueTest {
   }
 
   @Test
-  void batchUsesNoRoomOfJobsButItsSharesDo() {
-    JobSpec batch = batch(9);
-    queue.enter(batch);
-    queue.await(batch.id(), KindQueue.of(batch, Set.of()), 1_000);
-    assertThat(queue.active()).isZero();
-    for (int share = 1; share <= 2; share++) {
-      assertThat(queue.mayStart(batch.id())).isTrue();
-      queue.start(batch.id());
-      queue.addShare(spec(share, 1));
-      queue.await(batch.id(), KindQueue.of(batch, Set.of()), 1_000);
-    }
-    assertThat(queue.mayStart(batch.id())).as("two jobs are active").isFalse();
-  }
-
-  @Test
-  void batchTakesTurnsWithJobsOfOthers() {
-    JobQueue large = new JobQueue(new JobQueueLimits(100, 10_000, 100, 10_000));
-    JobSpec batch = batch(9);
-    large.enter(batch);
-    large.await(batch.id(), KindQueue.of(batch, Set.of()), 1_000);
-    for (int number = 1; number <= 3; number++) {
-      JobSpec job = spec(number, 1);
-      large.enter(job);
-      large.await(job.id(), KindQueue.of(job, Set.of()), 1);
-    }
-    List<JobId> turns = new ArrayList<>();
-    for (int turn = 0; turn < 6; turn++) {
-      JobId next = large.fairQueue().next(KINDS).orElseThrow();
-      turns.add(next);
-      large.start(next);
-      if (next.equals(batch.id())) {
-        large.await(next, KindQueue.of(batch, Set.of()), 1_000);
-      }
-    }
-    assertThat(turns).containsExactly(job(9), job(1), job(9), job(2), job(9), job(3));
-  }
-
-  @Test
   void resumedJobsAreAcceptedAboveTheLimits() {
     for (int number = 1; number <= 3; number++) {
       queue.enter(spec(number, 90));
@@ -148,7 +103,7 @@ class JobQueueTest {
   }
 
   private void await(int number, int size) {
-    queue.await(job(number), KindQueue.of(spec(number, size), Set.of()), 1);
+    queue.await(job(number), KindQueue.of(spec(number, size), Set.of()));
   }
 
   /** Starts all jobs that may start. */
@@ -163,21 +118,14 @@ class JobQueueTest {
     return started;
   }
 
-  private static JobSpec batch(int number) {
-    return spec(number, 1, job(number), "bob");
-  }
-
   private static JobSpec spec(int number, int size) {
-    return spec(number, size, null, "ada");
-  }
 
-  private static JobSpec spec(int number, int size, @Nullable JobId batch, String client) {
     return new JobSpec(
         job(number),
         ECHO,
         Content.of("text/plain", new byte[size]),
         JobSamples.OPTIONS,
-        batch,
-        client);
+        null,
+        "ada");
   }
 }

@@ -112,7 +112,7 @@ final class SiteManners {
         target,
         own -> {
           own.started(target.toString().hashCode(), clock.instant());
-          own.advance( clock.instant());
+          own.advance(clock.instant());
           return own;
         });
   }

@@ -12,11 +12,10 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.batch.BatchPlan;
-import io.grapevine.job.batch.BatchProgress;
-import io.grapevine.rest.FakeBatchService;
 import io.grapevine.rest.RestTest;
 import io.grapevine.scraper.worker.CrawlPlan;
 import io.grapevine.scraper.worker.CrawlScope;
+import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.JobSamples;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -26,7 +25,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Import;
 import tools.jackson.databind.JsonNode;
 
@@ -35,8 +33,6 @@ import tools.jackson.databind.JsonNode;
 class CrawlsTest extends RestTest {
   private static final JobId ID = JobSamples.job(7);
   private static final String PATH = "/api/v1/crawls";
-
-  @Autowired private FakeBatchService batches;
 
   private static Submission accepted() {
     return new Submission.Accepted(Job.submitted(submitted()));
@@ -49,7 +45,7 @@ class CrawlsTest extends RestTest {
             new WorkType("web-scrape"),
             CrawlPlan.payload(1, 9, CrawlScope.HOST, List.of("https://example.com/"), ""),
             JobSamples.OPTIONS,
-            ID,
+            null,
             "ada");
     return new JobEvent.Submitted(ID, JobSamples.START, spec, JobSamples.peer(1));
   }
@@ -66,7 +62,7 @@ class CrawlsTest extends RestTest {
   @Test
   void crawlIsABatchOfItsStartPages() throws Exception {
     service.answerNext(accepted());
-    batches.say(new BatchProgress(12, 1, 0, 0, 1, 0));
+
     HttpResponse<String> answer =
         post(
             PATH + "?timeout=PT5M&label=team=a",
@@ -79,7 +75,7 @@ class CrawlsTest extends RestTest {
             "k");
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
     assertThat(header(answer, "Location")).isEqualTo(PATH + "/" + ID);
-    assertThat(json(answer).path("items").asInt()).isEqualTo(12);
+    assertThat(json(answer).path("items").asInt()).isEqualTo(1);
     JobRequest request = service.requests().getLast();
     assertThat(request.type().name()).isEqualTo("web-scrape");
     assertThat(request.options().timeout()).isEqualTo(Duration.ofMinutes(5));
@@ -194,11 +190,14 @@ class CrawlsTest extends RestTest {
   @Test
   void pagesAreStreamed() throws Exception {
     service.given(submitted());
-    batches.say(new BatchProgress(2, 0, 2, 0, 2, 1), "{\"item\":1}\n", "{\"item\":2}\n");
+    service.givenChildren(
+        FakeCoordinationService.child(1, "7"), FakeCoordinationService.child(2, "[\n8]"));
+    service.cancel(ID, "This ends the stream.");
     HttpResponse<String> answer = get(PATH + "/" + ID + "/results?follow=true");
     assertThat(answer.statusCode()).isEqualTo(200);
     assertThat(header(answer, "Content-Type")).startsWith("application/x-ndjson");
-    assertThat(answer.body()).isEqualTo("{\"item\":1}\n{\"item\":2}\n");
+    assertThat(answer.body())
+        .isEqualTo("{\"item\":1,\"result\":7}\n{\"item\":2,\"result\":[ 8]}\n");
     problem(get(PATH + "/" + JobSamples.job(8)), 404, "batch-not-found", "Batch not found");
     problem(
         post(PATH + "/" + JobSamples.job(8) + "/cancel", ""),

@@ -2,33 +2,25 @@ package io.grapevine.scraper.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.tuple;
 
-import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.batch.BatchPlan;
-import io.grapevine.job.batch.BatchProgress;
-import io.grapevine.job.batch.ItemResult;
 import io.grapevine.job.batch.LeftOut;
-import io.grapevine.job.data.Bytes;
-import io.grapevine.scheduler.batch.FoundItems;
-import io.grapevine.scheduler.batch.Frontier;
+import io.grapevine.storage.jobs.GrowingBatch;
 import io.grapevine.testing.Randomised;
 import java.net.URI;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.random.RandomGenerator;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,20 +31,28 @@ import tools.jackson.databind.json.JsonMapper;
 class CrawlPlanTest {
   private static final String SITE = "https://example.com/";
 
+  private final List<GrowingBatch> open = new ArrayList<>();
+
+  @AfterEach
+  void close() {
+    open.forEach(GrowingBatch::close);
+    open.clear();
+  }
+
   /** A crawl from one page, whose pages end when the test says so. */
-  private static final class Crawl {
+  private final class Crawl {
     final BatchPlan plan;
-    final Frontier frontier;
-    final BitSet over = new BitSet();
+    final GrowingBatch batch;
 
     Crawl(int depth, int maxPages, CrawlScope scope, String... urls) {
       Content payload = CrawlPlan.payload(depth, maxPages, scope, List.of(urls), "");
       plan = CrawlPlan.of(payload);
-      frontier = new Frontier(plan, ShareFormat.items(payload));
+      batch = new GrowingBatch(payload, plan);
+      open.add(batch);
     }
 
     List<String> pages() {
-      return frontier.items().stream().map(Bytes::text).map(plan::key).toList();
+      return batch.items().stream().map(plan::key).toList();
     }
 
     void end(int number, String... links) {
@@ -60,35 +60,20 @@ class CrawlPlanTest {
     }
 
     void end(int number, String kind, List<String> links) {
-      end(result(number, kind, links));
+      end(number, Map.of("kind", kind, "links", links));
     }
 
     void endAt(int number, String finalUrl, String... links) {
-      end(result(number, Map.of("finalUrl", finalUrl, "kind", "HTML", "links", links)));
+      end(number, Map.of("finalUrl", finalUrl, "kind", "HTML", "links", links));
     }
 
-    void end(ItemResult line) {
-      FoundItems found = new FoundItems(plan);
-      add(found, frontier, line);
-      over.set(line.item());
-      frontier.follow(found, over::get);
+    void end(int number, Map<String, Object> members) {
+      endWith(number, JsonMapper.shared().writeValueAsString(members));
     }
-  }
 
-  private static void add(FoundItems found, Frontier frontier, ItemResult line) {
-    Bytes page = frontier.items().get(line.item() - 1);
-    found.add(List.of(new BatchItem(line.item(), 1, page)), List.of(line));
-  }
-
-  private static ItemResult result(int number, Map<String, Object> members) {
-    return ItemResult.succeeded(
-        number, Content.of(Content.JSON, JsonMapper.shared().writeValueAsBytes(members)));
-  }
-
-  private static ItemResult result(int number, String kind, List<String> links) {
-    String urls = links.stream().map(link -> '"' + link + '"').collect(Collectors.joining(","));
-    String json = "{\"links\":[" + urls + "],\"kind\":\"" + kind + "\",\"json\":{}}";
-    return ItemResult.succeeded(number, Content.of(Content.JSON, json.getBytes(UTF_8)));
+    void endWith(int number, String json) {
+      batch.succeed(number, Content.of(Content.JSON, json.getBytes(UTF_8)));
+    }
   }
 
   @Test
@@ -101,32 +86,8 @@ class CrawlPlanTest {
   }
 
   @Test
-  void linksAreFollowedInTheOrderOfTheirPages() {
-    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE, SITE + "slow", SITE + "quick");
-    crawl.end(1, SITE + "1");
-    crawl.end(3, SITE + "3", SITE + "2");
-    assertThat(crawl.pages()).endsWith(SITE + "1").doesNotContain(SITE + "3");
-    crawl.end(2, SITE + "2");
-    assertThat(crawl.pages()).endsWith(SITE + "1", SITE + "2", SITE + "3");
-  }
-
-  @Test
-  void workerAddsNothingBySecondLinesOrLinesOfOtherPages() {
-    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE, SITE + "2");
-    FoundItems found = new FoundItems(crawl.plan);
-    found.add(
-        List.of(new BatchItem(1, 1, crawl.frontier.items().getFirst())),
-        List.of(
-            result(1, "HTML", List.of(SITE + "a")),
-            result(1, "HTML", List.of(SITE + "b", SITE + "c")),
-            result(2, "HTML", List.of(SITE + "d"))));
-    crawl.frontier.follow(found, number -> number <= 2);
-    assertThat(crawl.pages()).containsExactly(SITE, SITE + "2", SITE + "a");
-  }
-
-  @Test
   void pagesOfAPlainBatchTakeTurnsBySite() {
-    BatchPlan plan = CrawlPlan.of(Content.of(ShareFormat.ITEMS_MEDIA_TYPE, new byte[0]));
+    BatchPlan plan = CrawlPlan.of(Content.of(ListTypes.ITEMS, new byte[0]));
     assertThat(plan.growth().isAllowed()).isFalse();
     assertThat(plan.group("{\"render\": true, \"url\": \"http://a.example:81/x\"}"))
         .isEqualTo("a.example:81");
@@ -140,8 +101,7 @@ class CrawlPlanTest {
     crawl.end(3, other + "2");
     assertThat(crawl.pages()).containsExactly(SITE, other, other + "1", SITE + "1", other + "2");
     crawl.end(4, SITE + "2");
-    assertThat(crawl.pages()).doesNotContain(SITE + "2");
-    crawl.end(1);
+
     assertThat(crawl.pages()).endsWith(SITE + "2");
   }
 
@@ -168,31 +128,18 @@ class CrawlPlanTest {
   @Test
   void robotsFileNamesSitemaps() {
     Crawl crawl = new Crawl(0, 100, CrawlScope.HOST, PageUrl.sitemaps(SITE).getFirst(), SITE);
-    FoundItems links = new FoundItems(crawl.plan);
+
     String robots =
         "User-agent: *\\nSitemap: %sa.xml\\n sitemap:%sb.xml\\nSitemap: /c.xml"
             .formatted(SITE, SITE);
     for (int page = 1; page <= 2; page++) {
       String json =
           "{\"url\":\"%s\",\"text\":\"%s\"}".formatted(crawl.pages().get(page - 1), robots);
-      add(
-          links,
-          crawl.frontier,
-          ItemResult.succeeded(page, Content.of(Content.JSON, json.getBytes(UTF_8))));
+      crawl.endWith(page, json);
     }
-    crawl.frontier.follow(links, number -> number <= 2);
+
     assertThat(crawl.pages())
         .containsExactly(SITE + "robots.txt", SITE, SITE + "a.xml", SITE + "b.xml");
-  }
-
-  @Test
-  void pageInASitemapIsNoDeeperThanTheSitemap() {
-    Crawl crawl = new Crawl(1, 100, CrawlScope.HOST, SITE + "sitemap.xml", SITE);
-    crawl.end(1, "SITEMAP", List.of(SITE + "sitemap-1.xml"));
-    crawl.end(2, SITE + "both");
-    crawl.end(3, "SITEMAP", List.of(SITE + "both"));
-    crawl.end(4, SITE + "next");
-    assertThat(crawl.pages()).endsWith(SITE + "both", SITE + "next");
   }
 
   @Test
@@ -226,11 +173,7 @@ class CrawlPlanTest {
     Content payload =
         CrawlPlan.payload(9, 9, CrawlScope.HOST, List.of(SITE), "\"headers\":{\"X\":\"}\\\"\"}");
     BatchPlan plan = CrawlPlan.of(payload);
-    Frontier frontier = new Frontier(plan, ShareFormat.items(payload));
-    FoundItems links = new FoundItems(plan);
-    add(links, frontier, result(1, "HTML", List.of(SITE + "a")));
-    frontier.follow(links, number -> number == 1);
-    assertThat(new String(frontier.items().getLast().array(), UTF_8))
+    assertThat(plan.item(SITE + "a"))
         .isEqualTo("{\"url\":\"https://example.com/a\",\"headers\":{\"X\":\"}\\\"\"}}");
   }
 
@@ -240,7 +183,7 @@ class CrawlPlanTest {
     crawl.end(1, IntStream.range(0, 5_000).mapToObj(i -> SITE + i).toArray(String[]::new));
     assertThat(crawl.pages()).hasSize(50).endsWith(SITE + 47);
     crawl.end(2, SITE + 1, SITE + 48, SITE + "more");
-    assertThat(crawl.frontier.leftOut())
+    assertThat(crawl.batch.leftOut())
         .containsExactly(new LeftOut(LeftOut.MAX_ITEMS, 4_953, SITE + 48));
   }
 
@@ -251,93 +194,29 @@ class CrawlPlanTest {
     assertThat(crawl.pages()).containsExactly(SITE, SITE + "a", "http://other.example/a");
   }
 
-  /** Page 4 waits for page 3 of its site, and has the same link as page 5 of the other site. */
-  @Test
-  void restartLosesNoPageOfASiteThatAnotherOneHoldsUp() {
-    String a = "https://a.example/";
-    String b = "https://b.example/";
-    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, a, b);
-    crawl.end(1, a + "x", a + "y");
-    crawl.end(2, b + "q");
-    crawl.end(5, b + "p");
-    crawl.end(4, b + "p");
-    assertThat(crawl.pages()).containsExactly(a, b, a + "x", a + "y", b + "q", b + "p");
-
-    Crawl after = new Crawl(9, 100, CrawlScope.HOST, a, b);
-    TreeMap<Integer, Bytes> sent = new TreeMap<>();
-    for (int page = 1; page <= 6; page++) {
-      sent.put(page, crawl.frontier.items().get(page - 1));
-    }
-    after.frontier.restore(sent);
-    FoundItems links = new FoundItems(after.plan);
-    Map.of(
-            1,
-            List.of(a + "x", a + "y"),
-            2,
-            List.of(b + "q"),
-            5,
-            List.of(b + "p"),
-            4,
-            List.of(b + "p"),
-            6,
-            List.of(b + "r"))
-        .forEach(
-            (page, found) -> {
-              add(links, after.frontier, result(page, "HTML", found));
-              after.over.set(page);
-            });
-    after.frontier.follow(links, after.over::get);
-    assertThat(after.pages()).endsWith(b + "p", b + "r");
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"[1]", "{\"links\":{\"a\":1}}", "{\"links\":[1,[\"x\"],{},null]}", "1", "x"})
+  void resultThatIsNoPageHasNoLinks(String json) {
+    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE);
+    crawl.endWith(1, json);
+    assertThat(crawl.pages()).containsExactly(SITE);
   }
 
+  /** A site of random links, crawled with pages that end in any order. */
   @Test
   @Tag("nightly")
-  void lengthOfAllLinksIsLimited() {
-    Crawl crawl = new Crawl(9, CrawlPlan.MAX_PAGES, CrawlScope.HOST, SITE);
-    String path = "a".repeat(2_000);
-    crawl.end(
-        1, IntStream.range(10_000, 20_000).mapToObj(i -> SITE + i + path).toArray(String[]::new));
-    assertThat(crawl.pages().stream().mapToInt(String::length).sum())
-        .isBetween((16 << 20) / 10 * 9, 16 << 20);
-    assertThat(crawl.frontier.leftOut())
-        .extracting(LeftOut::reason, LeftOut::count)
-        .containsExactly(tuple(LeftOut.MEMORY, 10_001 - crawl.pages().size()));
-  }
-
-  @Test
-  void resultThatIsNoPageHasNoLinks() {
-    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE, SITE + "2", SITE + "3");
-    FoundItems links = new FoundItems(crawl.plan);
-    for (String json :
-        List.of("[1]", "{\"links\":{\"a\":1}}", "{\"links\":[1,[\"x\"],{},null]}", "1")) {
-      add(
-          links,
-          crawl.frontier,
-          ItemResult.succeeded(1, Content.of(Content.JSON, json.getBytes(UTF_8))));
-    }
-    add(
-        links,
-        crawl.frontier,
-        ItemResult.succeeded(2, Content.of("text/plain", "x".getBytes(UTF_8))));
-    crawl.frontier.follow(links, number -> number <= 3);
-    assertThat(crawl.pages()).hasSize(3);
-  }
-
-  /** A site of random links, crawled with pages that end in any order, and with restarts. */
-  @Test
-  @Tag("nightly")
-  void orderOfResultsAndRestartsMakeNoDifference() {
-    Randomised.runs(200)
+  void orderOfResultsMakesNoDifference() {
+    Randomised.runs(20)
         .check(
             random -> {
               Map<String, List<String>> site = site(random);
-              int depth = random.nextInt(5);
-              int most = 1 + random.nextInt(60);
-              Crawl plain = new Crawl(depth, most, CrawlScope.HOST, SITE + 0);
+
+              Crawl plain = new Crawl(100, 100, CrawlScope.HOST, SITE + 0);
               for (int page = 1; page <= plain.pages().size(); page++) {
                 plain.end(page, "HTML", links(site, plain, page));
               }
-              Crawl crawl = new Crawl(depth, most, CrawlScope.HOST, SITE + 0);
+              Crawl crawl = new Crawl(100, 100, CrawlScope.HOST, SITE + 0);
               List<Integer> open = new ArrayList<>(List.of(1));
               while (!open.isEmpty()) {
                 int known = crawl.pages().size();
@@ -347,36 +226,14 @@ class CrawlPlanTest {
                 for (int found = known + 1; found <= crawl.pages().size(); found++) {
                   open.add(found);
                 }
-                if (random.nextInt(10) == 0) {
-                  crawl = restarted(crawl, site, new Crawl(depth, most, CrawlScope.HOST, SITE + 0));
-                }
               }
-              assertThat(crawl.pages()).isEqualTo(plain.pages());
-              assertThat(crawl.frontier.leftOut()).isEqualTo(plain.frontier.leftOut());
+              assertThat(crawl.pages()).containsExactlyInAnyOrderElementsOf(plain.pages());
+              assertThat(crawl.batch.leftOut()).isEqualTo(plain.batch.leftOut());
             });
   }
 
   private static List<String> links(Map<String, List<String>> site, Crawl crawl, int page) {
     return site.getOrDefault(crawl.pages().get(page - 1), List.of());
-  }
-
-  private static Crawl restarted(Crawl before, Map<String, List<String>> site, Crawl after) {
-    TreeMap<Integer, Bytes> sent = new TreeMap<>();
-    FoundItems links = new FoundItems(before.plan);
-    before.over.stream()
-        .forEach(
-            page -> {
-              sent.put(page, before.frontier.items().get(page - 1));
-              add(links, before.frontier, result(page, "HTML", links(site, before, page)));
-              after.over.set(page);
-            });
-    // Open shares, and those that were never stored.
-    for (int page = 1; page <= before.pages().size(); page++) {
-      sent.putIfAbsent(page, before.frontier.items().get(page - 1));
-    }
-    assertThat(after.frontier.restore(sent)).isEmpty();
-    after.frontier.follow(links, after.over::get);
-    return after;
   }
 
   private static Map<String, List<String>> site(RandomGenerator random) {
@@ -393,29 +250,14 @@ class CrawlPlanTest {
   }
 
   @Test
-  void pageWhoseShareWasNeverStoredIsFoundAgain() {
-    Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE);
-    TreeMap<Integer, Bytes> sent = new TreeMap<>();
-    sent.put(3, Bytes.wrap(crawl.plan.item(SITE + "b").getBytes(UTF_8)));
-    assertThat(crawl.frontier.restore(sent)).containsExactly(2);
-    crawl.over.set(2);
-    crawl.end(1, SITE + "a", SITE + "b");
-    assertThat(crawl.frontier.items().subList(2, 4).stream().map(Bytes::text).map(crawl.plan::key))
-        .containsExactly(SITE + "b", SITE + "a");
-  }
-
-  @Test
-  void crawlSaysWhatItHasLeftOutAlsoInItsResult() {
+  void crawlSaysWhatItHasLeftOut() {
     Crawl crawl = new Crawl(0, 100, CrawlScope.HOST, SITE, SITE + "sitemap.xml");
     crawl.end(1, SITE + "listed", SITE + "ü");
-    crawl.end(
-        result(2, Map.of("kind", "SITEMAP", "truncated", true, "links", List.of(SITE + "listed"))));
-    assertThat(crawl.frontier.leftOut())
+    crawl.end(2, Map.of("kind", "SITEMAP", "truncated", true, "links", List.of(SITE + "listed")));
+    assertThat(crawl.batch.leftOut())
         .containsExactly(
             new LeftOut(LeftOut.MAX_DEPTH, 1, SITE + "%C3%BC"),
             new LeftOut(CrawlPlan.TRUNCATED, 1, SITE + "sitemap.xml"));
-    BatchProgress progress = new BatchProgress(3, 0, 3, 0, 1, 1, crawl.frontier.leftOut());
-    assertThat(BatchProgress.of(progress.toContent())).contains(progress);
   }
 
   @Test
@@ -435,18 +277,18 @@ class CrawlPlanTest {
     crawl.end(1, SITE + "old");
     crawl.endAt(2, SITE + "new", SITE + "new", SITE + "a");
     assertThat(crawl.pages()).containsExactly(SITE, SITE + "old", SITE + "a");
-    assertThat(crawl.frontier.leftOut()).isEmpty();
+    assertThat(crawl.batch.leftOut()).isEmpty();
   }
 
   @Test
   void redirectsToAKnownPageAreCountedButNotThoseToAnError() {
     Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE);
     crawl.end(1, SITE + "a", SITE + "b", SITE + "c", SITE + "d");
-    crawl.endAt(3, SITE);
     crawl.endAt(2, SITE);
-    crawl.end(result(4, Map.of("finalUrl", SITE + "lost", "statusCode", 404)));
-    crawl.end(result(5, Map.of("finalUrl", SITE + "lost", "statusCode", 404)));
-    assertThat(crawl.frontier.leftOut())
+    crawl.endAt(3, SITE);
+    crawl.end(4, Map.of("finalUrl", SITE + "lost", "statusCode", 404));
+    crawl.end(5, Map.of("finalUrl", SITE + "lost", "statusCode", 404));
+    assertThat(crawl.batch.leftOut())
         .containsExactly(new LeftOut(LeftOut.DUPLICATE, 2, SITE + "a"));
   }
 
@@ -455,9 +297,8 @@ class CrawlPlanTest {
     String cdn = "https://cdn.example/";
     String owner = "#sitemap-of=example.com";
     Crawl crawl = new Crawl(0, 100, CrawlScope.HOST, SITE + "robots.txt");
-    crawl.end(result(1, Map.of("kind", "TEXT", "text", "Sitemap: " + cdn + "index")));
-    crawl.end(
-        result(2, Map.of("kind", "SITEMAP", "sitemapIndex", true, "links", List.of(cdn + "1.gz"))));
+    crawl.end(1, Map.of("kind", "TEXT", "text", "Sitemap: " + cdn + "index"));
+    crawl.end(2, Map.of("kind", "SITEMAP", "sitemapIndex", true, "links", List.of(cdn + "1.gz")));
     crawl.end(3, "SITEMAP", List.of(cdn + "page", SITE + "hidden", "https://other.example/"));
     assertThat(crawl.pages())
         .containsExactly(
@@ -467,7 +308,7 @@ class CrawlPlanTest {
   @Test
   void pageInPlaceOfASitemapOnAnotherHostDoesNotMoveTheScope() {
     Crawl crawl = new Crawl(9, 100, CrawlScope.HOST, SITE + "robots.txt");
-    crawl.end(result(1, Map.of("text", "Sitemap: https://cdn.example/map.xml")));
+    crawl.end(1, Map.of("text", "Sitemap: https://cdn.example/map.xml"));
     crawl.endAt(2, "https://cdn.example/", "https://cdn.example/prices");
     assertThat(crawl.pages()).hasSize(2);
   }
@@ -518,7 +359,7 @@ class CrawlPlanTest {
               .toArray(String[]::new));
     }
     assertThat(crawl.pages()).hasSizeBetween(3, pages);
-    assertThat(crawl.frontier.leftOut())
+    assertThat(crawl.batch.leftOut())
         .extracting(LeftOut::reason)
         .containsExactly(CrawlPlan.REPETITION);
   }

@@ -1,11 +1,11 @@
 package io.grapevine.scraper.worker;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -36,7 +36,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -48,9 +47,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ObjectNode;
 
 /** Crawls over several workers, also when the requester dies. */
 @Tag("nightly")
@@ -159,15 +155,12 @@ class CrawlTest {
     JobId crawl = submit(requester, CrawlPlan.MAX_PAGES, 300);
     Job job = requester.coordination.await(crawl, PATIENCE).orElseThrow();
     assertThat(job.status()).as("although pages are missing").isEqualTo(JobStatus.SUCCEEDED);
-    Map<String, JsonNode> pages = results(requester, crawl);
+    Map<String, String> pages = results(requester, crawl);
     assertThat(pages).hasSize(300).containsOnlyKeys(fetched.keySet());
     assertThat(fetched.values()).containsOnly(1);
     assertThat(pages)
-        .hasEntrySatisfying(
-            SITE + 6,
-            line -> assertThat(line.at("/failure/detail").asString()).contains("no such page"));
-    assertThat(requester.coordination.batches().progress(crawl).orElseThrow().items())
-        .isEqualTo(300);
+        .hasEntrySatisfying(SITE + 6, line -> assertThat(line).contains("no such page"));
+    assertThat(requester.counts(crawl).total()).isEqualTo(300);
   }
 
   @Test
@@ -175,10 +168,8 @@ class CrawlTest {
     Database database = database();
     TestPeer before = requester(database);
     JobId crawl = submit(before, CrawlPlan.MAX_PAGES, 1_000);
-    await()
-        .atMost(PATIENCE)
-        .until(() -> before.coordination.batches().progress(crawl).orElseThrow().succeeded() > 200);
-    Map<String, JsonNode> delivered = results(before, crawl);
+    await().atMost(PATIENCE).until(() -> before.counts(crawl).succeeded() > 200);
+    Map<String, String> delivered = results(before, crawl);
     database.close();
     before.kill();
     gate.countDown();
@@ -195,10 +186,7 @@ class CrawlTest {
   void cancelledCrawlKeepsItsPages() throws Exception {
     TestPeer requester = requester(database());
     JobId crawl = submit(requester, CrawlPlan.MAX_PAGES, CrawlPlan.MAX_PAGES);
-    await()
-        .atMost(PATIENCE)
-        .until(
-            () -> requester.coordination.batches().progress(crawl).orElseThrow().succeeded() > 50);
+    await().atMost(PATIENCE).until(() -> requester.counts(crawl).succeeded() > 50);
     requester.coordination.cancel(crawl, "enough");
     assertThat(requester.coordination.await(crawl, PATIENCE).orElseThrow().status())
         .isEqualTo(JobStatus.CANCELLED);
@@ -219,22 +207,12 @@ class CrawlTest {
   }
 
   /** All lines by their pages, of which none has two. */
-  private static Map<String, JsonNode> results(TestPeer requester, JobId crawl) throws Exception {
-    Map<String, JsonNode> pages = new TreeMap<>();
-    BatchResults lines = requester.coordination.batches().results(crawl, 0).orElseThrow();
-    Optional<byte[]> block = lines.next();
-    while (block.isPresent() && (block.get().length > 0 || !lines.isCaughtUp())) {
-      for (String text : new String(block.get(), UTF_8).lines().toList()) {
-        ObjectNode line = (ObjectNode) JsonMapper.shared().readTree(text);
-        // These requesters store no names, so a line has one only once its worker was heard.
-        line.remove("workerName");
-        String url = line.at(line.has("result") ? "/result/url" : "/url").asString();
-        JsonNode earlier = pages.put(url, line);
-        assertThat(earlier == null)
-            .as("%s is item %s and %s", url, line.path("item"), earlier)
-            .isTrue();
-      }
-      block = lines.next();
+  private static Map<String, String> results(TestPeer requester, JobId crawl) {
+    Map<String, String> pages = new TreeMap<>();
+    for (JobTrees.Ended page : requester.ended(crawl, 0)) {
+      String text =
+          page.failure() == null ? page.result().get().bytes().text() : page.failure().detail();
+      assertThat(pages.put(requireNonNull(page.key()), text)).as(page.key()).isNull();
     }
     return pages;
   }
@@ -245,6 +223,8 @@ class CrawlTest {
     HandlerCatalog catalog = new HandlerCatalog(List.of(new Site()));
     TestPeer requester =
         TestPeer.of(() -> Networks.own(identity), setup -> setup.journal(journal).catalog(catalog));
+    requester.tendParents(journal);
+    open.add(journal);
     open.add(requester);
     for (TestPeer worker : workers) {
       worker.connect(requester);

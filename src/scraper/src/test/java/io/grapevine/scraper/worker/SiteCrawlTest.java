@@ -1,11 +1,12 @@
 package io.grapevine.scraper.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
@@ -13,7 +14,6 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.fuzz.Records;
-import io.grapevine.network.Networks;
 import io.grapevine.network.TestPeer;
 import io.grapevine.scraper.pace.SharedPace;
 import io.grapevine.testing.RawServer;
@@ -28,7 +28,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,8 +37,6 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Crawls a site on loopback with {@code web-scrape}, whose results must have what a crawl reads.
@@ -103,13 +100,12 @@ class SiteCrawlTest {
       JobId crawl = accepted(peer.coordination.submit(new JobRequest(TYPE, plan, once, "", null)));
       assertThat(peer.coordination.await(crawl, PATIENCE).orElseThrow().status())
           .isEqualTo(JobStatus.SUCCEEDED);
-      Map<String, JsonNode> pages = pages(peer, crawl, origin);
+      Map<String, String> pages = pages(peer, crawl, origin);
       assertThat(pages)
           .hasSize(60)
           .containsKeys("/", "/robots.txt", "/pages.xml", "/hidden", "/a", "/many", "/n0");
       assertThat(pages)
-          .hasEntrySatisfying(
-              "/private", code -> assertThat(code.asString()).isEqualTo("WORK_FAILED"));
+          .hasEntrySatisfying("/private", code -> assertThat(code).isEqualTo("WORK_FAILED"));
       fetched.remove("/robots.txt"); // Also read for its rules.
       assertThat(fetched.values()).containsOnly(1);
     }
@@ -155,10 +151,7 @@ class SiteCrawlTest {
           WebScrapeHandler handler = handler(Duration.ofSeconds(1), pace);
           TestPeer peer = peer(handler, 2)) {
         JobId crawl = submit(peer, CrawlPlan.payload(0, 20, CrawlScope.HOST, pages, ""));
-        await()
-            .atMost(PATIENCE)
-            .until(
-                () -> peer.coordination.batches().progress(crawl).orElseThrow().succeeded() == 11);
+        await().atMost(PATIENCE).until(() -> peer.counts(crawl).succeeded() == 11);
         assertThat(fetched.keySet()).filteredOn(path -> path.contains("quick")).hasSize(10);
       }
     }
@@ -182,8 +175,7 @@ class SiteCrawlTest {
   private static TestPeer peer(WebScrapeHandler handler, int slots) throws IOException {
     TreeMap<WorkType, Integer> types = new TreeMap<>(Map.of(TYPE, slots));
     HandlerCatalog catalog = new HandlerCatalog(List.of(handler));
-    return TestPeer.of(
-        Networks.OWN,
+    return TestPeer.withStore(
         setup ->
             setup
                 .catalog(catalog)
@@ -200,19 +192,13 @@ class SiteCrawlTest {
     return ((Submission.Accepted) answer).job().id();
   }
 
-  /** The failure code of each page by its path; missing for a result. */
-  private static Map<String, JsonNode> pages(TestPeer peer, JobId crawl, String origin)
-      throws InterruptedException {
-    Map<String, JsonNode> pages = new TreeMap<>();
-    BatchResults lines = peer.coordination.batches().results(crawl, 0).orElseThrow();
-    Optional<byte[]> block = lines.next();
-    while (block.isPresent()) {
-      for (String text : new String(block.get(), UTF_8).lines().toList()) {
-        JsonNode line = JsonMapper.shared().readTree(text);
-        String url = line.at(line.has("result") ? "/result/url" : "/url").asString();
-        pages.put(url.substring(origin.length()), line.at("/failure/code"));
-      }
-      block = lines.next();
+  /** The failure code of each page by its path; empty for a result. */
+  private static Map<String, String> pages(TestPeer peer, JobId crawl, String origin) {
+    Map<String, String> pages = new TreeMap<>();
+    for (JobTrees.Ended page : peer.ended(crawl, 0)) {
+      pages.put(
+          requireNonNull(page.key()).substring(origin.length()),
+          page.failure() == null ? "" : page.failure().code().name());
     }
     return pages;
   }

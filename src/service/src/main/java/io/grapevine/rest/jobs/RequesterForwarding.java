@@ -135,8 +135,6 @@ final class RequesterForwarding implements UnknownKeys {
     }
   }
 
-
-
   private static ProblemException overloaded() {
     return ProblemException.temporary(
         ProblemType.OVERLOADED, "This peer forwards too many calls. Retry later.");

@@ -177,7 +177,8 @@ public final class JobTimeline {
 
   /**
    * The requester sends the acknowledgement and the broadcast as soon as the outcome is durable,
-   * which is also when clients can read it. A batch has neither, because its children have their own.
+   * which is also when clients can read it. A batch has neither, because its children have their
+   * own.
    */
   private void concluded(Outcome outcome, Instant at) {
     // A parent's list was acknowledged long ago, and the history does not say whether its outcome

@@ -1,26 +1,31 @@
 package io.grapevine.rest.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grapevine.coordination.ChildList;
 import io.grapevine.job.Content;
-import io.grapevine.job.ShareFormat;
-import io.grapevine.job.data.Bytes;
+import io.grapevine.job.ListTypes;
 import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.testing.JobSamples;
+import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class BatchItemsTest {
   @Test
-  void commonMembersAreStoredOnceAndReachEachItem() {
+  void commonMembersAreStoredOnceAndReachEachItem() throws IOException {
     Content batch = read("{'common':{'a':1.10},'items':[{'b':2},{\n}]}");
 
-    assertThat(ShareFormat.isBatch(batch)).isTrue();
+    assertThat(ListTypes.isBatch(batch.mediaType())).isTrue();
     assertThat(batch.bytes().text()).containsOnlyOnce("1.10");
-    assertThat(ShareFormat.items(batch))
-        .extracting(Bytes::text)
+    ChildList items = new ChildList(batch, JobSamples.ECHO, 0);
+    assertThat(List.of(requireNonNull(items.next()), requireNonNull(items.next())))
+        .extracting(item -> item.payload().bytes().text())
         .containsExactly("{\"a\":1.10,\"b\":2}", "{\"a\":1.10}");
   }
 
@@ -36,11 +41,11 @@ class BatchItemsTest {
   }
 
   @Test
-  void storedBatchThatWouldExpandWithoutLimitIsRefused() {
-    String lines = "{\"a\":\"" + "x".repeat(200_000) + "\"}\n" + "{}\n".repeat(1000);
-    Content batch = Content.of(ShareFormat.COMMON_ITEMS_MEDIA_TYPE, lines.getBytes(UTF_8));
+  void batchThatWouldExpandWithoutLimitIsRefused() {
+    String body =
+        "{'common':{'a':'" + "x".repeat(200_000) + "'},'items':[" + "{},".repeat(1000) + "{}]}";
 
-    assertThatThrownBy(() -> ShareFormat.items(batch)).hasMessageContaining("bytes");
+    assertThatThrownBy(() -> read(body)).hasMessageContaining("bytes");
   }
 
   private static Content read(String body) {

@@ -4,29 +4,31 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobTrees;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
-import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.BatchProgress;
 import io.grapevine.job.data.JsonText;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.rest.FakeBatchService;
 import io.grapevine.rest.RestTest;
+import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobSamples;
 import java.net.URLEncoder;
@@ -35,28 +37,26 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.springframework.beans.factory.annotation.Autowired;
 import tools.jackson.databind.JsonNode;
 
 class BatchesTest extends RestTest {
   private static final JobId ID = JobSamples.job(7);
 
-  @Autowired private FakeBatchService batches;
-
   private static Job batch() {
     return Job.submitted(submitted(ID));
   }
 
-  /** The batch, or a share of it. */
   private static JobEvent.Submitted submitted(JobId id) {
     JobSpec spec =
         new JobSpec(
             id,
             new WorkType("echo"),
-            Content.of(ShareFormat.ITEMS_MEDIA_TYPE, "1\n2\n".getBytes(UTF_8)),
+            Content.of(ListTypes.ITEMS, "1\n2\n".getBytes(UTF_8)),
             JobSamples.OPTIONS,
-            ID,
+            null,
             "ada");
     return new JobEvent.Submitted(id, JobSamples.START, spec, JobSamples.peer(1));
   }
@@ -78,7 +78,7 @@ class BatchesTest extends RestTest {
   @Test
   void batchHasOneItemPerLine() throws Exception {
     service.answerNext(new Submission.Accepted(batch()));
-    batches.say(new BatchProgress(2, 1, 0, 0, 1, 0));
+
     HttpResponse<String> answer =
         submitLines(
             "?type=echo&timeout=PT5M&label=team=a&maxAttempts=4&delivery=AT_MOST_ONCE&priority=LOW"
@@ -97,10 +97,10 @@ class BatchesTest extends RestTest {
     assertThat(request.options().priority()).isEqualTo(Priority.LOW);
     assertThat(request.idempotencyKey()).isEqualTo("k");
     JsonNode body = json(answer);
-    assertThat(body.path("status").asString()).isEqualTo("RUNNING");
+    assertThat(body.path("status").asString()).isEqualTo("QUEUED");
     assertThat(body.path("items").asInt()).isEqualTo(2);
-    assertThat(body.path("queued").asInt()).isEqualTo(1);
-    assertThat(body.path("running").asInt()).isEqualTo(1);
+    assertThat(body.path("queued").asInt()).isEqualTo(2);
+    assertThat(body.path("running").asInt()).isZero();
   }
 
   @Test
@@ -123,7 +123,7 @@ class BatchesTest extends RestTest {
         .containsExactly(new Requirement("region", Comparison.EQUALS, "eu"));
   }
 
-  /** Each would mean something else for a share than for a job. */
+  /** Each would mean something else for a batch than for a job. */
   @Test
   void optionsOfJobsAloneAreRefused() throws Exception {
     for (String option : List.of("workers=x", "labels=a")) {
@@ -253,9 +253,17 @@ class BatchesTest extends RestTest {
   @Test
   void waitingBatchSaysWhyWorkersRefuseIt() throws Exception {
     service.given(submitted(ID));
-    batches.say(new BatchProgress(2, 2, 0, 0, 1, 0));
+    service.happens(new JobEvent.FannedOut(ID, JobSamples.START, null, null));
+    JobId item = service.given("echo", "1", Map.of()).id();
+    service.givenTrees(
+        new JobTrees() {
+          @Override
+          public Optional<JobId> firstUnfinished(JobId parent) {
+            return Optional.of(item);
+          }
+        });
     Refusal refusal = new Refusal(1, JobSamples.peer(3), RefusalReason.UNSUITABLE, "not this one");
-    service.waits(ID, new WaitReason(WaitReason.Cause.NO_WORKER, List.of(), List.of(refusal), 2));
+    service.waits(item, new WaitReason(WaitReason.Cause.NO_WORKER, List.of(), List.of(refusal), 2));
 
     JsonNode refusals = json(get("/api/v1/batches/" + ID)).path("refusals");
 
@@ -266,7 +274,7 @@ class BatchesTest extends RestTest {
         .contains("not this one");
 
     service.waits(
-        ID,
+        item,
         new WaitReason(
             WaitReason.Cause.BUSY,
             List.of(new WaitReason.AwaitedWorker(JobSamples.peer(3), null)),
@@ -278,18 +286,21 @@ class BatchesTest extends RestTest {
   @Test
   void resultsAreStreamed() throws Exception {
     service.given(submitted(ID));
-    batches.say(new BatchProgress(2, 0, 2, 0, 2, 1), "{\"item\":1}\n", "{\"item\":2}\n");
+    service.givenChildren(
+        FakeCoordinationService.child(1, "7"), FakeCoordinationService.child(2, "[\n8]"));
+    service.cancel(ID, "This ends the stream.");
     for (String query : List.of("", "?follow=true")) {
       HttpResponse<String> answer = get("/api/v1/batches/" + ID + "/results" + query);
       assertThat(answer.statusCode()).isEqualTo(200);
       assertThat(header(answer, "Content-Type")).startsWith("application/x-ndjson");
-      assertThat(answer.body()).isEqualTo("{\"item\":1}\n{\"item\":2}\n");
+      assertThat(answer.body())
+          .isEqualTo("{\"item\":1,\"result\":7}\n{\"item\":2,\"result\":[ 8]}\n");
       assertThat(header(answer, "X-Accel-Buffering")).isEqualTo(query.isEmpty() ? "" : "no");
     }
     HttpResponse<String> head = send(to("/api/v1/batches/" + ID + "/results?follow=true").HEAD());
     assertThat(header(head, "X-Accel-Buffering")).as("follows without a reader").isEmpty();
     assertThat(get("/api/v1/batches/" + ID + "/results?after=1").body())
-        .isEqualTo("{\"item\":2}\n");
+        .isEqualTo("{\"item\":2,\"result\":[ 8]}\n");
     for (String query : List.of("follow=perhaps", "after=0", "after=x")) {
       problem(
           get("/api/v1/batches/" + ID + "/results?" + query),
@@ -304,13 +315,16 @@ class BatchesTest extends RestTest {
     service.given(submitted(ID));
     String failures =
         """
-        {"item":2,"failure":{}}
-        {"item":3,"url":"http://example.com/","failure":{}}
+        {"item":2,"failure":{"code":"WORK_FAILED","detail":"no","retryable":false}}
+        {"item":3,"url":"http://example.com/","failure":{"code":"WORK_FAILED","detail":"no","retryable":false}}
         """;
-    batches.say(
-        new BatchProgress(3, 0, 1, 2, 2, 1),
-        "{\"item\":1,\"result\":{\"item\":1,\"failure\":{}}}\n",
-        failures);
+    Failure failure = Failure.permanent(FailureCode.WORK_FAILED, "no");
+    JobTrees.Ended success = FakeCoordinationService.child(1, "{\"item\":1,\"failure\":{}}");
+    service.givenChildren(
+        success,
+        new JobTrees.Ended(JobSamples.job(2), 2, 2, null, failure, success.result()),
+        new JobTrees.Ended(
+            JobSamples.job(3), 3, 3, "http://example.com/", failure, success.result()));
 
     assertThat(get("/api/v1/batches/" + ID + "/results?failed=true").body()).isEqualTo(failures);
   }
@@ -323,5 +337,14 @@ class BatchesTest extends RestTest {
     problem(
         post("/api/v1/batches/" + ID + "/cancel", ""), 404, "batch-not-found", "Batch not found");
     assertThat(json(get("/api/v1/batches")).path("items").isEmpty()).isTrue();
+  }
+
+  @Test
+  void resultThatIsNoJsonValueCannotForgeALine() throws Exception {
+    service.given(submitted(ID));
+    service.givenChildren(FakeCoordinationService.child(1, "1}\n{"));
+
+    assertThat(get("/api/v1/batches/" + ID + "/results").body())
+        .isEqualTo("{\"item\":1,\"mediaType\":\"application/json\",\"base64\":\"MX0Kew==\"}\n");
   }
 }

@@ -1,14 +1,16 @@
 package io.grapevine.rest.jobs;
 
+import io.grapevine.coordination.ChildList;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
-import io.grapevine.job.ShareFormat;
+import io.grapevine.job.batch.BatchPlan;
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.DecoderFuzz;
 import io.grapevine.libp2p.fuzz.FuzzTarget;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.testing.FakeCoordinationService;
+import io.grapevine.testing.JobSamples;
+import java.io.IOException;
 import java.util.List;
 
 /** Bodies of requests: each is read, or the answer is a problem that says why not. */
@@ -47,7 +49,15 @@ public final class BodyFuzz {
   }
 
   private static void checkItems(Content items) {
-    int count = ShareFormat.items(items).size();
-    Claims.that(count >= 1 && count <= BatchItem.MAX_NUMBER, "a batch of %d".formatted(count));
+    int count = 0;
+    try {
+      for (ChildList list = new ChildList(items, JobSamples.ECHO, 0); list.next() != null; ) {
+        count++;
+      }
+    } catch (IOException malformed) {
+      throw new AssertionError("an accepted batch cannot be read", malformed);
+    }
+    Claims.that(
+        count >= 1 && count <= BatchPlan.Growth.MAX_ITEMS, "a batch of %d".formatted(count));
   }
 }

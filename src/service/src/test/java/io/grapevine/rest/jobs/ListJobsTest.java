@@ -59,7 +59,7 @@ class ListJobsTest extends RestTest {
         .containsExactly(first.id().toString());
     assertThat(found("?label=" + encoded("team=c=d"))).containsExactly(second.id().toString());
     assertThat(found("?label=x=1&label=team=a")).isEmpty();
-    assertThat(found("?batch=" + first.id())).isEmpty();
+    assertThat(found("?parent=" + first.id())).isEmpty();
     assertThat(found("?worker=" + Peers.numbered(1))).containsExactly(second.id().toString());
     service.names().heard(Peers.numbered(1), "gpu-box", null);
     assertThat(found("?worker=gpu-box")).containsExactly(second.id().toString());
@@ -89,7 +89,7 @@ class ListJobsTest extends RestTest {
     "type=A_B, type",
     "submittedAfter=yesterday, submittedAfter",
     "submittedBefore=2026-01-01, submittedBefore",
-    "batch=1, batch",
+    "parent=1, parent",
     "limit=0, limit",
     "limit=1001, limit",
     "limit=-1, limit",
