@@ -58,9 +58,9 @@ paths:
         - $ref: "#/components/parameters/StatusFilter"
         - $ref: "#/components/parameters/TypeFilter"
         - $ref: "#/components/parameters/WorkerFilter"
-        - name: batch
+        - name: parent
           in: query
-          description: "Only the shares of this batch. Default: jobs outside of batches."
+          description: "Only the children of this job or batch, with its last step. Default: jobs without a parent."
           schema: {type: string, format: uuid}
         - $ref: "#/components/parameters/SubmittedAfter"
         - $ref: "#/components/parameters/SubmittedBefore"
@@ -257,7 +257,7 @@ paths:
       summary: Follow all jobs
       description: >-
         Each time a job in this peer's store changes, an event named job has it as the list shows it; fast changes are
-        sent as one. Shares of batches are left out. The id of an event resumes the stream at the same peer.
+        sent as one. Batches and children are left out. The id of an event resumes the stream at the same peer.
 
 
         An event named reload means that the stream lacks some changes: read the list. It is the first event of a new
@@ -363,8 +363,8 @@ paths:
       tags: [jobs]
       summary: Delete a finished job
       description: >-
-        Removes the job with its payload, result and log. Its idempotency key keeps its effect, and its public outcome stays
-        in the ledger. The answer is 409 for an unfinished job, a batch, a live job, and a job whose result a successor still
+        Removes the job with its payload, result, log and descendants. Its idempotency key keeps its effect, and its public outcome stays
+        in the ledger. The answer is 409 for an unfinished job, a child, a live job, and a job whose result a successor still
         needs. A reader of the job may not delete it.
       security: [{key: [submit]}]
       parameters:
@@ -444,10 +444,23 @@ paths:
         Makes a new job with the payload and options of one that is FAILED, EXPIRED, REFUSED or CANCELLED. It waits for the
         retries of its predecessors, and is refused if one that has to succeed is dead and has no retry.
         The new job has retryOf, and the old one keeps its outcome and gets retriedBy. A repeated call
-        answers with the same new job. Batches, live jobs and jobs whose secrets were erased cannot be retried.
+        answers with the same new job. The successors that the failure has cancelled are retried too.
+        The retry of a parent or a batch reuses the children that have succeeded, but that of a crawl starts anew.
+        Options in the query replace those of the job, and of the children that run again.
+        Children, live jobs and jobs whose secrets were erased cannot be retried.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
+        - name: timeout
+          in: query
+          description: Time for the whole retry, such as 2h.
+          schema: {$ref: "#/components/schemas/TimeLimit"}
+        - name: attemptTimeout
+          in: query
+          description: Time for one attempt, such as 30m.
+          schema: {$ref: "#/components/schemas/TimeLimit"}
+        - $ref: "#/components/parameters/BatchMaxAttempts"
+        - $ref: "#/components/parameters/BatchBackoff"
       responses:
         "202":
           description: The new job.
@@ -1071,8 +1084,9 @@ paths:
       summary: Submit up to 100 000 items of one type as one request
       description: >-
         The body has one item per line, each a JSON value of at most 1 MiB that fits the schema of the work type; or it
-        is one JSON document with the members type, common and items. If an item is wrong, nothing is submitted. Several workers
-        share the items.
+        is one JSON document with the members type, common and items. If an item is wrong, nothing is submitted. Each item
+        becomes a child of the batch. As application/vnd.grapevine.children, the items may be files of any size: each is a line
+        such as {"mediaType":"image/png","size":512} that is followed by so many bytes, or a line {"payload":…}.
       security: [{key: [submit]}]
       parameters:
         - name: type
@@ -1115,6 +1129,9 @@ paths:
           application/x-ndjson:
             schema: {type: string}
             examples: {echo: {value: "{\"n\":1}\n{\"n\":2}\n"}}
+          application/vnd.grapevine.children:
+            schema: {type: string, format: binary}
+            examples: {echo: {value: "{\"payload\":1}\n{\"payload\":2}\n"}}
         required: true
       responses:
         "200":
@@ -1208,8 +1225,7 @@ paths:
       description: >-
         One line for each item that is over, in the order in which the items ended: {"item":7,"result":…},
         {"item":7,"mediaType":"…","base64":"…"} if the result is not JSON, or {"item":7,"failure":{…}}. Items are counted from 1.
-        The line of an item that reached a worker also has worker (its peer id), workerName if that is
-        known, and runTime (the duration of its last attempt, as the worker states it) unless the worker was lost.
+        The id may also be that of any other job with children.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -2129,9 +2145,8 @@ components:
       name: after
       in: query
       description: >-
-        Item of the last line that the client has, to get only the lines after it. All lines come again if the peer has
-        restarted since, or if the batch ended long ago.
-      schema: {type: integer, format: int32, minimum: 1, maximum: 400000}
+        Item of the last line that the client has, to get only the lines after it.
+      schema: {type: integer, format: int32, minimum: 1, maximum: 100000}
     ResultsFailed:
       name: failed
       in: query
@@ -2543,7 +2558,7 @@ components:
         status:
           type: string
           description: >-
-            RUNNING from the first share on. SUCCEEDED if every item has succeeded, FAILED if some have not. A crawl has
+            RUNNING once its items are being made into jobs. SUCCEEDED if every item has succeeded, FAILED if some have not. A crawl has
             SUCCEEDED if any page has a result.
           x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         labels: {type: object, additionalProperties: {type: string}}
@@ -2581,14 +2596,6 @@ components:
           type: integer
           format: int32
           description: Items that failed and are not retried.
-        shares:
-          type: integer
-          format: int32
-          description: Shares of the batch that were given to workers so far.
-        workers:
-          type: integer
-          format: int32
-          description: Workers that delivered results.
         leftOut:
           type: array
           description: What a crawl, or another batch that grows, has found and left out. Empty if it has met no limit.
@@ -2609,8 +2616,8 @@ components:
         callbackStatus:
           $ref: "#/components/schemas/CallbackStatus"
       required:
-        [failed, id, items, kind, labels, leftOut, queued, refusals, requester, running, shares, status, submittedAt,
-        succeeded, type, workers]
+        [failed, id, items, kind, labels, leftOut, queued, refusals, requester, running, status, submittedAt,
+        succeeded, type]
 
     LeftOut:
       type: object
@@ -2789,6 +2796,20 @@ components:
           type: string
           description: Software of the other peer, as it states.
       required: [address, agent, name, outbound, peerId]
+
+    Children:
+      type: object
+      description: The counts of a job's children, without its last step.
+      properties:
+        total: {type: integer, format: int32, description: "All children, also those that are no jobs yet."}
+        running: {type: integer, format: int32, description: The children that are running.}
+        succeeded: {type: integer, format: int32, description: The children that have succeeded.}
+        failed: {type: integer, format: int32, description: The children that have ended in any other way.}
+        lastStep:
+          type: [string, "null"]
+          format: uuid
+          description: The job that gets the results of the children, once it exists.
+      required: [failed, lastStep, running, succeeded, total]
 
     CrawlSubmission:
       type: object
@@ -3042,6 +3063,13 @@ components:
           type: [string, "null"]
           format: uuid
           description: The job that repeats this one.
+        parent:
+          type: [string, "null"]
+          format: uuid
+          description: The job or batch whose child this job is.
+        children:
+          description: Null unless the job has children. The filter parent of listJobs lists them.
+          oneOf: [{$ref: "#/components/schemas/Children"}, {type: "null"}]
         queuedFor:
           type: [string, "null"]
           description: Time from runAt, or else from the submission, to the first award; null before.
@@ -3089,8 +3117,8 @@ components:
             True if the job is that of another client, or its requester cannot be reached. Then the answer has only what
             the outcome told all peers; everything else is null or empty.
       required:
-        [after, attemptTimeout, attempts, backoff, bids, callback, callbackStatus, concurrencyKey, concurrencyLimit,
-        delivery, error, failure, finishedAt, preferredWorker, id, labels, maxAttempts, nextAttemptAt, outcomeOnly,
+        [after, attemptTimeout, attempts, backoff, bids, callback, callbackStatus, children, concurrencyKey, concurrencyLimit,
+        delivery, error, failure, finishedAt, preferredWorker, id, labels, maxAttempts, nextAttemptAt, outcomeOnly, parent,
         policy, priority, progress, queuedFor, readers, refusals, requester, requesterName, requirements, result, retrying,
         retriedBy, retryOf, runAt, status, submittedAt, submitter, timeout, type, waitsFor, worker, workerName, workers]
 
@@ -3113,10 +3141,11 @@ components:
             RELEASED: a requester has claimed a job that was SCHEDULED, or that was last with another requester.
             DEFERRED: the job is SCHEDULED again, for a backoff.
             CONTACT_CHANGED: the worker has fallen silent, was lost, is heard again, or has to keep its result.
+            FANNED_OUT: the job has a list of children, and waits for them.
             CONCLUDED is always the last event.
           x-extensible-enum:
             [SUBMITTED, RELEASED, DEFERRED, RESUMED, OFFER_ANNOUNCED, BID_RECEIVED, BID_REFUSED, AWARDED, ATTEMPT_STARTED,
-            PAYLOAD_SENT, PROGRESS_REPORTED, CONTACT_CHANGED, ATTEMPT_ENDED, FAILED_OVER, RESULT_ACKNOWLEDGED,
+            PAYLOAD_SENT, PROGRESS_REPORTED, CONTACT_CHANGED, ATTEMPT_ENDED, FAILED_OVER, FANNED_OUT, RESULT_ACKNOWLEDGED,
             OUTCOME_BROADCAST, CONCLUDED]
         step:
           type: integer
@@ -3564,7 +3593,7 @@ components:
 
     Queue:
       type: object
-      description: The jobs and the rules of one work type. A batch counts as one job.
+      description: The jobs and the rules of one work type. A parent and each of its children count as jobs.
       properties:
         type: {type: string, example: report}
         waiting: {type: integer, format: int64, description: The jobs that are due and have no worker.}
@@ -3830,7 +3859,7 @@ components:
         reward:
           type: integer
           format: int64
-          description: What the worker has earned, as the requester states. For a share, the sum over its successful items.
+          description: What the worker has earned, as the requester states.
         envelope:
           type: integer
           format: int64
