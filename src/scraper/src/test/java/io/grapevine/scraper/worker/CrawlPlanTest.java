@@ -252,7 +252,7 @@ class CrawlPlanTest {
   @Test
   void crawlSaysWhatItHasLeftOut() {
     Crawl crawl = new Crawl(0, 100, CrawlScope.HOST, SITE, SITE + "sitemap.xml");
-    crawl.end(1, SITE + "listed", SITE + "ü");
+    crawl.end(1, SITE + "ü", SITE + "listed");
     crawl.end(2, Map.of("kind", "SITEMAP", "truncated", true, "links", List.of(SITE + "listed")));
     assertThat(crawl.batch.leftOut())
         .containsExactly(
