@@ -696,7 +696,7 @@ own.removeAll(context.tables().lockedElsewhere(batch, own));
 List<JobId> deleted = context.tables().delete(batch, own);
     List<JobId> unlinked = new ArrayList<>(deleted);
     next.stream().filter(it -> !it.getValue()).forEach(it -> unlinked.add(it.getKey()));
-    batch.execute(trees.sql("delete_children"), id, context.database().dialect().anyOf(unlinked));
+    batch.execute(trees.sql("delete_children"), id, context.database().dialect().anyOf(unlinked), id, SqlJobTrees.PAGE);
     if (batch.execute(trees.sql("delete_seen_keys"), id, id) == 0 && next.isEmpty()) {
       batch.execute(trees.sql("delete_fan_out"), (Object) id);
     }

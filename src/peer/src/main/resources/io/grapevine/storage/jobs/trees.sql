@@ -3,14 +3,20 @@
 -- name: is_mine
 (requester = ? OR (SELECT 1 FROM owners WHERE peer = requester AND fenced = 0 AND lease_until > ?) IS NULL)
 
+-- name: uncounted_parents
+SELECT parent FROM jobs WHERE parent IS NOT NULL AND counted IS NULL AND outcome IS NOT NULL
+
 -- name: due_parents
 -- A parent has a step to take when its time has come, when a child has ended, or when it was cancelled.
+-- The recursion is a loose index scan, which reads one uncounted child of each parent.
+WITH RECURSIVE uncounted(parent) AS (
+  SELECT (${uncounted_parents} ORDER BY parent LIMIT 1)
+  UNION ALL SELECT (${uncounted_parents} AND parent > uncounted.parent ORDER BY parent LIMIT 1) FROM uncounted WHERE parent IS NOT NULL)
 SELECT job FROM (SELECT job FROM fan_outs WHERE wake_at <= ? AND ${is_mine} ORDER BY wake_at LIMIT 100) timed
 UNION ALL SELECT parent FROM (
-  SELECT parent FROM jobs WHERE parent IS NOT NULL AND counted IS NULL AND outcome IS NOT NULL GROUP BY parent
-  HAVING (SELECT ${is_mine} FROM fan_outs WHERE job = parent) ORDER BY parent LIMIT 100) ended
+  SELECT parent FROM uncounted WHERE (SELECT ${is_mine} FROM fan_outs WHERE job = parent) LIMIT 100) ended
 UNION ALL SELECT id FROM (
-  SELECT id FROM jobs WHERE cancellation IS NOT NULL AND outcome IS NULL AND coalesce(owner, '') = '' AND coalesce(waits_for, '') = 'CHILDREN'
+  SELECT id FROM jobs WHERE cancellation IS NOT NULL AND coalesce(waits_for, '') = 'CHILDREN'
     AND (SELECT stopping = 0 AND ${is_mine} FROM fan_outs WHERE job = id) ORDER BY submitted_at LIMIT 100) cancelled
 
 -- name: load_parent
@@ -89,6 +95,7 @@ SELECT job, (SELECT jobs.parent FROM jobs WHERE id = job) = children.parent FROM
 
 -- name: delete_children
 DELETE FROM children WHERE parent = ? AND job ${anyOf}
+  AND place <= (SELECT max(place) FROM (SELECT place FROM children WHERE parent = ? ORDER BY place LIMIT ?) portion)
 
 -- name: delete_seen_keys
 DELETE FROM seen_keys WHERE parent = ? AND name ${in SELECT name FROM seen_keys WHERE parent = ? ORDER BY name LIMIT 1000}

@@ -115,6 +115,7 @@ CREATE TABLE fan_outs (
   state      TEXT     NOT NULL DEFAULT '{}'
 );
 CREATE INDEX fan_outs_by_time ON fan_outs (wake_at) WHERE wake_at IS NOT NULL;
+CREATE INDEX jobs_cancelled_parents ON jobs (submitted_at) WHERE cancellation IS NOT NULL AND coalesce(waits_for, '') = 'CHILDREN';
 CREATE INDEX jobs_uncounted ON jobs (parent) WHERE parent IS NOT NULL AND counted IS NULL AND outcome IS NOT NULL;
 
 CREATE TABLE children (
