@@ -203,7 +203,7 @@ public final class TestPeer implements AutoCloseable {
     return job;
   }
 
-  List<Outcome> outcomes() {
+  public List<Outcome> outcomes() {
     return coordination.ledger().page(new OutcomeQuery(Long.MAX_VALUE, 100)).outcomes().stream()
         .map(heard -> heard.outcome())
         .toList();

@@ -1,5 +1,8 @@
 package io.grapevine.storage.jobs;
 
+import java.util.HashMap;
+import static java.util.Objects.requireNonNull;
+import org.junit.jupiter.api.BeforeEach;
 import static io.grapevine.storage.jobs.StoredJobs.SELF;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -37,7 +40,7 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
  * Fills PostgreSQL with a backlog in each awkward shape, and checks by EXPLAIN ANALYZE that no
- * statement of {@code jobs.sql} reads more than its portion. The nightly run sets {@code
+ * statement of {@code jobs.sql} or {@code trees.sql} reads more than its portion. The nightly run sets {@code
  * -Dbacklog.jobs=200000}.
  */
 @Tag("slow")
@@ -55,8 +58,11 @@ class PostgresBacklogTest {
   /** A count reads an index, and looks up one job of each lane. */
   private static final int PAGES_PER_COUNTED_JOB = 12;
 
-  private static final Statements STATEMENTS =
-      new Statements(JobTables.class, "jobs.sql", Dialect.POSTGRESQL);
+  private static final String TREE = """
+      INSERT INTO fan_outs (job, root, depth, requester) VALUES (id(0), id(0), 1, 'me');
+      INSERT INTO children SELECT parent, due_at, id, coalesce(counted * due_at, 0), 0 FROM jobs WHERE parent IS NOT NULL;
+      INSERT INTO seen_keys SELECT parent, job FROM children
+      """;
 
   private static final String SETUP =
       """
@@ -104,7 +110,11 @@ class PostgresBacklogTest {
     LARGE_PAYLOADS(
         "waits_for=NULL, status='SUCCEEDED', outcome='SUCCEEDED', finished_at=n, content_size=5000,"
             + " payload_size=5000"),
-    ONE_DUE_TIME("waits_for='TIME', due_at=1, wake_at=1"),
+    WAITING_CHILDREN("parent=id(0)", TREE),
+UNCOUNTED_CHILDREN("parent=id(0), waits_for=NULL, outcome='SUCCEEDED', finished_at=n", TREE),
+COUNTED_CHILDREN("parent=id(0), waits_for=NULL, outcome='SUCCEEDED', finished_at=n, counted=1", TREE),
+MANY_PARENTS("waits_for='CHILDREN', status='RUNNING'", "INSERT INTO fan_outs SELECT id, id, 1, 'me', 0, wake_at FROM jobs"),
+ONE_DUE_TIME("waits_for='TIME', due_at=1, wake_at=1"),
     ALL_EXPIRED("due_at=1, wake_at=1", "INSERT INTO queues VALUES ('echo', 0, 1)"),
     ALL_CANCELLED("cancellation='not needed'"),
     ALL_DEAD(
@@ -135,14 +145,16 @@ class PostgresBacklogTest {
     }
   }
 
-  private final JdbcTemplate sql = new JdbcTemplate();
+  private final Map<String, String> statements = new HashMap<>();
+private final JdbcTemplate sql = new JdbcTemplate();
   private final List<String> unbounded = new ArrayList<>();
 
-  @Test
-  void everyStatementIsMeasured() throws IOException {
+  @BeforeEach void readStatements() throws IOException {for (String file : List.of("jobs.sql", "trees.sql")) {Statements all = new Statements(JobTables.class, file, Dialect.POSTGRESQL); QueryPlansTest.names(file).forEach(name -> statements.put(name, all.get(name)));}}
+
+@Test void everyStatementIsMeasured() throws IOException {
     assertThat(calls())
         .extracting(Call::name)
-        .containsExactlyInAnyOrderElementsOf(QueryPlansTest.names());
+        .containsExactlyInAnyOrderElementsOf(statements.keySet());
   }
 
   @ParameterizedTest
@@ -163,7 +175,7 @@ class PostgresBacklogTest {
       calls().forEach(call -> measure(call, shape + " without statistics"));
       sql.execute(
           "VACUUM ANALYZE jobs, submissions, job_keys, unique_jobs, job_predecessors, job_links,"
-              + " job_arrivals, queues");
+              + " job_arrivals, queues, fan_outs, children, seen_keys");
       calls().forEach(call -> measure(call, shape + " with statistics"));
 
       runJobOfAnotherClient(database);
@@ -214,7 +226,7 @@ class PostgresBacklogTest {
     AtomicInteger parameters = new AtomicInteger();
     String text =
         Pattern.compile("\\?")
-            .matcher(STATEMENTS.get(call.name()))
+            .matcher(requireNonNull(statements.get(call.name())))
             .replaceAll(_ -> "\\$" + parameters.incrementAndGet());
     sql.execute("PREPARE " + call.name() + " AS " + text);
   }

@@ -70,7 +70,7 @@ class QueryPlansTest {
       JobTables tables = new JobTables(SELF, database, InstantSource.system());
       runRetention(database, tables);
       runOwners(database);
-      names().forEach(name -> statements.add(tables.sql(name)));
+      names("jobs.sql").forEach(name -> statements.add(tables.sql(name)));
 
       assertThat(statements).hasSizeGreaterThan(40);
       // The first counts all waiting jobs, and the second reads only the first entry of each range.
@@ -112,14 +112,14 @@ class QueryPlansTest {
     }
   }
 
-  /** The names in jobs.sql, except those of parts of statements. */
-  static List<String> names() throws IOException {
-    try (InputStream file = requireNonNull(JobTables.class.getResourceAsStream("jobs.sql"))) {
+  /** The names in a file of statements, except those of parts of statements. */
+  static List<String> names(String resource) throws IOException {
+    try (InputStream file = requireNonNull(JobTables.class.getResourceAsStream(resource))) {
       return Pattern.compile("-- name: (\\w+)")
           .matcher(new String(file.readAllBytes(), UTF_8))
           .results()
           .map(found -> found.group(1))
-          .filter(name -> !name.matches("readable|not_needed_by_retry"))
+          .filter(name -> !name.matches("readable|not_needed_by_retry|is_mine|uncounted_parents|select_ended"))
           .toList();
     }
   }

@@ -51,7 +51,6 @@ import org.springframework.test.util.ReflectionTestUtils;
 class HandlerRunnerTest {
   private static final Duration LONG = Duration.ofMinutes(1);
   private static final Duration GRACE = Duration.ofMillis(100);
-  private static final int MAX_RESULT_SIZE = 1_000;
   private static final Assignment FIRST = Runs.assignment(1);
 
   private final Runs heard = new Runs();
