@@ -75,7 +75,9 @@ ${select_ended} AND place > ? AND place <= ? AND ended + 0 > 0 ORDER BY place
 SELECT ended FROM children WHERE parent = ? AND place = ? AND ended + 0 > 0
 
 -- name: first_unfinished
-SELECT job FROM children WHERE parent = ? AND ended = 0 ORDER BY ended, place LIMIT 1
+-- The inner query needs only the index children_by_end. Otherwise SQLite would walk past all children that have ended.
+SELECT (SELECT job FROM children WHERE parent = head.parent AND place = head.place)
+FROM (SELECT parent, place FROM children WHERE parent = ? AND ended = 0 ORDER BY ended, place LIMIT 1) head
 
 -- name: count_children
 -- Only claimed jobs can be running, and those are few.

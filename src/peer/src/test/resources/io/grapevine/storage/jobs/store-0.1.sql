@@ -7,7 +7,7 @@ CREATE TABLE content_parts ( content BLOB NOT NULL, place INTEGER NOT NULL, chec
 CREATE TABLE content_users ( content BLOB NOT NULL, job BLOB NOT NULL, PRIMARY KEY (content, job) ) WITHOUT ROWID;
 CREATE TABLE fan_outs ( job BLOB NOT NULL PRIMARY KEY, root BLOB NOT NULL, depth INTEGER NOT NULL, requester TEXT NOT NULL, version BIGINT NOT NULL DEFAULT 0, wake_at BIGINT, stopping INTEGER NOT NULL DEFAULT 0, reusable INTEGER NOT NULL DEFAULT 0, tree_jobs BIGINT NOT NULL DEFAULT 0, tree_bytes BIGINT NOT NULL DEFAULT 0, state TEXT NOT NULL DEFAULT '{}' );
 CREATE TABLE grapevine_migrations (module TEXT NOT NULL, version INTEGER NOT NULL, oldest INTEGER NOT NULL, checksum TEXT NOT NULL, applied_by TEXT NOT NULL, PRIMARY KEY (module, version));
-INSERT INTO "grapevine_migrations" VALUES('storage',1,1,'a059c8b37ca00fd32ea0cc44af145de4dae702b178726093103783add108becb','development');
+INSERT INTO "grapevine_migrations" VALUES('storage',1,1,'0d0812aa40f9bd585cda7b1d312aaa41fdbf48ca86ea32d2bb0a8a344e6f26f3','development');
 CREATE TABLE job_arrivals ( job BLOB NOT NULL PRIMARY KEY, key_name TEXT, fingerprint BLOB, concurrency_key TEXT, tried_at BIGINT NOT NULL ) WITHOUT ROWID;
 CREATE TABLE job_keys ( name TEXT NOT NULL PRIMARY KEY, fingerprint BLOB NOT NULL, job BLOB NOT NULL, client TEXT NOT NULL, submitted_at BIGINT NOT NULL, outcome TEXT, finished_at BIGINT ) WITHOUT ROWID;
 CREATE TABLE job_labels ( name TEXT NOT NULL, value TEXT NOT NULL, job BLOB NOT NULL, PRIMARY KEY (name, value, job) ) WITHOUT ROWID;
@@ -35,7 +35,7 @@ CREATE TABLE ledger_horizons ( requester TEXT NOT NULL, job BLOB NOT NULL, PRIMA
 CREATE TABLE ledger_jobs ( scope BIGINT NOT NULL, job BLOB NOT NULL, envelope BIGINT NOT NULL, PRIMARY KEY (scope, job) ) WITHOUT ROWID;
 CREATE TABLE ledger_totals ( role TEXT NOT NULL, peer TEXT NOT NULL, jobs BIGINT NOT NULL, run_time BIGINT NOT NULL, payload_bytes BIGINT NOT NULL, result_bytes BIGINT NOT NULL, PRIMARY KEY (role, peer) );
 CREATE TABLE owners ( peer TEXT NOT NULL PRIMARY KEY, epoch BIGINT NOT NULL, lease_until BIGINT NOT NULL, fenced INTEGER NOT NULL, network TEXT, schedules TEXT, addresses TEXT );
-INSERT INTO "owners" VALUES('12CyoMSHDH3yWgFpJqFoMocJ3SdcK8StRBWjqtzJuiURfvQzTkMm',1798704887871,0,1,NULL,NULL,NULL);
+INSERT INTO "owners" VALUES('12CyoMSHDH3yWgFpJqFoMocJ3SdcK8StRBWjqtzJuiURfvQzTkMm',1798705186123,0,1,NULL,NULL,NULL);
 CREATE TABLE peer_names ( peer TEXT NOT NULL PRIMARY KEY, name TEXT NOT NULL, last_seen BIGINT NOT NULL ) WITHOUT ROWID;
 CREATE TABLE queue_starts ( type TEXT NOT NULL, at BIGINT NOT NULL, starts INTEGER NOT NULL, PRIMARY KEY (type, at) ) WITHOUT ROWID;
 CREATE TABLE queues ( type TEXT NOT NULL PRIMARY KEY, paused INTEGER NOT NULL DEFAULT 0, changed_at BIGINT, rate_jobs INTEGER, rate_per BIGINT, reward BIGINT NOT NULL DEFAULT 0, attempt_timeout BIGINT, max_attempts INTEGER, backoff_initial BIGINT, backoff_max BIGINT ) WITHOUT ROWID;
@@ -70,6 +70,7 @@ CREATE INDEX jobs_chained ON jobs (payload_from) WHERE payload_from IS NOT NULL 
 CREATE INDEX jobs_awaited ON jobs (awaited) WHERE awaited = 1 AND outcome IS NOT NULL;
 CREATE INDEX jobs_to_erase ON jobs (type) WHERE secrets = 'STORED' AND outcome IS NOT NULL;
 CREATE INDEX fan_outs_by_time ON fan_outs (wake_at) WHERE wake_at IS NOT NULL;
+CREATE INDEX jobs_cancelled_parents ON jobs (submitted_at) WHERE cancellation IS NOT NULL AND coalesce(waits_for, '') = 'CHILDREN';
 CREATE INDEX jobs_uncounted ON jobs (parent) WHERE parent IS NOT NULL AND counted IS NULL AND outcome IS NOT NULL;
 CREATE UNIQUE INDEX children_by_job ON children (parent, job);
 CREATE INDEX children_by_end ON children (parent, ended, place);
