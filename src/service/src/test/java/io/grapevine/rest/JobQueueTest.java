@@ -191,23 +191,47 @@ class JobQueueTest {
     call(BOB, "POST", "jobs/" + dead + "/retry", "", 404);
   }
 
-@Test void retryIsRefusedForAnUnfinishedJobAndForAChild() {
-for (String id : List.of(echo("1", "'delay':'2h'"), listed("status=FAILED&parent=" + failedBatch()).getFirst())) {assertThat(text(call(ADA, "POST", "jobs/" + id + "/retry", "", 409), "/type")).isEqualTo("/problems/not-retried");}}
+  @Test
+  void retryIsRefusedForAnUnfinishedJobAndForAChild() {
+    for (String id :
+        List.of(
+            echo("1", "'delay':'2h'"),
+            listed("status=FAILED&parent=" + failedBatch()).getFirst())) {
+      assertThat(text(call(ADA, "POST", "jobs/" + id + "/retry", "", 409), "/type"))
+          .isEqualTo("/problems/not-retried");
+    }
+  }
 
-@Test void retryOfABatchReusesItsSuccessesAndTakesNewOptionsAndItsSuccessor() {
-String batch = failedBatch();
-String successor = echo("1", "'after':['%s']".formatted(batch));
-assertThat(text(awaitStatus(successor, "CANCELLED"), "/error")).isEqualTo(text(get("jobs/" + batch, "Job"), "/error"));
+  @Test
+  void retryOfABatchReusesItsSuccessesAndTakesNewOptionsAndItsSuccessor() {
+    String batch = failedBatch();
+    String successor = echo("1", "'after':['%s']".formatted(batch));
+    assertThat(text(awaitStatus(successor, "CANCELLED"), "/error"))
+        .isEqualTo(text(get("jobs/" + batch, "Job"), "/error"));
 
-String retry = text(call(ADA, "POST", "jobs/" + batch + "/retry?maxAttempts=7", "", 202), "/id");
+    String retry =
+        text(call(ADA, "POST", "jobs/" + batch + "/retry?maxAttempts=7", "", 202), "/id");
 
-assertThat(text(awaitStatus(retry, "FAILED"), "/children/succeeded")).isEqualTo("1");
-assertThat(listed("status=SUCCEEDED&parent=" + retry)).hasSize(1).isEqualTo(listed("status=SUCCEEDED&parent=" + batch));
-assertThat(text(get("jobs/" + listed("status=FAILED&parent=" + retry).getFirst(), "Job"), "/maxAttempts")).isEqualTo("7");
-assertThat(values(call(BOB, "GET", "jobs?parent=" + retry, "", 200), "id")).isEmpty();
-assertThat(text(get("jobs/" + successor, "Job"), "/retriedBy")).isNotEmpty();}
+    assertThat(text(awaitStatus(retry, "FAILED"), "/children/succeeded")).isEqualTo("1");
+    assertThat(listed("status=SUCCEEDED&parent=" + retry))
+        .hasSize(1)
+        .isEqualTo(listed("status=SUCCEEDED&parent=" + batch));
+    assertThat(
+            text(
+                get("jobs/" + listed("status=FAILED&parent=" + retry).getFirst(), "Job"),
+                "/maxAttempts"))
+        .isEqualTo("7");
+    assertThat(values(call(BOB, "GET", "jobs?parent=" + retry, "", 200), "id")).isEmpty();
+    assertThat(text(get("jobs/" + successor, "Job"), "/retriedBy")).isNotEmpty();
+  }
 
-private static String failedBatch() {return text(awaitStatus(text(call(ADA, "POST", "batches?type=echo", "{'items':[1," + FAILS + "]}", 202), "/id"), "FAILED"), "/id");}
+  private static String failedBatch() {
+    return text(
+        awaitStatus(
+            text(call(ADA, "POST", "batches?type=echo", "{'items':[1," + FAILS + "]}", 202), "/id"),
+            "FAILED"),
+        "/id");
+  }
 
   @Test
   void retryByFilterTakesEachMatchingJobOnce() {

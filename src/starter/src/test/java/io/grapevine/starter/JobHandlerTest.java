@@ -1,6 +1,5 @@
 package io.grapevine.starter;
 
-import io.grapevine.client.FanOut;
 import static io.grapevine.starter.TestApplications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -10,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.grapevine.client.BatchItemResult;
+import io.grapevine.client.FanOut;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobContext;
 import io.grapevine.client.JobFailedException;
@@ -87,15 +87,27 @@ class JobHandlerTest {
       return new Pet(pet.name(), pet.age() + 1);
     }
 
-    @JobHandler("party") FanOut party(List<Pet> pets) {return FanOut.of(pets.stream().map(pet -> jobs.job("payload", pet)).toList());}
+    @JobHandler("party")
+    FanOut party(List<Pet> pets) {
+      return FanOut.of(pets.stream().map(pet -> jobs.job("payload", pet)).toList());
+    }
 
-@JobHandler("first-cat") FanOut firstCat(List<Pet> pets) {return party(pets).then(jobs.job("generic", Map.of("dogs", List.of())), "cats");}
+    @JobHandler("first-cat")
+    FanOut firstCat(List<Pet> pets) {
+      return party(pets).then(jobs.job("generic", Map.of("dogs", List.of())), "cats");
+    }
 
-@JobHandler("two-parties") FanOut twoParties(List<Pet> pets) {return party(pets).then(jobs.job("party", null));}
+    @JobHandler("two-parties")
+    FanOut twoParties(List<Pet> pets) {
+      return party(pets).then(jobs.job("party", null));
+    }
 
-@JobHandler("keyed-child") FanOut keyedChild() {return FanOut.of(List.of(jobs.job("none", null).idempotencyKey("key")));}
+    @JobHandler("keyed-child")
+    FanOut keyedChild() {
+      return FanOut.of(List.of(jobs.job("none", null).idempotencyKey("key")));
+    }
 
-@JobHandler("both")
+    @JobHandler("both")
     String both(JobContext job, Pet pet) {
       return pet.name() + job.id();
     }
@@ -244,18 +256,31 @@ class JobHandlerTest {
     assertThat(jobs.await(id, PATIENCE).as(Integer.class)).isEqualTo(2);
   }
 
-  @Test void fanOutHasTheResultsOfItsChildrenOrOfItsLastStep() throws Exception {
-List<Pet> pets = List.of(new Pet("Leo", 3), new Pet("Max", 1));
+  @Test
+  void fanOutHasTheResultsOfItsChildrenOrOfItsLastStep() throws Exception {
+    List<Pet> pets = List.of(new Pet("Leo", 3), new Pet("Max", 1));
 
-assertThat(run("party", pets).as(Pet[].class)).extracting(Pet::age).containsExactly(4, 2);
-assertThat(run("two-parties", pets).as(Pet[].class)).extracting(Pet::age).containsExactly(5, 3);
-assertThat(run("first-cat", pets).as(String.class)).isEqualTo("Leo");}
+    assertThat(run("party", pets).as(Pet[].class)).extracting(Pet::age).containsExactly(4, 2);
+    assertThat(run("two-parties", pets).as(Pet[].class)).extracting(Pet::age).containsExactly(5, 3);
+    assertThat(run("first-cat", pets).as(String.class)).isEqualTo("Leo");
+  }
 
-@Test void fanOutFailsWithTheErrorOfItsChild() {assertThatExceptionOfType(JobFailedException.class).isThrownBy(() -> run("party", List.of(new Pet("Max", -1)))).withMessageContaining("the age is negative");}
+  @Test
+  void fanOutFailsWithTheErrorOfItsChild() {
+    assertThatExceptionOfType(JobFailedException.class)
+        .isThrownBy(() -> run("party", List.of(new Pet("Max", -1))))
+        .withMessageContaining("the age is negative");
+  }
 
-@Test void childWithAKeyFailsItsParent() {assertThatExceptionOfType(JobFailedException.class).isThrownBy(() -> run("keyed-child", null)).withMessageContaining("may have only requirements");}
+  @Test
+  void childWithAKeyFailsItsParent() {
+    assertThatExceptionOfType(JobFailedException.class)
+        .isThrownBy(() -> run("keyed-child", null))
+        .withMessageContaining("may have only requirements");
+  }
 
-@Test void batchHasTheResultOrFailureOfEachItem() throws Exception {
+  @Test
+  void batchHasTheResultOrFailureOfEachItem() throws Exception {
     JobId id = jobs.batch("payload", List.of(new Pet("Leo", 3), new Pet("Max", -1))).submit();
 
     assertThatExceptionOfType(JobFailedException.class).isThrownBy(() -> jobs.await(id, PATIENCE));

@@ -76,8 +76,7 @@ record Frontier(
   }
 
   private void add(List<BatchPlan.Further> found, int distance) throws IOException {
-    Set<Digest> seen =
-        seenAmong(found.stream().flatMap(it -> Stream.of(it.key(), asLeftOut(it))));
+    Set<Digest> seen = seenAmong(found.stream().flatMap(it -> Stream.of(it.key(), asLeftOut(it))));
     int known = seen.size();
     for (BatchPlan.Further next : found) {
       String key = next.key();
@@ -89,9 +88,13 @@ record Frontier(
       if (reason == null) {
         seen.add(nameOf(key));
         state.total++;
-if (seen.contains(nameOf(asLeftOut(next)))) {
-// Of the limits, only the depth can have kept out an item that is added later.
-state.leftOut.computeIfPresent(LeftOut.MAX_DEPTH, (_, it) -> it.count() == 1 ? null : new LeftOut(it.reason(), it.count() - 1, it.example()));}
+        if (seen.contains(nameOf(asLeftOut(next)))) {
+          // Of the limits, only the depth can have kept out an item that is added later.
+          state.leftOut.computeIfPresent(
+              LeftOut.MAX_DEPTH,
+              (_, it) ->
+                  it.count() == 1 ? null : new LeftOut(it.reason(), it.count() - 1, it.example()));
+        }
         parent.add(
             new Child(
                 batch.type(),
@@ -122,7 +125,9 @@ state.leftOut.computeIfPresent(LeftOut.MAX_DEPTH, (_, it) -> it.count() == 1 ? n
   }
 
   /** An item that was left out has a name of its own, since a shorter way may still lead to it. */
-  private static String asLeftOut(BatchPlan.Further item) {return (item.omission() == null ? "\n" : "\r") + item.key();}
+  private static String asLeftOut(BatchPlan.Further item) {
+    return (item.omission() == null ? "\n" : "\r") + item.key();
+  }
 
   private boolean isCountFull(String reason) {
     LeftOut counted = state.leftOut.get(reason);

@@ -691,18 +691,28 @@ final class Parent {
             (row, _) -> Map.entry(Columns.job(row.getBytes(1)), row.getBoolean(2)),
             id,
             SqlJobTrees.PAGE);
-    List<JobId> own = new ArrayList<>(next.stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList());
-own.removeAll(context.tables().lockedElsewhere(batch, own));
-List<JobId> deleted = context.tables().delete(batch, own);
+    List<JobId> own =
+        new ArrayList<>(next.stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList());
+    own.removeAll(context.tables().lockedElsewhere(batch, own));
+    List<JobId> deleted = context.tables().delete(batch, own);
     List<JobId> unlinked = new ArrayList<>(deleted);
     next.stream().filter(it -> !it.getValue()).forEach(it -> unlinked.add(it.getKey()));
-    batch.execute(trees.sql("delete_children"), id, context.database().dialect().anyOf(unlinked), id, SqlJobTrees.PAGE);
+    batch.execute(
+        trees.sql("delete_children"),
+        id,
+        context.database().dialect().anyOf(unlinked),
+        id,
+        SqlJobTrees.PAGE);
     if (batch.execute(trees.sql("delete_seen_keys"), id, id) == 0 && next.isEmpty()) {
       batch.execute(trees.sql("delete_fan_out"), (Object) id);
     }
     // A child that is locked or still awaited must not cause a busy loop.
-Instant again = context.clock().instant().plusSeconds(unlinked.isEmpty() && !next.isEmpty() ? 1 : 0);
-batch.execute(context.tables().sql("wake_parents"), Columns.nanos(again), context.database().dialect().anyOf(List.of(parent)));
+    Instant again =
+        context.clock().instant().plusSeconds(unlinked.isEmpty() && !next.isEmpty() ? 1 : 0);
+    batch.execute(
+        context.tables().sql("wake_parents"),
+        Columns.nanos(again),
+        context.database().dialect().anyOf(List.of(parent)));
     return deleted;
   }
 

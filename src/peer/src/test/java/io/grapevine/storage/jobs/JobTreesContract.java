@@ -1,448 +1,810 @@
 package io.grapevine.storage.jobs;
 
-import java.util.stream.Stream;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.grapevine.coordination.ChildPolicy;
+import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JobTrees;
+import io.grapevine.coordination.Retries;
+import io.grapevine.coordination.ScheduleGuard;
+import io.grapevine.coordination.StoreLimits;
+import io.grapevine.coordination.StoredQueue;
+import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.machine.Spool;
+import io.grapevine.job.Client;
+import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
-import org.junit.jupiter.params.ParameterizedTest;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.Failure;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.ListTypes;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.Priority;
+import io.grapevine.job.WorkType;
+import io.grapevine.job.batch.BatchPlan;
+import io.grapevine.job.batch.LeftOut;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
+import io.grapevine.ledger.WorkRole;
+import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.network.Networks;
+import io.grapevine.network.TestPeer;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.PeerSettings;
+import io.grapevine.testing.Runners;
+import io.grapevine.testing.Settings;
+import io.grapevine.work.BatchPlanner;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.PayloadInspector;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkResult;
+import io.grapevine.work.runner.HandlerCatalog;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.Proxy;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import io.grapevine.job.ListTypes;
-import io.grapevine.testing.Runners;
-import io.grapevine.coordination.JobTrees;
-import io.grapevine.ledger.WorkRole;
-import io.grapevine.coordination.CoordinationConfig;
-import org.junit.jupiter.api.AfterEach;
-import io.grapevine.coordination.Submission;
-import io.grapevine.job.Client;
-import java.util.HashMap;
-import io.grapevine.storage.sql.Database;
-import io.grapevine.job.data.Bytes;
-import io.grapevine.job.JobSpec;
-import java.time.Duration;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.api.Test;
-import io.grapevine.job.JobStatus;
-import io.grapevine.job.selection.Requirements;
-import java.util.concurrent.CopyOnWriteArrayList;
-import io.grapevine.work.BatchPlanner;
-import java.util.concurrent.CancellationException;
-import io.grapevine.job.Failure;
-import io.grapevine.job.batch.BatchPlan;
-import io.grapevine.coordination.ChildPolicy;
-import static java.util.Objects.requireNonNull;
-import io.grapevine.coordination.JobQuery;
-import io.grapevine.job.Concurrency;
-import java.util.stream.Collectors;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import java.util.concurrent.ConcurrentHashMap;
-import io.grapevine.coordination.Retries;
-import io.grapevine.job.JobOptions;
-import io.grapevine.job.selection.Requirement;
-import java.io.IOException;
-import java.util.ArrayList;
-import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.params.provider.EnumSource;
 import java.util.Set;
-import io.grapevine.testing.PeerSettings;
-import java.security.SecureRandom;
-import io.grapevine.job.JobId;
-import io.grapevine.storage.sql.DatabaseConfig;
-import io.grapevine.job.Delivery;
-import io.grapevine.network.Networks;
-import io.grapevine.coordination.ScheduleGuard;
-import io.grapevine.coordination.machine.Spool;
-import org.junit.jupiter.api.BeforeEach;
-import io.grapevine.libp2p.identity.KeyPair;
-import io.grapevine.work.WorkResult;
-import java.io.UncheckedIOException;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import io.grapevine.network.TestPeer;
-import io.grapevine.job.Job;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
-import io.grapevine.job.Outcome;
-import java.lang.reflect.Proxy;
-import io.grapevine.work.WorkException;
-import io.grapevine.coordination.JobRequest;
-import io.grapevine.job.Priority;
-import java.time.InstantSource;
-import io.grapevine.coordination.StoreLimits;
-import java.util.List;
-import io.grapevine.work.PayloadInspector;
-import io.grapevine.work.JobContext;
-import io.grapevine.testing.Settings;
-import io.grapevine.job.selection.Comparison;
-import io.grapevine.coordination.StoredQueue;
-import io.grapevine.job.WorkType;
-import io.grapevine.job.batch.LeftOut;
-import io.grapevine.work.runner.HandlerCatalog;
-/** Jobs with children, on a real peer that does its own jobs. The type {@code split} returns its payload as a list of children, and the other types return theirs as a result. */
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Jobs with children, on a real peer that does its own jobs. The type {@code split} returns its
+ * payload as a list of children, and the other types return theirs as a result.
+ */
 abstract class JobTreesContract {
-private static final Duration PATIENCE = Duration.ofSeconds(30);
-private static final WorkType SPLIT = new WorkType("split");
-private static final WorkType ECHO = new WorkType("echo");
-private static final WorkType LOGIN = new WorkType("login");
-private static final String LAST = "{'type':'echo','last':true}\n";
-
-/** A child that never ends, because no worker does its type. */
-private static final String UNSERVED = "{'type':'unserved'}\n";
-
-private final HandlerCatalog catalog = new HandlerCatalog(List.of(new Handler(SPLIT), new Handler(ECHO), new Login()));
-private final List<String> runs = new CopyOnWriteArrayList<>();
-private final Set<String> failing = ConcurrentHashMap.newKeySet();
-private KeyPair identity = KeyPair.generate(new SecureRandom());
-private CoordinationConfig bounds = PeerSettings.coordination();
-private Database database;
-private SqlJobJournal journal;
-TestPeer peer;
-
-abstract String url();
-
-@BeforeEach void start() throws IOException {
-database = Database.open(DatabaseConfig.of(url()));
-journal = SqlJobJournal.open(database, identity.peerId(), new JournalConfig(Duration.ofDays(1), 1_000, 1 << 28, PATIENCE), InstantSource.system());
-journal.eraseSecrets(catalog);
-Map<WorkType, Integer> slots = Map.of(SPLIT, 1, ECHO, 8, LOGIN, 1);
-peer = TestPeer.of(() -> Networks.own(identity), setup -> setup.journal(journal).catalog(catalog).bounds(bounds).worker(Settings.worker(slots).config(), Runners.of(catalog, slots)));}
-
-@AfterEach void stop() {peer.close(); journal.close(); database.close();}
-
-@Test void lastStepGetsTheResultsInOrderAmongItsArguments() {
-tend();
-JobId parent = split("{'type':'echo','payload':0,'delay':'PT0.2S'}\n" + nested(echoes(2)) + "{'type':'echo','last':true,'payload':{'a':1},'resultsIn':'all'}");
-
-assertResult(parent, "{'all':[0,[1,2]],'a':1}");
-assertThat(peer.counts(parent)).isEqualTo(new JobTrees.Counts(2, 0, 2, 0, children(parent).getLast().id(), List.of()));
-assertThat(journal.list(StoredJobs.query(new JobQuery.Scope.Jobs())).jobs()).extracting(Job::id).containsExactly(parent);}
-
-@Test void largeFilePassesThroughAChildAndTheLastStep() throws IOException {
-tend();
-String file = "x".repeat(Bytes.MAX_PIECE * 3);
-JobId parent = split("{'type':'echo','mediaType':'image/png','size':" + file.length() + "}\n" + file + "\n" + LAST);
-
-assertThat(ended(parent).failure()).isNull();
-assertThat(text(journal.result(parent).orElseThrow()).replace(file, "file")).contains("[null]", "image/png\r\n\r\nfile\r\n");}
-
-@Test void restartAfterEveryCommitMakesEachChildAndTheLastStepOnce() throws IOException {
-int count = Parent.PORTION + 1;
-journal.queues().setPaused(ECHO, true);
-JobId parent = waiting(split(echoes(count) + LAST));
-for (int made : List.of(0, Parent.PORTION, count)) {
-commitOnce(parent); restart();
-assertThat(rows("children")).isEqualTo(made);}
-journal.queues().setPaused(ECHO, false);
-await(() -> rows("jobs WHERE outcome IS NOT NULL") == count);
-commitOnce(parent); restart();
-turn(parent, policy()); restart();
-tend();
-
-assertResult(parent, IntStream.rangeClosed(1, count).boxed().toList().toString().replace(" ", ""));
-assertThat(rows("jobs")).isEqualTo(count + 2);}
-
-@Test void requesterThatWasFrozenAmidAPortionStoresNothing() {
-JobId parent = waiting(split(UNSERVED));
-ChildPolicy frozen = before("entry", () -> turn(parent, policy()));
-
-assertThatExceptionOfType(Parent.OvertakenException.class).isThrownBy(() -> turn(parent, frozen));
-assertThat(rows("jobs")).isEqualTo(2);}
-
-@Test void parentOfARequesterThatIsGoneIsEndedByAnother() throws IOException {
-JobId parent = waiting(split(echoes(2) + LAST));
-identity = KeyPair.generate(new SecureRandom());
-restart(); tend();
-
-assertResult(parent, "[1,2]");}
-
-@Test void oneWrongEntryFailsTheParentForGoodBeforeAnyChildExists() {
-tend();
-List<String> wrong = List.of("nonsense", "{'callback':'http://a/'}", "{'\\u0000\\ud800':1}", "{'type':'login','payload':7}", "{'type':'forbidden'}", "{'type':'foreign'}", "{'maxAttempts':0}", "{'maxAttempts':1000000}", "{'timeout':'P999999999D'}", "{'delay':'PT9000000000000000000S'}", "{'resultsIn':'a'}", "{'last':true,'payload':{}}", "{'type':'login','last':true,'payload':{},'resultsIn':'a'}", LAST + LAST);
-for (String entry : wrong) {assertRefused(split(echoes(1) + entry), "entry 2 ");}
-
-assertThat(rows("jobs")).isEqualTo(wrong.size());
-assertThat(runs).hasSameSizeAs(wrong);}
-
-@Test void limitOnJobsCountsTheWholeTree() {
-tend();
-assertRefused(split(nested(UNSERVED.repeat(BatchPlan.Growth.MAX_ITEMS))), "at most 100000 jobs");
-assertThat(rows("jobs")).isEqualTo(2);}
-
-@Test void limitOnBytesCountsTheWholeTree() throws IOException {
-restartWithQuota(1_000, 10_000);
-assertRefused(split(nested(UNSERVED.repeat(300))), "10000 bytes");
-assertThat(rows("jobs")).isEqualTo(2);}
-
-@Test void depthIsLimited() {
-tend();
-assertRefused(split(Stream.iterate(echoes(1), JobTreesContract::nested).skip(20).findFirst().orElseThrow()), "16 levels");
-assertThat(rows("jobs")).isEqualTo(17);}
-
-@Test void childrenCountTowardsAQuotaThatDoesNotRefuseThem() throws IOException {
-restartWithQuota(3, 1 << 20);
-JobId parent = waiting(split(UNSERVED.repeat(5)));
-await(() -> children(parent).size() == 5);
-
-await(() -> !(peer.coordination.submit(request(ECHO, "1", JobOptions.builder())) instanceof Submission.Accepted));}
-
-@Test void parentHoldsItsKeyButNoSlotAndItsWebhookAndSuccessorWait() {
-tend();
-journal.queues().setPaused(ECHO, true);
-Concurrency key = new Concurrency("key", 1);
-JobId parent = waiting(submit(request(SPLIT, echoes(1), JobOptions.builder().concurrency(key).callback("http://a.example/"))));
-JobId rival = submit(request(SPLIT, "", JobOptions.builder().concurrency(key)));
-JobId successor = submit(request(SPLIT, "", JobOptions.builder().after(List.of(parent))));
-
-assertResult(submit(request(SPLIT, "", JobOptions.builder().concurrency(new Concurrency("other", 1)))), "[]");
-assertThat(List.of(job(rival), job(successor))).extracting(Job::status).containsOnly(JobStatus.SCHEDULED);
-assertThat(journal.result(parent)).isEmpty();
-assertThat(rows("callbacks")).isZero();
-
-journal.queues().setPaused(ECHO, false);
-assertResult(rival, "[]"); assertResult(successor, "[]");
-assertThat(rows("callbacks")).isOne();}
-
-@Test void parentFailsOnceAllHaveEndedWithTheFirstRealError() {
-tend();
-failing.add("2");
-journal.queues().setPaused(ECHO, true);
-JobId parent = split(UNSERVED + echoes(2) + LAST);
-await(() -> children(parent).size() == 3);
-peer.coordination.cancel(children(parent).getFirst().id(), "enough");
-await(() -> peer.counts(parent).failed() == 1);
-journal.queues().setPaused(ECHO, false);
-
-assertThat(failure(parent).detail()).startsWith("2 is broken").contains("2 of 3 children");
-assertThat(children(parent)).hasSize(3);
-assertResult(children(parent).get(1).id(), "1");}
-
-@ParameterizedTest @EnumSource(names = {"CANCELLED", "EXPIRED"})
-void cancellationOrTimeoutReachesAllDescendants(JobStatus end) {
-tend();
-JobId parent = split(nested(UNSERVED.repeat(Parent.PORTION + 1)));
-await(() -> rows("children") == Parent.PORTION + 2);
-if (end == JobStatus.CANCELLED) {peer.coordination.cancel(parent, "enough");} else {
-database.writer().submit(batch -> {
-batch.execute("UPDATE fan_outs SET version = version + 1, wake_at = 1 WHERE depth = 1");
-batch.execute("UPDATE jobs SET expires_at = 1 WHERE parent IS NULL");}).join();}
-
-assertThat(ended(parent).status()).isEqualTo(end);
-assertThat(rows("jobs WHERE parent IS NOT NULL AND outcome = 'CANCELLED'")).isEqualTo(Parent.PORTION + 2);}
-
-@Test void childInheritsClientPriorityReadersAndWorkersButNoRequirements() {
-tend();
-JobId parent = submit(request(SPLIT, echoes(1), JobOptions.builder().priority(Priority.LOW).readers(List.of(new Client("bob", peer.id()))).workers(Set.of(peer.id())).requirements(softRequirement())));
-assertResult(parent, "[1]");
-
-JobSpec child = children(parent).getFirst().spec();
-assertThat(child.client()).isEqualTo("ada");
-assertThat(child.options().priority()).isEqualTo(Priority.LOW);
-assertThat(child.options().readers()).isEqualTo(job(parent).spec().options().readers());
-assertThat(child.options().workers()).containsExactly(peer.id());
-assertThat(child.options().requirements()).isEqualTo(Requirements.NONE);}
-
-@Test void parentPublishesOneOutcomeWithTheReceiptForItsListAndEachJobEarnsOnce() throws IOException {
-journal.queues().setReward(SPLIT, 100); journal.queues().setReward(ECHO, 1);
-restart(); tend();
-JobId parent = split(echoes(2));
-await(() -> peer.outcomes().size() == 3);
-
-assertThat(peer.outcomes()).filteredOn(outcome -> outcome.job().equals(parent)).extracting(outcome -> requireNonNull(outcome.receipt()).usage().resultSize()).containsExactly((long) echoes(2).length());
-assertThat(journal.queues().rewards(WorkRole.REQUESTER)).isEqualTo(Map.of(peer.id(), 102L));}
-
-@Test void batchGivesItsOptionsToItsItemsAndItsResultsToASuccessor() {
-tend();
-JobId batch = batch("1\n2\n", JobOptions.builder().maxAttempts(7).delivery(Delivery.AT_MOST_ONCE).requirements(softRequirement()));
-
-assertResult(submit(new JobRequest(ECHO, JobRequest.PENDING_PAYLOAD, JobOptions.builder().payloadFrom(batch).build(), "ada", null)), "[1,2]");
-assertThat(children(batch).getFirst().spec().options()).extracting(JobOptions::maxAttempts, JobOptions::delivery, JobOptions::requirements).containsExactly(7, Delivery.AT_MOST_ONCE, softRequirement());}
-
-@Test void batchGrowsByEachKeyOnceAlthoughEveryCommitEndsItsTurn() {
-JobId batch = batch("\"a\"\n", JobOptions.builder());
-await(() -> {commitOnce(batch); return peer.counts(batch).succeeded() == 3;});
-tend();
-
-assertResult(batch, "['a','aa','aaa']");
-assertThat(peer.counts(batch).leftOut()).containsExactly(new LeftOut(LeftOut.MAX_DEPTH, 1, "\"aaaa\""));
-assertThat(peer.coordination.delete(List.of(batch))).containsExactly(batch);
-awaitEmptyStore();}
-
-@Test void retryRunsOnlyWhatHasFailedWithItsNewOptionsAndMendsTheSuccessors() throws Exception {
-tend();
-failing.add("2");
-JobId parent = split(echoes(1) + nested(echoes(2)) + LAST);
-JobId next = submit(request(ECHO, "8", JobOptions.builder().after(List.of(parent))));
-JobId last = submit(request(ECHO, "9", JobOptions.builder().after(List.of(next))));
-assertThat(failure(last).detail()).startsWith("2 is broken");
-
-JobId retry = mend(parent, JobOptions.builder().maxAttempts(9).build());
-
-assertResult(retry, "[1,[1,2]]");
-assertResult(journal.retriedBy(last).orElseThrow(), "9");
-assertThat(runs).containsExactly("2", "[1,[1,2]]", "8", "9");
-assertThat(children(children(retry).get(1).id()).getLast().spec().maxAttempts()).isEqualTo(9);
-assertThat(job(parent).status()).isEqualTo(JobStatus.FAILED);}
-
-@Test void retryAfterAFailedLastStepRunsOnlyThatStep() throws Exception {
-tend();
-failing.add("[1,2]");
-JobId parent = split(echoes(2) + LAST);
-assertThat(failure(parent).detail()).contains("The last step has failed");
-
-assertResult(mend(parent, JobOptions.DEFAULTS), "[1,2]");
-assertThat(runs).containsExactly("[1,2]");}
-
-@Test void adoptedChildrenOutliveTheirFirstParentAndGoWithTheRetry() throws Exception {
-tend();
-failing.add("2");
-JobId batch = batch("1\n2\n", JobOptions.builder());
-JobId retry = mend(batch, JobOptions.DEFAULTS);
-assertResult(retry, "[1,2]");
-assertThat(runs).containsExactly("2");
-
-assertThat(peer.coordination.delete(List.of(batch, children(retry).getFirst().id()))).containsExactly(batch);
-await(() -> rows("fan_outs") == 1);
-assertThat(children(retry)).hasSize(2);
-
-assertThat(peer.coordination.delete(List.of(retry))).containsExactly(retry);
-awaitEmptyStore();}
-
-@Test void retentionDeletesATreeAsOneByItsWholeSizeAlsoAcrossARestart() throws IOException {
-tend();
-JobId parent = split(nested(echoes(SqlJobTrees.PAGE + 1)));
-assertThat(ended(parent).failure()).isNull();
-restart();
-
-assertThat(retain(1 << 28)).isEmpty();
-assertThat(retain(100_000)).containsExactly(parent);
-turn(parent, policy()); restart(); tend();
-awaitEmptyStore();}
-
-@ParameterizedTest @ValueSource(strings = {"", "{'type':'echo','payload':2}", "nonsense"})
-void secretsLeaveTheListAndTheChildrenHoweverTheParentEnds(String other) {
-tend();
-failing.add("2");
-JobId parent = split("{'type':'login','payload':{'password':'hush'}}\n" + other);
-assertThat(ended(parent).hasResult()).isEqualTo(other.isEmpty());
-
-assertThat(tables().result(parent).map(result -> result.bytes().text()).orElse("")).doesNotContain("hush");
-await(() -> children(parent).stream().noneMatch(child -> journal.payload(child.id()).orElseThrow().bytes().text().contains("hush")));}
-
-/** Until this is called, a parent takes a turn only when the test says so. */
-void tend() {journal.tendParents(policy(), PeerSettings.spool());}
-
-private ChildPolicy policy() {
-ScheduleGuard rights = new ScheduleGuard() {
-@Override public Optional<String> objection(JobSpec job) {return Optional.empty();}
-
-@Override public Optional<String> objectionToChild(JobRequest child) {return Optional.of(child.type().name()).filter("forbidden"::equals);}};
-return peer.coordination.childPolicy(rights, (_, type) -> !type.name().equals("foreign"));}
-
-/** The usual policy, with an action before each call of one method. */
-private ChildPolicy before(String name, Runnable action) {
-return (ChildPolicy) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {ChildPolicy.class}, (_, method, arguments) -> {if (method.getName().equals(name)) {action.run();} return method.invoke(policy(), arguments);});}
-
-private void commitOnce(JobId parent) {
-try {turn(parent, before("stored", () -> {throw new CancellationException();}));} catch (CancellationException _) {
-// The requester has crashed right after a commit.
-}}
-
-private void turn(JobId parent, ChildPolicy policy) {
-try {Parent.takeTurn(new Parent.Context(peer.id(), journal, tables(), (SqlJobTrees) journal.trees(), policy, PeerSettings.spool(), InstantSource.system(), new HashMap<>()), parent);} catch (IOException failure) {throw new UncheckedIOException(failure);}}
-
-private void restart() throws IOException {stop(); start();}
-
-private void restartWithQuota(int jobs, long bytes) throws IOException {
-StoreLimits limits = new StoreLimits(new StoredQueue.Size(1_000_000, 1L << 30), new StoredQueue.Size(jobs, bytes), 10_000);
-bounds = new CoordinationConfig(bounds.maxTimeout(), bounds.maxAttempts(), bounds.policy(), bounds.dialTimeout(), bounds.lease(), bounds.queue(), limits, bounds.mailboxCapacity(), Duration.ZERO);
-restart(); tend();}
-
-private List<JobId> retain(long bytes) {
-List<JobId> gone = new ArrayList<>();
-new Retention(database, tables(), (QueueCounts) journal.queue(), new JournalConfig(Duration.ofDays(1), 1, bytes, PATIENCE), InstantSource.system(), gone::add).apply();
-return gone;}
-
-/** Retries a job once it has failed, and lets all further runs succeed. */
-private JobId mend(JobId dead, JobOptions changes) throws Retries.NotRetriedException {
-assertThat(ended(dead).status()).isEqualTo(JobStatus.FAILED);
-failing.clear(); runs.clear();
-return new Retries(peer.coordination, journal).retry(job(dead), changes, this::submit);}
-
-static String echoes(int count) {return IntStream.rangeClosed(1, count).mapToObj("{'type':'echo','payload':%s}\n"::formatted).collect(Collectors.joining());}
-
-private static String nested(String list) {return "{'size':" + list.length() + "}\n" + list + "\n";}
-
-private static Requirements softRequirement() {return new Requirements(List.of(), List.of(new Requirement("zone", Comparison.EQUALS, "eu")));}
-
-JobId split(String list) {return submit(request(SPLIT, list, JobOptions.builder()));}
-
-private JobId batch(String items, JobOptions.Builder options) {return submit(new JobRequest(ECHO, Content.of(ListTypes.ITEMS, items.getBytes(UTF_8)), options.build(), "ada", null));}
-
-private static JobRequest request(WorkType type, String text, JobOptions.Builder options) {
-try {Spool.Writer payload = PeerSettings.spool().open().writer();
-payload.write(text.replace('\'', '"').getBytes(UTF_8));
-return new JobRequest(type, Content.of("text/plain", payload.finish(), () -> {}), options.build(), "ada", null);} catch (IOException failure) {throw new UncheckedIOException(failure);}}
-
-private JobId submit(JobRequest request) {
-Submission answer = peer.coordination.submit(request);
-assertThat(answer).isInstanceOf(Submission.Accepted.class);
-return ((Submission.Accepted) answer).job().id();}
-
-private Job job(JobId id) {return journal.find(id).orElseThrow();}
-
-private List<Job> children(JobId parent) {return journal.list(StoredJobs.query(new JobQuery.Scope.ChildrenOf(parent))).jobs().reversed();}
-
-private JobId waiting(JobId parent) {await(() -> job(parent).isParent()); return parent;}
-
-private Outcome ended(JobId id) {await(() -> job(id).status().isFinal()); return requireNonNull(job(id).outcome());}
-
-private Failure failure(JobId id) {return requireNonNull(ended(id).failure());}
-
-void assertResult(JobId id, String json) {assertThat(ended(id).failure()).isNull(); assertThat(journal.result(id).orElseThrow().bytes().text()).isEqualTo(json.replace('\'', '"'));}
-
-private void assertRefused(JobId parent, String reason) {assertThat(failure(parent).detail()).contains("The list of children was refused", reason); assertThat(failure(parent).retryable()).isFalse();}
-
-private void awaitEmptyStore() {await(() -> Stream.of("jobs", "submissions", "children", "fan_outs", "seen_keys").allMatch(table -> rows(table) == 0));}
-
-int rows(String source) {return database.reads().sql("SELECT count(*) FROM " + source).query((row, _) -> row.getInt(1)).single();}
-
-private JobTables tables() {return new JobTables(peer.id(), database, InstantSource.system());}
-
-static void await(Callable<Boolean> condition) {Awaitility.await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10)).until(condition);}
-
-private static String text(Content content) throws IOException {return new String(content.bytes().stream().readAllBytes(), UTF_8);}
-
-private class Handler implements BatchPlanner {
-private final WorkType type;
-
-Handler(WorkType type) {this.type = type;}
-
-@Override public WorkType type() {return type;}
-
-@Override public String description() {return "Returns its payload.";}
-
-@Override public String payloadSchema() {return "{}";}
-
-@Override public String example() {return "{}";}
-
-/** A batch of strings grows: each one leads to itself and to a longer one. */
-@Override public BatchPlan plan(Content items) {
-return !items.bytes().text().startsWith("\"") ? BatchPlan.FIXED : new BatchPlan() {
-@Override public Growth growth() {return new Growth(100, 2);}
-
-@Override public List<Further> further(String item, String result) {return List.of(new Further(item, true), new Further(item.replace("\"a", "\"aa"), true));}};}
-
-@Override public WorkResult run(JobContext job) {
-try {String payload = text(job.payload());
-runs.add(payload);
-if (failing.contains(payload)) {throw WorkException.permanent(payload + " is broken");}
-job.payload().bytes().stream().transferTo(job.output(type.equals(SPLIT) ? ListTypes.CHILDREN : job.payload().mediaType()));
-return WorkResult.WRITTEN;} catch (IOException failure) {throw new UncheckedIOException(failure);}}}
-
-private final class Login extends Handler implements PayloadInspector {
-Login() {super(LOGIN);}
-
-@Override public String payloadSchema() {return "{\"type\":\"object\"}";}
-
-@Override public Set<String> secrets() {return Set.of("password");}
-
-@Override public WorkResult run(JobContext job) {return WorkResult.json(true);}}
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final WorkType SPLIT = new WorkType("split");
+  private static final WorkType ECHO = new WorkType("echo");
+  private static final WorkType LOGIN = new WorkType("login");
+  private static final String LAST = "{'type':'echo','last':true}\n";
+
+  /** A child that never ends, because no worker does its type. */
+  private static final String UNSERVED = "{'type':'unserved'}\n";
+
+  private final HandlerCatalog catalog =
+      new HandlerCatalog(List.of(new Handler(SPLIT), new Handler(ECHO), new Login()));
+  private final List<String> runs = new CopyOnWriteArrayList<>();
+  private final Set<String> failing = ConcurrentHashMap.newKeySet();
+  private KeyPair identity = KeyPair.generate(new SecureRandom());
+  private CoordinationConfig bounds = PeerSettings.coordination();
+  private Database database;
+  private SqlJobJournal journal;
+  TestPeer peer;
+
+  abstract String url();
+
+  @BeforeEach
+  void start() throws IOException {
+    database = Database.open(DatabaseConfig.of(url()));
+    journal =
+        SqlJobJournal.open(
+            database,
+            identity.peerId(),
+            new JournalConfig(Duration.ofDays(1), 1_000, 1 << 28, PATIENCE),
+            InstantSource.system());
+    journal.eraseSecrets(catalog);
+    Map<WorkType, Integer> slots = Map.of(SPLIT, 1, ECHO, 8, LOGIN, 1);
+    peer =
+        TestPeer.of(
+            () -> Networks.own(identity),
+            setup ->
+                setup
+                    .journal(journal)
+                    .catalog(catalog)
+                    .bounds(bounds)
+                    .worker(Settings.worker(slots).config(), Runners.of(catalog, slots)));
+  }
+
+  @AfterEach
+  void stop() {
+    peer.close();
+    journal.close();
+    database.close();
+  }
+
+  @Test
+  void lastStepGetsTheResultsInOrderAmongItsArguments() {
+    tend();
+    JobId parent =
+        split(
+            "{'type':'echo','payload':0,'delay':'PT0.2S'}\n"
+                + nested(echoes(2))
+                + "{'type':'echo','last':true,'payload':{'a':1},'resultsIn':'all'}");
+
+    assertResult(parent, "{'all':[0,[1,2]],'a':1}");
+    assertThat(peer.counts(parent))
+        .isEqualTo(new JobTrees.Counts(2, 0, 2, 0, children(parent).getLast().id(), List.of()));
+    assertThat(journal.list(StoredJobs.query(new JobQuery.Scope.Jobs())).jobs())
+        .extracting(Job::id)
+        .containsExactly(parent);
+  }
+
+  @Test
+  void largeFilePassesThroughAChildAndTheLastStep() throws IOException {
+    tend();
+    String file = "x".repeat(Bytes.MAX_PIECE * 3);
+    JobId parent =
+        split(
+            "{'type':'echo','mediaType':'image/png','size':"
+                + file.length()
+                + "}\n"
+                + file
+                + "\n"
+                + LAST);
+
+    assertThat(ended(parent).failure()).isNull();
+    assertThat(text(journal.result(parent).orElseThrow()).replace(file, "file"))
+        .contains("[null]", "image/png\r\n\r\nfile\r\n");
+  }
+
+  @Test
+  void restartAfterEveryCommitMakesEachChildAndTheLastStepOnce() throws IOException {
+    int count = Parent.PORTION + 1;
+    journal.queues().setPaused(ECHO, true);
+    JobId parent = waiting(split(echoes(count) + LAST));
+    for (int made : List.of(0, Parent.PORTION, count)) {
+      commitOnce(parent);
+      restart();
+      assertThat(rows("children")).isEqualTo(made);
+    }
+    journal.queues().setPaused(ECHO, false);
+    await(() -> rows("jobs WHERE outcome IS NOT NULL") == count);
+    commitOnce(parent);
+    restart();
+    turn(parent, policy());
+    restart();
+    tend();
+
+    assertResult(
+        parent, IntStream.rangeClosed(1, count).boxed().toList().toString().replace(" ", ""));
+    assertThat(rows("jobs")).isEqualTo(count + 2);
+  }
+
+  @Test
+  void requesterThatWasFrozenAmidAPortionStoresNothing() {
+    JobId parent = waiting(split(UNSERVED));
+    ChildPolicy frozen = before("entry", () -> turn(parent, policy()));
+
+    assertThatExceptionOfType(Parent.OvertakenException.class)
+        .isThrownBy(() -> turn(parent, frozen));
+    assertThat(rows("jobs")).isEqualTo(2);
+  }
+
+  @Test
+  void parentOfARequesterThatIsGoneIsEndedByAnother() throws IOException {
+    JobId parent = waiting(split(echoes(2) + LAST));
+    identity = KeyPair.generate(new SecureRandom());
+    restart();
+    tend();
+
+    assertResult(parent, "[1,2]");
+  }
+
+  @Test
+  void oneWrongEntryFailsTheParentForGoodBeforeAnyChildExists() {
+    tend();
+    List<String> wrong =
+        List.of(
+            "nonsense",
+            "{'callback':'http://a/'}",
+            "{'\\u0000\\ud800':1}",
+            "{'type':'login','payload':7}",
+            "{'type':'forbidden'}",
+            "{'type':'foreign'}",
+            "{'maxAttempts':0}",
+            "{'maxAttempts':1000000}",
+            "{'timeout':'P999999999D'}",
+            "{'delay':'PT9000000000000000000S'}",
+            "{'resultsIn':'a'}",
+            "{'last':true,'payload':{}}",
+            "{'type':'login','last':true,'payload':{},'resultsIn':'a'}",
+            LAST + LAST);
+    for (String entry : wrong) {
+      assertRefused(split(echoes(1) + entry), "entry 2 ");
+    }
+
+    assertThat(rows("jobs")).isEqualTo(wrong.size());
+    assertThat(runs).hasSameSizeAs(wrong);
+  }
+
+  @Test
+  void limitOnJobsCountsTheWholeTree() {
+    tend();
+    assertRefused(
+        split(nested(UNSERVED.repeat(BatchPlan.Growth.MAX_ITEMS))), "at most 100000 jobs");
+    assertThat(rows("jobs")).isEqualTo(2);
+  }
+
+  @Test
+  void limitOnBytesCountsTheWholeTree() throws IOException {
+    restartWithQuota(1_000, 10_000);
+    assertRefused(split(nested(UNSERVED.repeat(300))), "10000 bytes");
+    assertThat(rows("jobs")).isEqualTo(2);
+  }
+
+  @Test
+  void depthIsLimited() {
+    tend();
+    assertRefused(
+        split(
+            Stream.iterate(echoes(1), JobTreesContract::nested).skip(20).findFirst().orElseThrow()),
+        "16 levels");
+    assertThat(rows("jobs")).isEqualTo(17);
+  }
+
+  @Test
+  void childrenCountTowardsAQuotaThatDoesNotRefuseThem() throws IOException {
+    restartWithQuota(3, 1 << 20);
+    JobId parent = waiting(split(UNSERVED.repeat(5)));
+    await(() -> children(parent).size() == 5);
+
+    await(
+        () ->
+            !(peer.coordination.submit(request(ECHO, "1", JobOptions.builder()))
+                instanceof Submission.Accepted));
+  }
+
+  @Test
+  void parentHoldsItsKeyButNoSlotAndItsWebhookAndSuccessorWait() {
+    tend();
+    journal.queues().setPaused(ECHO, true);
+    Concurrency key = new Concurrency("key", 1);
+    JobId parent =
+        waiting(
+            submit(
+                request(
+                    SPLIT,
+                    echoes(1),
+                    JobOptions.builder().concurrency(key).callback("http://a.example/"))));
+    JobId rival = submit(request(SPLIT, "", JobOptions.builder().concurrency(key)));
+    JobId successor = submit(request(SPLIT, "", JobOptions.builder().after(List.of(parent))));
+
+    assertResult(
+        submit(request(SPLIT, "", JobOptions.builder().concurrency(new Concurrency("other", 1)))),
+        "[]");
+    assertThat(List.of(job(rival), job(successor)))
+        .extracting(Job::status)
+        .containsOnly(JobStatus.SCHEDULED);
+    assertThat(journal.result(parent)).isEmpty();
+    assertThat(rows("callbacks")).isZero();
+
+    journal.queues().setPaused(ECHO, false);
+    assertResult(rival, "[]");
+    assertResult(successor, "[]");
+    assertThat(rows("callbacks")).isOne();
+  }
+
+  @Test
+  void parentFailsOnceAllHaveEndedWithTheFirstRealError() {
+    tend();
+    failing.add("2");
+    journal.queues().setPaused(ECHO, true);
+    JobId parent = split(UNSERVED + echoes(2) + LAST);
+    await(() -> children(parent).size() == 3);
+    peer.coordination.cancel(children(parent).getFirst().id(), "enough");
+    await(() -> peer.counts(parent).failed() == 1);
+    journal.queues().setPaused(ECHO, false);
+
+    assertThat(failure(parent).detail()).startsWith("2 is broken").contains("2 of 3 children");
+    assertThat(children(parent)).hasSize(3);
+    assertResult(children(parent).get(1).id(), "1");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"CANCELLED", "EXPIRED"})
+  void cancellationOrTimeoutReachesAllDescendants(JobStatus end) {
+    tend();
+    JobId parent = split(nested(UNSERVED.repeat(Parent.PORTION + 1)));
+    await(() -> rows("children") == Parent.PORTION + 2);
+    if (end == JobStatus.CANCELLED) {
+      peer.coordination.cancel(parent, "enough");
+    } else {
+      database
+          .writer()
+          .submit(
+              batch -> {
+                batch.execute(
+                    "UPDATE fan_outs SET version = version + 1, wake_at = 1 WHERE depth = 1");
+                batch.execute("UPDATE jobs SET expires_at = 1 WHERE parent IS NULL");
+              })
+          .join();
+    }
+
+    assertThat(ended(parent).status()).isEqualTo(end);
+    assertThat(rows("jobs WHERE parent IS NOT NULL AND outcome = 'CANCELLED'"))
+        .isEqualTo(Parent.PORTION + 2);
+  }
+
+  @Test
+  void childInheritsClientPriorityReadersAndWorkersButNoRequirements() {
+    tend();
+    JobId parent =
+        submit(
+            request(
+                SPLIT,
+                echoes(1),
+                JobOptions.builder()
+                    .priority(Priority.LOW)
+                    .readers(List.of(new Client("bob", peer.id())))
+                    .workers(Set.of(peer.id()))
+                    .requirements(softRequirement())));
+    assertResult(parent, "[1]");
+
+    JobSpec child = children(parent).getFirst().spec();
+    assertThat(child.client()).isEqualTo("ada");
+    assertThat(child.options().priority()).isEqualTo(Priority.LOW);
+    assertThat(child.options().readers()).isEqualTo(job(parent).spec().options().readers());
+    assertThat(child.options().workers()).containsExactly(peer.id());
+    assertThat(child.options().requirements()).isEqualTo(Requirements.NONE);
+  }
+
+  @Test
+  void parentPublishesOneOutcomeWithTheReceiptForItsListAndEachJobEarnsOnce() throws IOException {
+    journal.queues().setReward(SPLIT, 100);
+    journal.queues().setReward(ECHO, 1);
+    restart();
+    tend();
+    JobId parent = split(echoes(2));
+    await(() -> peer.outcomes().size() == 3);
+
+    assertThat(peer.outcomes())
+        .filteredOn(outcome -> outcome.job().equals(parent))
+        .extracting(outcome -> requireNonNull(outcome.receipt()).usage().resultSize())
+        .containsExactly((long) echoes(2).length());
+    assertThat(journal.queues().rewards(WorkRole.REQUESTER)).isEqualTo(Map.of(peer.id(), 102L));
+  }
+
+  @Test
+  void batchGivesItsOptionsToItsItemsAndItsResultsToASuccessor() {
+    tend();
+    JobId batch =
+        batch(
+            "1\n2\n",
+            JobOptions.builder()
+                .maxAttempts(7)
+                .delivery(Delivery.AT_MOST_ONCE)
+                .requirements(softRequirement()));
+
+    assertResult(
+        submit(
+            new JobRequest(
+                ECHO,
+                JobRequest.PENDING_PAYLOAD,
+                JobOptions.builder().payloadFrom(batch).build(),
+                "ada",
+                null)),
+        "[1,2]");
+    assertThat(children(batch).getFirst().spec().options())
+        .extracting(JobOptions::maxAttempts, JobOptions::delivery, JobOptions::requirements)
+        .containsExactly(7, Delivery.AT_MOST_ONCE, softRequirement());
+  }
+
+  @Test
+  void batchGrowsByEachKeyOnceAlthoughEveryCommitEndsItsTurn() {
+    JobId batch = batch("\"a\"\n", JobOptions.builder());
+    await(
+        () -> {
+          commitOnce(batch);
+          return peer.counts(batch).succeeded() == 3;
+        });
+    tend();
+
+    assertResult(batch, "['a','aa','aaa']");
+    assertThat(peer.counts(batch).leftOut())
+        .containsExactly(new LeftOut(LeftOut.MAX_DEPTH, 1, "\"aaaa\""));
+    assertThat(peer.coordination.delete(List.of(batch))).containsExactly(batch);
+    awaitEmptyStore();
+  }
+
+  @Test
+  void retryRunsOnlyWhatHasFailedWithItsNewOptionsAndMendsTheSuccessors() throws Exception {
+    tend();
+    failing.add("2");
+    JobId parent = split(echoes(1) + nested(echoes(2)) + LAST);
+    JobId next = submit(request(ECHO, "8", JobOptions.builder().after(List.of(parent))));
+    JobId last = submit(request(ECHO, "9", JobOptions.builder().after(List.of(next))));
+    assertThat(failure(last).detail()).startsWith("2 is broken");
+
+    JobId retry = mend(parent, JobOptions.builder().maxAttempts(9).build());
+
+    assertResult(retry, "[1,[1,2]]");
+    assertResult(journal.retriedBy(last).orElseThrow(), "9");
+    assertThat(runs).containsExactly("2", "[1,[1,2]]", "8", "9");
+    assertThat(children(children(retry).get(1).id()).getLast().spec().maxAttempts()).isEqualTo(9);
+    assertThat(job(parent).status()).isEqualTo(JobStatus.FAILED);
+  }
+
+  @Test
+  void retryAfterAFailedLastStepRunsOnlyThatStep() throws Exception {
+    tend();
+    failing.add("[1,2]");
+    JobId parent = split(echoes(2) + LAST);
+    assertThat(failure(parent).detail()).contains("The last step has failed");
+
+    assertResult(mend(parent, JobOptions.DEFAULTS), "[1,2]");
+    assertThat(runs).containsExactly("[1,2]");
+  }
+
+  @Test
+  void adoptedChildrenOutliveTheirFirstParentAndGoWithTheRetry() throws Exception {
+    tend();
+    failing.add("2");
+    JobId batch = batch("1\n2\n", JobOptions.builder());
+    JobId retry = mend(batch, JobOptions.DEFAULTS);
+    assertResult(retry, "[1,2]");
+    assertThat(runs).containsExactly("2");
+
+    assertThat(peer.coordination.delete(List.of(batch, children(retry).getFirst().id())))
+        .containsExactly(batch);
+    await(() -> rows("fan_outs") == 1);
+    assertThat(children(retry)).hasSize(2);
+
+    assertThat(peer.coordination.delete(List.of(retry))).containsExactly(retry);
+    awaitEmptyStore();
+  }
+
+  @Test
+  void retentionDeletesATreeAsOneByItsWholeSizeAlsoAcrossARestart() throws IOException {
+    tend();
+    JobId parent = split(nested(echoes(SqlJobTrees.PAGE + 1)));
+    assertThat(ended(parent).failure()).isNull();
+    restart();
+
+    assertThat(retain(1 << 28)).isEmpty();
+    assertThat(retain(100_000)).containsExactly(parent);
+    turn(parent, policy());
+    restart();
+    tend();
+    awaitEmptyStore();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "{'type':'echo','payload':2}", "nonsense"})
+  void secretsLeaveTheListAndTheChildrenHoweverTheParentEnds(String other) {
+    tend();
+    failing.add("2");
+    JobId parent = split("{'type':'login','payload':{'password':'hush'}}\n" + other);
+    assertThat(ended(parent).hasResult()).isEqualTo(other.isEmpty());
+
+    assertThat(tables().result(parent).map(result -> result.bytes().text()).orElse(""))
+        .doesNotContain("hush");
+    await(
+        () ->
+            children(parent).stream()
+                .noneMatch(
+                    child ->
+                        journal.payload(child.id()).orElseThrow().bytes().text().contains("hush")));
+  }
+
+  /** Until this is called, a parent takes a turn only when the test says so. */
+  void tend() {
+    journal.tendParents(policy(), PeerSettings.spool());
+  }
+
+  private ChildPolicy policy() {
+    ScheduleGuard rights =
+        new ScheduleGuard() {
+          @Override
+          public Optional<String> objection(JobSpec job) {
+            return Optional.empty();
+          }
+
+          @Override
+          public Optional<String> objectionToChild(JobRequest child) {
+            return Optional.of(child.type().name()).filter("forbidden"::equals);
+          }
+        };
+    return peer.coordination.childPolicy(rights, (_, type) -> !type.name().equals("foreign"));
+  }
+
+  /** The usual policy, with an action before each call of one method. */
+  private ChildPolicy before(String name, Runnable action) {
+    return (ChildPolicy)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {ChildPolicy.class},
+            (_, method, arguments) -> {
+              if (method.getName().equals(name)) {
+                action.run();
+              }
+              return method.invoke(policy(), arguments);
+            });
+  }
+
+  private void commitOnce(JobId parent) {
+    try {
+      turn(
+          parent,
+          before(
+              "stored",
+              () -> {
+                throw new CancellationException();
+              }));
+    } catch (CancellationException _) {
+      // The requester has crashed right after a commit.
+    }
+  }
+
+  private void turn(JobId parent, ChildPolicy policy) {
+    try {
+      Parent.takeTurn(
+          new Parent.Context(
+              peer.id(),
+              journal,
+              tables(),
+              (SqlJobTrees) journal.trees(),
+              policy,
+              PeerSettings.spool(),
+              InstantSource.system(),
+              new HashMap<>()),
+          parent);
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
+  private void restart() throws IOException {
+    stop();
+    start();
+  }
+
+  private void restartWithQuota(int jobs, long bytes) throws IOException {
+    StoreLimits limits =
+        new StoreLimits(
+            new StoredQueue.Size(1_000_000, 1L << 30), new StoredQueue.Size(jobs, bytes), 10_000);
+    bounds =
+        new CoordinationConfig(
+            bounds.maxTimeout(),
+            bounds.maxAttempts(),
+            bounds.policy(),
+            bounds.dialTimeout(),
+            bounds.lease(),
+            bounds.queue(),
+            limits,
+            bounds.mailboxCapacity(),
+            Duration.ZERO);
+    restart();
+    tend();
+  }
+
+  private List<JobId> retain(long bytes) {
+    List<JobId> gone = new ArrayList<>();
+    new Retention(
+            database,
+            tables(),
+            (QueueCounts) journal.queue(),
+            new JournalConfig(Duration.ofDays(1), 1, bytes, PATIENCE),
+            InstantSource.system(),
+            gone::add)
+        .apply();
+    return gone;
+  }
+
+  /** Retries a job once it has failed, and lets all further runs succeed. */
+  private JobId mend(JobId dead, JobOptions changes) throws Retries.NotRetriedException {
+    assertThat(ended(dead).status()).isEqualTo(JobStatus.FAILED);
+    failing.clear();
+    runs.clear();
+    return new Retries(peer.coordination, journal).retry(job(dead), changes, this::submit);
+  }
+
+  static String echoes(int count) {
+    return IntStream.rangeClosed(1, count)
+        .mapToObj("{'type':'echo','payload':%s}\n"::formatted)
+        .collect(Collectors.joining());
+  }
+
+  private static String nested(String list) {
+    return "{'size':" + list.length() + "}\n" + list + "\n";
+  }
+
+  private static Requirements softRequirement() {
+    return new Requirements(List.of(), List.of(new Requirement("zone", Comparison.EQUALS, "eu")));
+  }
+
+  JobId split(String list) {
+    return submit(request(SPLIT, list, JobOptions.builder()));
+  }
+
+  private JobId batch(String items, JobOptions.Builder options) {
+    return submit(
+        new JobRequest(
+            ECHO,
+            Content.of(ListTypes.ITEMS, items.getBytes(UTF_8)),
+            options.build(),
+            "ada",
+            null));
+  }
+
+  private static JobRequest request(WorkType type, String text, JobOptions.Builder options) {
+    try {
+      Spool.Writer payload = PeerSettings.spool().open().writer();
+      payload.write(text.replace('\'', '"').getBytes(UTF_8));
+      return new JobRequest(
+          type, Content.of("text/plain", payload.finish(), () -> {}), options.build(), "ada", null);
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
+  private JobId submit(JobRequest request) {
+    Submission answer = peer.coordination.submit(request);
+    assertThat(answer).isInstanceOf(Submission.Accepted.class);
+    return ((Submission.Accepted) answer).job().id();
+  }
+
+  private Job job(JobId id) {
+    return journal.find(id).orElseThrow();
+  }
+
+  private List<Job> children(JobId parent) {
+    return journal.list(StoredJobs.query(new JobQuery.Scope.ChildrenOf(parent))).jobs().reversed();
+  }
+
+  private JobId waiting(JobId parent) {
+    await(() -> job(parent).isParent());
+    return parent;
+  }
+
+  private Outcome ended(JobId id) {
+    await(() -> job(id).status().isFinal());
+    return requireNonNull(job(id).outcome());
+  }
+
+  private Failure failure(JobId id) {
+    return requireNonNull(ended(id).failure());
+  }
+
+  void assertResult(JobId id, String json) {
+    assertThat(ended(id).failure()).isNull();
+    assertThat(journal.result(id).orElseThrow().bytes().text()).isEqualTo(json.replace('\'', '"'));
+  }
+
+  private void assertRefused(JobId parent, String reason) {
+    assertThat(failure(parent).detail()).contains("The list of children was refused", reason);
+    assertThat(failure(parent).retryable()).isFalse();
+  }
+
+  private void awaitEmptyStore() {
+    await(
+        () ->
+            Stream.of("jobs", "submissions", "children", "fan_outs", "seen_keys")
+                .allMatch(table -> rows(table) == 0));
+  }
+
+  int rows(String source) {
+    return database
+        .reads()
+        .sql("SELECT count(*) FROM " + source)
+        .query((row, _) -> row.getInt(1))
+        .single();
+  }
+
+  private JobTables tables() {
+    return new JobTables(peer.id(), database, InstantSource.system());
+  }
+
+  static void await(Callable<Boolean> condition) {
+    Awaitility.await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10)).until(condition);
+  }
+
+  private static String text(Content content) throws IOException {
+    return new String(content.bytes().stream().readAllBytes(), UTF_8);
+  }
+
+  private class Handler implements BatchPlanner {
+    private final WorkType type;
+
+    Handler(WorkType type) {
+      this.type = type;
+    }
+
+    @Override
+    public WorkType type() {
+      return type;
+    }
+
+    @Override
+    public String description() {
+      return "Returns its payload.";
+    }
+
+    @Override
+    public String payloadSchema() {
+      return "{}";
+    }
+
+    @Override
+    public String example() {
+      return "{}";
+    }
+
+    /** A batch of strings grows: each one leads to itself and to a longer one. */
+    @Override
+    public BatchPlan plan(Content items) {
+      return !items.bytes().text().startsWith("\"")
+          ? BatchPlan.FIXED
+          : new BatchPlan() {
+            @Override
+            public Growth growth() {
+              return new Growth(100, 2);
+            }
+
+            @Override
+            public List<Further> further(String item, String result) {
+              return List.of(
+                  new Further(item, true), new Further(item.replace("\"a", "\"aa"), true));
+            }
+          };
+    }
+
+    @Override
+    public WorkResult run(JobContext job) {
+      try {
+        String payload = text(job.payload());
+        runs.add(payload);
+        if (failing.contains(payload)) {
+          throw WorkException.permanent(payload + " is broken");
+        }
+        job.payload().bytes().stream()
+            .transferTo(
+                job.output(type.equals(SPLIT) ? ListTypes.CHILDREN : job.payload().mediaType()));
+        return WorkResult.WRITTEN;
+      } catch (IOException failure) {
+        throw new UncheckedIOException(failure);
+      }
+    }
+  }
+
+  private final class Login extends Handler implements PayloadInspector {
+    Login() {
+      super(LOGIN);
+    }
+
+    @Override
+    public String payloadSchema() {
+      return "{\"type\":\"object\"}";
+    }
+
+    @Override
+    public Set<String> secrets() {
+      return Set.of("password");
+    }
+
+    @Override
+    public WorkResult run(JobContext job) {
+      return WorkResult.json(true);
+    }
+  }
 }

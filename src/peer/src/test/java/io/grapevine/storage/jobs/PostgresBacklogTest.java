@@ -1,10 +1,8 @@
 package io.grapevine.storage.jobs;
 
-import java.util.HashMap;
-import static java.util.Objects.requireNonNull;
-import org.junit.jupiter.api.BeforeEach;
 import static io.grapevine.storage.jobs.StoredJobs.SELF;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Content;
@@ -24,12 +22,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,8 +40,8 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
  * Fills PostgreSQL with a backlog in each awkward shape, and checks by EXPLAIN ANALYZE that no
- * statement of {@code jobs.sql} or {@code trees.sql} reads more than its portion. The nightly run sets {@code
- * -Dbacklog.jobs=200000}.
+ * statement of {@code jobs.sql} or {@code trees.sql} reads more than its portion. The nightly run
+ * sets {@code -Dbacklog.jobs=200000}.
  */
 @Tag("slow")
 class PostgresBacklogTest {
@@ -58,7 +58,8 @@ class PostgresBacklogTest {
   /** A count reads an index, and looks up one job of each lane. */
   private static final int PAGES_PER_COUNTED_JOB = 12;
 
-  private static final String TREE = """
+  private static final String TREE =
+      """
       INSERT INTO fan_outs (job, root, depth, requester) VALUES (id(0), id(0), 1, 'me');
       INSERT INTO children SELECT parent, due_at, id, coalesce(counted * due_at, 0), 0 FROM jobs WHERE parent IS NOT NULL;
       INSERT INTO seen_keys SELECT parent, job FROM children
@@ -111,10 +112,13 @@ class PostgresBacklogTest {
         "waits_for=NULL, status='SUCCEEDED', outcome='SUCCEEDED', finished_at=n, content_size=5000,"
             + " payload_size=5000"),
     WAITING_CHILDREN("parent=id(0)", TREE),
-UNCOUNTED_CHILDREN("parent=id(0), waits_for=NULL, outcome='SUCCEEDED', finished_at=n", TREE),
-COUNTED_CHILDREN("parent=id(0), waits_for=NULL, outcome='SUCCEEDED', finished_at=n, counted=1", TREE),
-MANY_PARENTS("waits_for='CHILDREN', status='RUNNING'", "INSERT INTO fan_outs SELECT id, id, 1, 'me', 0, wake_at FROM jobs"),
-ONE_DUE_TIME("waits_for='TIME', due_at=1, wake_at=1"),
+    UNCOUNTED_CHILDREN("parent=id(0), waits_for=NULL, outcome='SUCCEEDED', finished_at=n", TREE),
+    COUNTED_CHILDREN(
+        "parent=id(0), waits_for=NULL, outcome='SUCCEEDED', finished_at=n, counted=1", TREE),
+    MANY_PARENTS(
+        "waits_for='CHILDREN', status='RUNNING'",
+        "INSERT INTO fan_outs SELECT id, id, 1, 'me', 0, wake_at FROM jobs"),
+    ONE_DUE_TIME("waits_for='TIME', due_at=1, wake_at=1"),
     ALL_EXPIRED("due_at=1, wake_at=1", "INSERT INTO queues VALUES ('echo', 0, 1)"),
     ALL_CANCELLED("cancellation='not needed'"),
     ALL_DEAD(
@@ -146,12 +150,19 @@ ONE_DUE_TIME("waits_for='TIME', due_at=1, wake_at=1"),
   }
 
   private final Map<String, String> statements = new HashMap<>();
-private final JdbcTemplate sql = new JdbcTemplate();
+  private final JdbcTemplate sql = new JdbcTemplate();
   private final List<String> unbounded = new ArrayList<>();
 
-  @BeforeEach void readStatements() throws IOException {for (String file : List.of("jobs.sql", "trees.sql")) {Statements all = new Statements(JobTables.class, file, Dialect.POSTGRESQL); QueryPlansTest.names(file).forEach(name -> statements.put(name, all.get(name)));}}
+  @BeforeEach
+  void readStatements() throws IOException {
+    for (String file : List.of("jobs.sql", "trees.sql")) {
+      Statements all = new Statements(JobTables.class, file, Dialect.POSTGRESQL);
+      QueryPlansTest.names(file).forEach(name -> statements.put(name, all.get(name)));
+    }
+  }
 
-@Test void everyStatementIsMeasured() throws IOException {
+  @Test
+  void everyStatementIsMeasured() throws IOException {
     assertThat(calls())
         .extracting(Call::name)
         .containsExactlyInAnyOrderElementsOf(statements.keySet());

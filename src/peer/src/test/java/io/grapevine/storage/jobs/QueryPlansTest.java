@@ -119,7 +119,10 @@ class QueryPlansTest {
           .matcher(new String(file.readAllBytes(), UTF_8))
           .results()
           .map(found -> found.group(1))
-          .filter(name -> !name.matches("readable|not_needed_by_retry|is_mine|uncounted_parents|select_ended"))
+          .filter(
+              name ->
+                  !name.matches(
+                      "readable|not_needed_by_retry|is_mine|uncounted_parents|select_ended"))
           .toList();
     }
   }

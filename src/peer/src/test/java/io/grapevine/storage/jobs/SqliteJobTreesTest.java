@@ -3,7 +3,13 @@ package io.grapevine.storage.jobs;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
-@Tag("slow") class SqliteJobTreesTest extends JobTreesContract {
-@TempDir Path directory;
 
-@Override String url() {return "jdbc:sqlite:" + directory.resolve("store.db");}}
+@Tag("slow")
+class SqliteJobTreesTest extends JobTreesContract {
+  @TempDir Path directory;
+
+  @Override
+  String url() {
+    return "jdbc:sqlite:" + directory.resolve("store.db");
+  }
+}
