@@ -627,7 +627,7 @@ public final class SqlJobJournal implements JobJournal {
             "an earlier entry of job " + job.job().id() + " could not be stored");
       }
       lease.fence(batch);
-      isAwardRefused = !queues.tryStart(batch, wanted.job().spec().type());
+      isAwardRefused = wanted.starts() > 0 && !queues.tryStart(batch, wanted.job().spec().type());
       change = isAwardRefused ? job.changeBeforeAward() : wanted;
     }
 
