@@ -74,7 +74,10 @@ final class GossipPublisher {
   }
 
   void publish(Announcement announcement) {
-    announcements.add(announcement);
+    announcements.add(
+        context.config().keepsLedger()
+            ? announcement.withCapabilities(List.of(Announcement.LEDGER))
+            : announcement);
   }
 
   /** Flushes the pending messages, waiting at most {@link #CLOSE_LIMIT}. */

@@ -3,6 +3,7 @@ package io.grapevine.network;
 import static io.grapevine.network.wire.WireFields.require;
 
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.libp2p.identity.PeerRecord;
@@ -13,6 +14,7 @@ import io.grapevine.network.wire.AnnouncementCodec;
 import io.grapevine.network.wire.OfferCodec;
 import io.grapevine.network.wire.OutcomeCodec;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -27,7 +29,10 @@ final class GossipSubscriber {
     this.context = context;
   }
 
-  /** Joins the topics of these work types, of outcomes and of announcements. */
+  /**
+   * Joins the topics of these work types and of announcements, and that of outcomes if this peer
+   * keeps them.
+   */
   void start(Set<WorkType> workTypes) {
     GossipService gossip = context.network().gossip();
     for (WorkType type : workTypes) {
@@ -40,12 +45,17 @@ final class GossipSubscriber {
                 : () -> context.events().offerHeard(offer);
           });
     }
-    gossip.subscribe(
-        Topics.OUTCOMES,
-        (_, message) -> {
-          OutcomeEnvelope outcomes = OutcomeCodec.open(message);
-          return () -> context.events().outcomesHeard(outcomes);
-        });
+    if (context.config().keepsLedger()) {
+      gossip.subscribe(
+          Topics.OUTCOMES,
+          (_, message) -> {
+            OutcomeEnvelope outcomes = OutcomeCodec.open(message);
+            return () -> context.events().outcomesHeard(outcomes);
+          });
+      // Mere workers do not pass outcomes on, so the peers with a ledger need connections to each
+      // other.
+      context.network().discovery().ifPresent(discovery -> discovery.want(Topics.OUTCOMES));
+    }
     gossip.subscribe(
         Topics.PEERS,
         (author, message) -> {
@@ -63,7 +73,10 @@ final class GossipSubscriber {
       Set<String> topics =
           decoded.announcement().workTypes().stream()
               .map(Topics::offers)
-              .collect(Collectors.toSet());
+              .collect(Collectors.toCollection(HashSet::new));
+      if (decoded.announcement().capabilities().contains(Announcement.LEDGER)) {
+        topics.add(Topics.OUTCOMES);
+      }
       context.network().discovery().ifPresent(discovery -> discovery.announced(signed, topics));
     }
   }

@@ -74,6 +74,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
   private final WorkStream.Channel channel;
   private final IncomingAttempts owner;
   private final KeyedDigest digest;
+  private final Downloads.Rest restOfPayload;
 
   /**
    * How much of the log this channel has carried; the maximum once no more may follow. Guarded by
@@ -119,6 +120,8 @@ final class IncomingAttempt implements WorkStream.Receiver {
     this.assignment = assignment;
     this.award = award;
     this.channel = channel;
+    this.restOfPayload =
+        owner.payloads.restOf(requester, award.attempt().job(), award.payloadDigest());
     this.digest = new KeyedDigest(award.digestKey());
   }
 
@@ -148,7 +151,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
       case WorkMessage.Payload payload when mayCome(payload) -> {
         payloadReceived = true;
         WireFields.require(
-            payload.size() == award.payloadSize(),
+            payload.size() == award.payloadSize() - restOfPayload.offset(),
             "the payload has another size than in the award");
 
         received(payload, readPayload());
@@ -180,7 +183,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
 
   private Bytes readPayload() throws IOException {
     try {
-      return channel.readContent(context.config().spool().of(assignment.attempt().job()));
+      return channel.readContent(restOfPayload);
     } catch (Spool.FullException full) {
       // The requester presents the award again, and so learns that the attempt will never begin.
       LOG.warn("Attempt {} goes back to its requester. {}", assignment, full.getMessage());
@@ -255,7 +258,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
   void confirm(boolean needsPayload) {
     synchronized (logLock) {
       confirmed = true;
-      channel.send(new WorkMessage.Confirmation(!needsPayload));
+      channel.send(new WorkMessage.Confirmation(!needsPayload, restOfPayload.offset()));
     }
     sendLog();
   }
@@ -402,9 +405,10 @@ final class IncomingAttempt implements WorkStream.Receiver {
 
   /** Sends a result whose bytes are all in the digest. */
   private void send(Content result, WorkerEffect.SendResult done) {
+    long offset = Math.min(award.resultOffset(), result.size());
     channel.send(
-        new WorkMessage.Result(result.mediaType(), result.size(), done.slotFor()),
-        result.bytes(),
+        new WorkMessage.Result(result.mediaType(), result.size() - offset, done.slotFor()),
+        offset == 0 ? result.bytes() : result.bytes().slice(offset, result.size()),
         new ReceiptCodec.Statement(assignment.attempt(), digest.finish(), done.usage()));
   }
 

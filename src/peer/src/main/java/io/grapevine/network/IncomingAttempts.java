@@ -27,6 +27,7 @@ final class IncomingAttempts {
   /** A requester closes an idle stream before this. */
   private static final Duration MAX_IDLE = Duration.ofMinutes(1);
 
+  final Downloads payloads;
   private final NetworkContext context;
   private final Set<WorkStream> streams = ConcurrentHashMap.newKeySet();
   private final Map<Assignment, IncomingAttempt> attempts = new ConcurrentHashMap<>();
@@ -42,6 +43,7 @@ final class IncomingAttempts {
 
   IncomingAttempts(NetworkContext context) {
     this.context = context;
+    this.payloads = new Downloads(context.config().spool());
   }
 
   void start() {

@@ -9,8 +9,10 @@ import java.util.Set;
  *
  * @param spool takes the large payloads and results that arrive
  * @param allowedWorkers the only peers that may work for this one; empty for all
+ * @param keepsLedger whether this peer wants the outcomes of all jobs
  */
-public record NetworkConfig(Spool spool, Set<PeerId> allowedWorkers, Guests guests) {
+public record NetworkConfig(
+    Spool spool, Set<PeerId> allowedWorkers, Guests guests, boolean keepsLedger) {
   public NetworkConfig {
     allowedWorkers = Set.copyOf(allowedWorkers);
   }

@@ -81,7 +81,11 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   private final SchedulerEffect.Dial award;
   private final JobSpec job;
   private final OutgoingAttempts owner;
+  private final Downloads.Rest restOfResult;
   private volatile boolean workerHasPayload;
+
+  /** How many bytes of the payload the worker has from earlier streams. */
+  private volatile long payloadOffset;
 
   /**
    * The HMAC key for the digest in the receipt. Receipts are gossiped, and a plain hash would let
@@ -118,6 +122,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
     this.owner = owner;
     this.award = award;
     this.job = award.job();
+    this.restOfResult = owner.results.restOf(award.worker(), job.id(), award.attempt());
   }
 
   private static Bytes randomKey() {
@@ -149,12 +154,23 @@ final class OutgoingAttempt implements WorkStream.Receiver {
         && !workerHasPayload
         && (channel().stream().wasAnswered() || job.isLive())) {
       isPayloadSent = true;
-      channel().send(payload, job.payload().bytes(), null);
+      WorkStream.Channel open = channel();
+      Bytes whole = job.payload().bytes();
+      Bytes rest = payloadOffset == 0 ? whole : whole.slice(payloadOffset, whole.size());
+      WorkMessage head = payload;
+      if (rest.size() > WorkStream.MAX_CONTENT) {
+        owner.sendInTurn(award, open, () -> open.send(head, rest, null));
+      } else {
+        open.send(head, rest, null);
+      }
     }
   }
 
   private boolean needsSideStream() {
-    return job.isLive() || job.payload().size() > WorkStream.MAX_CONTENT || largeResult != null;
+    return job.isLive()
+        || job.payload().size() > WorkStream.MAX_CONTENT
+        || largeResult != null
+        || restOfResult.offset() > 0;
   }
 
   private WorkMessage.Award message() {
@@ -175,7 +191,8 @@ final class OutgoingAttempt implements WorkStream.Receiver {
         Client.isName(client) ? client : null,
         award.mayWait(),
         needsSideStream(),
-        award.attempt().number() - award.number());
+        award.attempt().number() - award.number(),
+        restOfResult.offset());
   }
 
   /** Sends the payload after the award, unless the worker has it from an earlier stream. */
@@ -192,7 +209,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       abandon(AttemptEnd.NOT_BEGUN);
       return;
     }
-    payload = new WorkMessage.Payload(content.mediaType(), content.size(), trace);
+    payload = new WorkMessage.Payload(content.mediaType(), content.size() - payloadOffset, trace);
     sendPayloadIfDue();
   }
 
@@ -208,6 +225,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       distrustStream();
     }
     channel().abort(new WorkMessage.Cancel(reason.name()));
+    restOfResult.discard();
     end();
   }
 
@@ -248,7 +266,13 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       throw outOfTurn(message);
     }
     switch (message) {
-      case WorkMessage.Confirmation(boolean hasPayload) when !confirmed -> {
+      case WorkMessage.Confirmation(boolean hasPayload, long offset) when !confirmed -> {
+        require(
+            offset == 0
+                || (offset <= job.payload().size()
+                    && job.payload().size() > WorkStream.MAX_CONTENT),
+            "the payload has no such offset");
+        payloadOffset = offset;
         workerHasPayload = hasPayload;
         confirmed = true;
         report(new AttemptEvent.AwardConfirmed(award.attempt()));
@@ -339,7 +363,7 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       if (result.size() > Bytes.MAX_PIECE) {
         report(new AttemptEvent.ResultAnnounced(award.attempt(), true));
       }
-      Bytes bytes = open.readContent(spool());
+      Bytes bytes = open.readContent(restOfResult);
       Content content = Content.of(result.mediaType(), bytes, this::heard);
       Receipt receipt = receipt(open);
       digest.add(bytes, this::heard);
@@ -369,8 +393,9 @@ final class OutgoingAttempt implements WorkStream.Receiver {
   private boolean hasRoomFor(long size) {
     boolean isSpooled = size > Bytes.MAX_PIECE && !award.worker().equals(context.host().peerId());
     return isSpooled
-        ? size <= context.config().spool().room() && context.events().canStore(2 * size)
-        : context.events().canStore(size);
+        ? size <= context.config().spool().room()
+            && context.events().canStore(2 * size + restOfResult.offset())
+        : context.events().canStore(size + restOfResult.offset());
   }
 
   /** A worker keeps the result of a channel that is reset, until the award is presented again. */
@@ -388,10 +413,6 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       throw new MalformedException("the receipt is for another attempt, requester or worker");
     }
     return receipt;
-  }
-
-  private Spool.Scope spool() {
-    return context.config().spool().of(job.id());
   }
 
   /**

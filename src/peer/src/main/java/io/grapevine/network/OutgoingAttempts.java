@@ -10,11 +10,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** The requester's ends of all attempts, and its {@link WorkStream} to each worker. */
 final class OutgoingAttempts {
   private static final Duration MAX_IDLE = Duration.ofSeconds(20);
+
+  /** A payload waits no longer for those ahead of it, one of which may take an hour. */
+  private static final Duration MAX_TURN = Duration.ofSeconds(10);
+
+  private static final int HEARTBEATS_PER_LEASE = 6;
+
+  final Downloads results;
+
+  /** The end of the latest large payload on its way to each worker. */
+  private final Map<PeerId, CountDownLatch> transfers = new ConcurrentHashMap<>();
 
   private final NetworkContext context;
   private final LinkOpener opener;
@@ -33,6 +45,7 @@ final class OutgoingAttempts {
   OutgoingAttempts(NetworkContext context, LinkOpener opener) {
     this.context = context;
     this.opener = opener;
+    this.results = new Downloads(context.config().spool());
   }
 
   /**
@@ -83,6 +96,41 @@ final class OutgoingAttempts {
     } finally {
       shared.remove(worker, stream);
       streams.remove(stream);
+    }
+  }
+
+  /**
+   * Sends a large payload. That of a held job waits for the one ahead of it, which is needed
+   * sooner. Never blocks.
+   */
+  void sendInTurn(SchedulerEffect.Dial award, WorkStream.Channel channel, Runnable send) {
+    CountDownLatch own = new CountDownLatch(1);
+    CountDownLatch ahead = transfers.put(award.worker(), own);
+    Thread.ofVirtual()
+        .name("grapevine-payload")
+        .start(
+            () -> {
+              try {
+                if (ahead != null && award.mayWait()) {
+                  awaitTurn(ahead, channel, award.lease().toNanos() / HEARTBEATS_PER_LEASE);
+                }
+                send.run();
+                channel.stream().awaitWritten();
+              } catch (InterruptedException _) {
+                Thread.currentThread().interrupt();
+              } finally {
+                transfers.remove(award.worker(), own);
+                own.countDown();
+              }
+            });
+  }
+
+  private static void awaitTurn(CountDownLatch ahead, WorkStream.Channel channel, long pauseNanos)
+      throws InterruptedException {
+    for (long left = MAX_TURN.toNanos();
+        left > 0 && !ahead.await(pauseNanos, TimeUnit.NANOSECONDS);
+        left -= pauseNanos) {
+      channel.heartbeat(Duration.ZERO);
     }
   }
 

@@ -1,10 +1,8 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
-import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.transport.Sockets;
 import io.grapevine.network.wire.WorkCodec;
 import java.io.EOFException;
@@ -30,7 +28,7 @@ interface WorkLink {
    *
    * @param onArrival runs for each part, since a content may take longer than a lease
    */
-  Bytes readContent(long size, Spool.Scope spool, Runnable onArrival) throws IOException;
+  Bytes readContent(long size, Downloads.Rest rest, Runnable onArrival) throws IOException;
 
   void skipContent(long size) throws IOException;
 
@@ -70,9 +68,9 @@ interface WorkLink {
       return LengthPrefixed.read(stream.input(), WorkCodec.MAX_FRAME);
     }
 
-    /** Memory grows with the bytes that arrive, not with the size that was announced. */
     @Override
-    public Bytes readContent(long size, Spool.Scope spool, Runnable onArrival) throws IOException {
+    public Bytes readContent(long size, Downloads.Rest rest, Runnable onArrival)
+        throws IOException {
       var parts =
           new FilterInputStream(stream.input()) {
             @Override
@@ -81,12 +79,7 @@ interface WorkLink {
               return in.read(into, offset, most);
             }
           };
-      Bytes content = spool.read(parts, size);
-      if (content.size() < size) {
-        throw new MalformedException(
-            "stream ends after %s of %s bytes".formatted(content.size(), size));
-      }
-      return content;
+      return rest.read(parts, size);
     }
 
     @Override
@@ -135,7 +128,8 @@ interface WorkLink {
     }
 
     @Override
-    public Bytes readContent(long size, Spool.Scope spool, Runnable onArrival) throws IOException {
+    public Bytes readContent(long size, Downloads.Rest rest, Runnable onArrival)
+        throws IOException {
       return incoming.take();
     }
 

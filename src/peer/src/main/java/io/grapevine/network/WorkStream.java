@@ -1,6 +1,5 @@
 package io.grapevine.network;
 
-import io.grapevine.coordination.machine.Spool;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.data.Bytes;
@@ -84,6 +83,7 @@ final class WorkStream {
   private long latestChannel;
   private long sentAt = System.nanoTime();
   private boolean isHeartbeatDue;
+  private boolean isWriting;
   private boolean isRetired;
   private boolean isClosed;
 
@@ -181,6 +181,13 @@ final class WorkStream {
       isClosed = true;
       notifyAll();
       AFTER_END_LIMIT.execute(this::resetUnlessWritten);
+    }
+  }
+
+  /** Waits until all that was sent has been written to the link, or the stream closes. */
+  synchronized void awaitWritten() throws InterruptedException {
+    while (!isClosed && (isWriting || !waiting.isEmpty())) {
+      wait();
     }
   }
 
@@ -315,6 +322,8 @@ final class WorkStream {
 
   /** Waits until there is something to write. Returns false at the end of the stream. */
   private synchronized boolean awaitNews() throws InterruptedException {
+    isWriting = false;
+    notifyAll();
     while (waiting.isEmpty() && !isHeartbeatDue && !isClosed) {
       wait(maxIdle.toMillis());
       if (channels.isEmpty() && System.nanoTime() - sentAt >= maxIdle.toNanos()) {
@@ -341,6 +350,7 @@ final class WorkStream {
       taken.add(waiting.remove());
       next.channel().queued--;
     }
+    isWriting = true;
     isHeartbeatDue = false;
     sentAt = System.nanoTime();
     notifyAll();
@@ -488,14 +498,14 @@ final class WorkStream {
     }
 
     /** Reads the content of the message that is being delivered. */
-    Bytes readContent(Spool.Scope spool) throws IOException {
+    Bytes readContent(Downloads.Rest rest) throws IOException {
       long size = unread;
       // After a failure the start of the next frame is unknown, so the stream has to end.
       unread = Long.MAX_VALUE;
       Bytes content =
-          size == 0
+          rest.offset() + size == 0
               ? NOTHING
-              : Objects.requireNonNull(link).readContent(size, spool, WorkStream.this::heard);
+              : Objects.requireNonNull(link).readContent(size, rest, WorkStream.this::heard);
       unread = 0;
       return content;
     }

@@ -32,6 +32,9 @@ final class Attempt {
   /** Whether the job may wait at the worker, so that nobody else knows whether it has begun. */
   final boolean isHeld;
 
+  /** Whether it may go on waiting there. */
+  boolean mayWait;
+
   final ProgressThrottle progress = new ProgressThrottle();
   Phase phase = Phase.DIALING;
 
@@ -116,6 +119,7 @@ final class Attempt {
     this.token = award.token();
     this.awardedAt = award.at();
     this.isHeld = award.held();
+    this.mayWait = isHeld;
   }
 
   boolean isOpen() {

@@ -481,9 +481,14 @@ final class Dispatcher {
     WorkerRegistry registry = registry(kind);
     int even =
         Math.min(
-            fairQueue.partOf(kind, worker.holds()), lane.waiting() / registry.workers().size());
+            fairQueue.partOf(kind, worker.holds(lane.spec())),
+            lane.waiting() / registry.workers().size());
     int room = Math.min(lane.room(), queue.roomForActive(lane.spec()));
     int count = worker.free(now) > 0 ? 1 : Math.clamp(even, 1, room);
+    while (count > 1
+        && !matching.isHeldInTime(lane, worker, count, registry, fairQueue.size(kind), now)) {
+      count /= 2;
+    }
     backlog.granted(lane, grant(lane, worker, count, now));
     allowances.started(lane.spec(), count);
     granted.add(lane);
@@ -533,7 +538,7 @@ final class Dispatcher {
     WorkerRegistry registry = registry(Kind.of(job.spec()));
     boolean isFree = worker.free(now) > 0;
     // Jobs that the worker holds already may take a slot that seems to be free.
-    boolean isHeld = !isFree || (mayBeHeld(job) && worker.isCrowded());
+    boolean isHeld = !isFree || (mayBeHeld(job) && worker.isCrowded(job.spec()));
     List<ScoredBid> bids =
         isFree
             ? bids(job, registry, worker, now)
@@ -577,7 +582,7 @@ final class Dispatcher {
         .or(
             () ->
                 mayHold && mayBeHeld(job)
-                    ? matching.chooseHolder(job, registry, now)
+                    ? matching.chooseHolder(job, registry, waiting, now)
                     : Optional.empty());
   }
 

@@ -134,13 +134,26 @@ final class FailureDetector {
             Duration.between(now(), attempt.dueAt),
             workTime,
             config.lease(),
-            attempt.phase == Phase.DIALING && attempt.isHeld,
+            attempt.mayWait,
             attempts.numberOf(attempt));
     if (attempt.phase == Phase.DIALING) {
       writeAhead.send(award);
     } else {
       writeAhead.whileOpen(attempt, () -> writeAhead.send(award));
     }
+  }
+
+  /**
+   * Presents an award again without the leave to wait. The worker declines it, unless the attempt
+   * has a slot.
+   */
+  Optional<Loss> recall(Attempt attempt) {
+    attempt.mayWait = false;
+    attempt.lost(
+        now().plus(patience(attempt)),
+        AttemptEnd.CONNECTION_LOST,
+        "it did not answer when the queue was paused");
+    return dialAgain(attempt);
   }
 
   /** The worker is heard on the stream of an unanswered award, which may wait behind other jobs. */
@@ -233,9 +246,12 @@ final class FailureDetector {
 
   private Instant timeoutOf(Attempt attempt) {
     Duration limit = spec.options().attemptTimeout();
-    return limit == null || attempt.isFinished
-        ? Instant.MAX
-        : min(requireNonNullElse(attempt.startedAt, attempt.awardedAt), now()).plus(limit);
+    Instant start = requireNonNullElse(attempt.startedAt, attempt.awardedAt);
+    if (spec.isPlain() && (attempt.isHeld || spec.payload().bytes().isLarge())) {
+      // It may have waited for a slot or for its payload until its worker was last heard.
+      start = max(start, heardAt);
+    }
+    return limit == null || attempt.isFinished ? Instant.MAX : min(start, now()).plus(limit);
   }
 
   // Silence

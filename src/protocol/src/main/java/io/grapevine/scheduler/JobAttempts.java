@@ -65,7 +65,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
   /** How long a job waits for new bidders when all known workers pause until after its deadline. */
   static final Duration LAST_CHANCE = Duration.ofSeconds(1);
 
-  /** The time that a job is held counts towards its attempt's timeout, which must leave room. */
+  /** The time that a job is held counts towards its own timeout, which must leave room. */
   private static final Duration MIN_HELD_TIMEOUT = Duration.ofSeconds(5);
 
   final JobSpec spec;
@@ -169,11 +169,10 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     JobOptions options = job.options();
     return mayRunTwice(job)
         && !job.isLive()
-        && job.payload().size() <= SchedulerEffect.SendPayload.MAX_EARLY_SIZE
         && options.concurrency() == null
+        && options.requirements().soft().isEmpty()
         && options.preferredWorker() == null
-        && requireNonNullElse(options.attemptTimeout(), job.timeout()).compareTo(MIN_HELD_TIMEOUT)
-            >= 0;
+        && job.timeout().compareTo(MIN_HELD_TIMEOUT) >= 0;
   }
 
   // State
@@ -287,7 +286,18 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
     attempts
         .first(each -> each.id.equals(event.attempt()))
         .ifPresent(attempt -> apply(event, attempt));
+    recallIfPaused();
     reportContact();
+  }
+
+  /** Takes the job back from a worker that still holds it, if its queue is paused. */
+  void recallIfPaused() {
+    if (dispatcher.allowances().of(spec).isPaused() && !isOver()) {
+      attempts
+          .first(each -> each.mayWait && each.phase == Phase.RUNNING && !each.isFinished)
+          .flatMap(detector::recall)
+          .ifPresent(this::failOver);
+    }
   }
 
   private void reportContact() {
@@ -669,7 +679,7 @@ sealed class JobAttempts implements WaitingJob permits LiveAttempts {
       invalidResult(attempt, "the receipt is for another attempt, requester or worker");
     } else {
       if (spec.isPlain() && isOwn(attempt)) {
-        creditOf(attempt).succeeded(attempt.slot, event.receipt().usage());
+        registry.worker(attempt.worker).delivered(attempt, event.receipt().usage(), now());
       }
       delivered(attempt, event);
     }

@@ -4,6 +4,8 @@ import static io.grapevine.limits.Comparables.max;
 
 import io.grapevine.job.AwardToken;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.Usage;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.selection.Attributes;
@@ -239,14 +241,32 @@ final class KnownWorker {
     return slots.size();
   }
 
-  /** The number of short jobs that the worker may hold now, beyond its slots. */
+  /** The number of usual jobs that the worker may hold now, beyond its slots. */
   int holds() {
-    return credit.room(running.size());
+    return credit.room(running.size(), credit.usualPayloadSize());
   }
 
-  /** Whether one more job may have to wait at the worker, even if a slot was said to be free. */
-  boolean isCrowded() {
-    return credit.exceeds(running.size() + 1);
+  /** The same for jobs like this one. A worker with little room on its disk holds fewer. */
+  int holds(JobSpec job) {
+    long size = job.payload().size();
+    boolean isTight = size > Bytes.MAX_PIECE && maxPayloadSize / size <= running.size();
+    return isTight ? 0 : credit.room(running.size(), size);
+  }
+
+  /** Whether this job may have to wait at the worker, even if a slot was said to be free. */
+  boolean isCrowded(JobSpec job) {
+    return credit.isCrowded(running.size() + 1, job.payload().size());
+  }
+
+  /** Learns from a result how long runs and transfers take here. */
+  void delivered(Attempt attempt, Usage usage, Instant now) {
+    Stopwatch stopwatch = running.get(attempt.token);
+    if (stopwatch != null) {
+      stopwatch.shortenTo(
+          credit.succeeded(
+              attempt.slot, usage, stopwatch.seconds(now), attempt.isHeld && stopwatch.mayWait),
+          now);
+    }
   }
 
   Credit credit() {
@@ -289,6 +309,7 @@ final class KnownWorker {
 
   void started(AwardToken award, Stopwatch stopwatch) {
     running.put(award, stopwatch);
+    stopwatch.mayWait = credit.exceeds(running.size());
     bidAwaitedSince = null;
     hasRun = true;
     passedOver = 0;
@@ -388,6 +409,7 @@ final class KnownWorker {
     if (passedOver > MAX_PASSED_OVER * usualSeconds(usual)) {
       passedOver = 0;
       speed.reset(other.speed);
+      credit.forgetLink();
     }
   }
 
@@ -413,6 +435,15 @@ final class KnownWorker {
   double expectedSeconds(double usual, Instant now) {
     return Math.max(
         usualSeconds(usual), Math.max(median(running.values(), now), median(latest, now)));
+  }
+
+  /** The same for one job, whose payload may need the link for longer than a usual one. */
+  double expectedSeconds(JobSpec job, double usual, Instant now) {
+    double own = credit.transferSeconds(job.payload().size());
+    return Math.max(
+        own,
+        expectedSeconds(usual, now)
+            + Math.max(0, own - credit.transferSeconds(credit.usualPayloadSize())));
   }
 
   /**
@@ -449,6 +480,9 @@ final class KnownWorker {
    * @param each expected seconds of a job
    */
   double jobsWithin(double seconds, double each, Instant now) {
+    if (credit.isHolding(running.size())) {
+      return credit.jobsWithin(seconds, running.size());
+    }
     double jobs = 0;
     for (Stopwatch stopwatch : running.values()) {
       double left = Math.abs(each - stopwatch.seconds(now));

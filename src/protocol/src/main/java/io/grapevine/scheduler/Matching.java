@@ -170,14 +170,18 @@ final class Matching {
   }
 
   /**
-   * Chooses a worker that holds a short job until one of its slots is free, which is the one that
-   * will get to it first. That is done only when no worker has a slot to bid.
+   * Chooses a worker that holds a job until one of its slots is free, which is the one that will
+   * finish it first. That is done only when no worker has a slot to bid, and the others would not
+   * have emptied the queue by then.
    *
+   * @param waiting number of waiting jobs of this kind, this one included
    * @return empty if the job has to wait here
    */
-  Optional<KnownWorker> chooseHolder(WaitingJob job, WorkerRegistry registry, Instant now) {
-    if (policy(job.spec()) != SelectionPolicy.SOONEST
-        || registry.workers().stream().allMatch(worker -> worker.holds() == 0)) {
+  Optional<KnownWorker> chooseHolder(
+      WaitingJob job, WorkerRegistry registry, int waiting, Instant now) {
+    JobSpec spec = job.spec();
+    if (policy(spec) != SelectionPolicy.SOONEST
+        || registry.workers().stream().allMatch(worker -> worker.holds(spec) == 0)) {
       return Optional.empty();
     }
     List<KnownWorker> eligible = eligible(job, registry, now);
@@ -185,8 +189,39 @@ final class Matching {
       return Optional.empty();
     }
     return eligible.stream()
-        .filter(worker -> worker.holds() > 0 && !registry.throttle().isLimited(worker.id(), now))
-        .min(Comparator.comparingDouble(worker -> worker.credit().secondsFor(worker.running())));
+        .filter(
+            worker -> worker.holds(spec) > 0 && !registry.throttle().isLimited(worker.id(), now))
+        .min(
+            Comparator.comparingDouble(
+                worker -> worker.credit().secondsBehind(worker.running(), spec.payload().size())))
+        .filter(holder -> isHeldInTime(job, holder, 1, registry, waiting, now));
+  }
+
+  /**
+   * Whether a worker would finish so many further jobs before the others could have done the rest
+   * and the last of these.
+   */
+  boolean isHeldInTime(
+      WaitingJob job,
+      KnownWorker holder,
+      int count,
+      WorkerRegistry registry,
+      int waiting,
+      Instant now) {
+    double seconds =
+        holder.credit().secondsBehind(holder.running() + count - 1, job.spec().payload().size());
+    double jobs = 0;
+    if (seconds > EQUAL_SECONDS) {
+      for (KnownWorker other : eligible(job, registry, now)) {
+        if (other != holder) {
+          double each =
+              Math.max(1e-3, other.expectedSeconds(job.spec(), registry.usualSeconds(), now));
+          jobs +=
+              other.jobsWithin(seconds, each, now) + other.free(now) * Math.floor(seconds / each);
+        }
+      }
+    }
+    return jobs + count <= waiting;
   }
 
   private Optional<KnownWorker> waitUntil(Instant instant) {
@@ -229,7 +264,7 @@ final class Matching {
     double usual = registry.usualSeconds();
     List<Option> options = new ArrayList<>();
     for (KnownWorker worker : eligible(job, registry, now)) {
-      double seconds = Math.max(worker.expectedSeconds(usual, now), EQUAL_SECONDS);
+      double seconds = Math.max(worker.expectedSeconds(job.spec(), usual, now), EQUAL_SECONDS);
       long missed =
           soft.isEmpty()
               ? 0

@@ -203,6 +203,11 @@ public final class Scheduler {
       case SchedulerEvent.QueuesSeen(var all) -> {
         allowances.seen(all, now);
         dispatcher.allowancesChanged();
+        jobs.values().stream()
+            .filter(job -> isPaused(job.spec) && job.hasWorker())
+            .toList()
+            .forEach(
+                job -> step(job.spec.id(), "the pause of its queue", JobAttempts::recallIfPaused));
       }
       case SchedulerEvent.Duplicate(var job) -> duplicate(job);
       case AttemptEvent news ->

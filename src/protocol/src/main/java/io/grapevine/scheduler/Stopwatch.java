@@ -13,7 +13,10 @@ final class Stopwatch {
   private final Speed speed;
 
   /** In epoch seconds, as a double: each decision reads all stopwatches, so this must be cheap. */
-  private final double startedAt;
+  private double startedAt;
+
+  /** Whether the worker had no slot for the attempt when it was awarded. */
+  boolean mayWait;
 
   private double succeededAt = Double.POSITIVE_INFINITY;
 
@@ -36,6 +39,11 @@ final class Stopwatch {
         other.neighbours.add(this);
       }
     }
+  }
+
+  /** Leaves out a wait at the worker, so that only these seconds count. */
+  void shortenTo(double seconds, Instant now) {
+    startedAt = epochSeconds(now) - seconds;
   }
 
   /** Stops at the result, and compares the time with those of the neighbours that have finished. */

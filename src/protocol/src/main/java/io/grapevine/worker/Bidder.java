@@ -85,6 +85,12 @@ final class Bidder {
    */
   private static final Duration MAX_BLOCKED = Duration.ofSeconds(2);
 
+  /**
+   * A held job expects to wait no longer for a job of another kind, of which its requester knows
+   * nothing.
+   */
+  private static final Duration MAX_RIVAL_RUN = Duration.ofSeconds(2);
+
   private static final int MAX_DETAIL_LENGTH = 200;
 
   private final WorkerContext context;
@@ -256,7 +262,7 @@ final class Bidder {
   private Demand add(Purpose purpose, Offer offer, Readiness readiness) {
     if (demands.size() >= MAX_DEMANDS) {
       demands.values().stream()
-          .filter(each -> each.slots() == 0)
+          .filter(each -> !each.isInUse())
           .min(Comparator.comparing(each -> each.heardAt))
           .ifPresent(oldest -> demands.remove(oldest.purpose));
     }
@@ -343,7 +349,9 @@ final class Bidder {
     holders.removeIf(each -> each.slots() == 0);
     forgetSilent();
     releaseUnused(
-        waiting -> waiting.wantsSlot() && room(waiting) < waiting.waiting - waiting.reserved);
+        waiting ->
+            waiting.wantsSlot()
+                && room(waiting) < waiting.waiting + waiting.held - waiting.reserved);
     Map<Demand, Integer> granted = new LinkedHashMap<>();
     for (Demand next = nextInTurn(); next != null; next = nextInTurn()) {
       reserve(next);
@@ -363,7 +371,7 @@ final class Bidder {
       Demand demand = all.next();
       if (!demand.heardAt.isAfter(limit)) {
         demand.waiting = 0;
-        if (demand.slots() == 0) {
+        if (!demand.isInUse()) {
           all.remove();
         }
       }
@@ -471,7 +479,8 @@ final class Bidder {
 
   private boolean isUnused(Demand demand) {
     return demand.reserved > 0
-        && (demand.waiting == 0 || context.isPast(demand.reservedSince.plus(demand.awardTime)));
+        && (demand.waiting + demand.held == 0
+            || context.isPast(demand.reservedSince.plus(demand.awardTime)));
   }
 
   /** Releases reserved but unused slots if a competing demand needs them. */
@@ -540,17 +549,46 @@ final class Bidder {
     return demand != null && demand.isRefused;
   }
 
-  /** Whether jobs of this bid run here, so that one of their slots may go to a held job. */
+  /** Whether the jobs of this bid take turns at the slots, so that one of them may be held. */
   boolean isServing(Reservation bid) {
-    Demand demand = demands.get(bid.purpose());
-    return demand != null && !demand.isRefused && demand.running > 0;
+    return demands.containsKey(bid.purpose());
   }
 
-  /** Gives the slot that {@link #keep} has just kept to a held job. */
-  void pass(Reservation bid) {
-    Demand demand = demandOf(bid);
-    demand.reserved--;
-    demand.running++;
+  void countHeld(Reservation bid, int change) {
+    demandOf(bid).held += change;
+  }
+
+  /**
+   * How long the last held job of this bid will probably wait, if each rival has a turn between its
+   * own.
+   */
+  Duration expectedWait(Reservation bid) {
+    Demand own = demandOf(bid);
+    long round = 0;
+    int slots = 0;
+    for (Demand each : demands.values()) {
+      if ((each.isInUse() || each.wantsSlot()) && rivalsOf(own).test(each)) {
+        Duration run = Objects.requireNonNullElse(runTime(each), Duration.ZERO);
+        round += (each == own ? run : min(run, MAX_RIVAL_RUN)).toMillis();
+        slots += each.slots();
+      }
+    }
+    return Duration.ofMillis(round * Math.ceilDiv(own.held, Math.max(1, slots)));
+  }
+
+  /**
+   * Takes a reserved slot for which a held job waits, and returns whose it is; null if there is
+   * none.
+   */
+  @Nullable Purpose takeForHeld() {
+    for (Demand demand : holders) {
+      if (demand.reserved > 0 && demand.held > 0) {
+        demand.reserved--;
+        demand.running++;
+        return demand.purpose;
+      }
+    }
+    return null;
   }
 
   /** The slot of an attempt is free. Returns the demand that had it. */

@@ -24,6 +24,9 @@ final class Demand {
 
   Instant heardAt;
 
+  /** Jobs that wait here, as {@link HeldJobs}. */
+  int held;
+
   /** Slots with an attempt. */
   int running;
 
@@ -58,6 +61,10 @@ final class Demand {
   }
 
   boolean wantsSlot() {
-    return !isRefused && waiting > reserved;
+    return !isRefused && waiting + held > reserved;
+  }
+
+  boolean isInUse() {
+    return slots() + held > 0;
   }
 }

@@ -3,85 +3,183 @@ package io.grapevine.worker;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.limits.Comparables;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.SequencedMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The short jobs that wait at this worker for a slot, so that none stands idle while its next award
- * is stored and sent. Their awards are confirmed, and their payloads come as usual. When an attempt
- * ends and its slot stays with the requester, the oldest held job of that kind begins.
+ * The jobs that wait at this worker for a slot, so that none stands idle while its next award is
+ * stored and sent. Their awards are confirmed, and their payloads come as usual. When a slot goes
+ * to their requester, the oldest held job of that kind begins.
  *
- * <p>A held job that has not begun within {@link #MAX_WAIT} goes back to its requester. That
- * happens when a job ahead of it turns out to be long, or when other requesters get the slots.
+ * <p>A job that has waited much longer than expected goes back to its requester. That happens when
+ * a job ahead of it turns out to be long. The longer its payload has travelled, the longer it
+ * stays.
  */
 final class HeldJobs {
-  static final Duration MAX_WAIT = Duration.ofMillis(500);
+  /** The least time for which a job waits. */
+  static final Duration MIN_WAIT = Duration.ofSeconds(1);
 
-  private static final int MAX_PAYLOAD_SIZE = 64 << 10;
+  /** Beyond that, it waits so many times as long as its expected wait and its transfer together. */
+  private static final int PATIENCE = 3;
 
-  /** So many jobs of all requesters take at most 16 MiB. */
+  private static final Duration LOOK_INTERVAL = Duration.ofMillis(250);
   private static final int MAX_JOBS = 256;
 
+  /** The most bytes of the payloads that are not large enough for the disk. */
+  private static final int MAX_MEMORY = 24 << 20;
+
   private final WorkerContext context;
+  private final Bidder bidder;
 
   /** The oldest first. */
-  private final SequencedMap<Assignment, Held> jobs = new LinkedHashMap<>();
+  private final Map<Assignment, Held> jobs = new LinkedHashMap<>();
+
+  private long memory;
+
+  /** One timer serves all jobs, since most of them leave before it is due. */
+  private Instant lookAt = Instant.MAX;
 
   /**
    * A job that waits.
    *
    * @param since when its award came
+   * @param until when it goes back
    * @param payload absent until it has come
    */
   record Held(
-      WorkerEvent.AwardReceived award, Reservation bid, Instant since, @Nullable Content payload) {}
+      WorkerEvent.AwardReceived award,
+      Reservation bid,
+      Instant since,
+      Instant until,
+      @Nullable Content payload) {}
 
-  HeldJobs(WorkerContext context) {
+  HeldJobs(WorkerContext context, Bidder bidder) {
     this.context = context;
+    this.bidder = bidder;
   }
 
   /** Confirms an award without a slot. Returns false if there is no room for it. */
   boolean add(WorkerEvent.AwardReceived award, Reservation bid) {
-    if (jobs.size() >= MAX_JOBS
-        || award.payloadSize() > MAX_PAYLOAD_SIZE
-        || award.timeLeft().compareTo(MAX_WAIT) <= 0) {
+    if (jobs.size() >= MAX_JOBS || memory >= MAX_MEMORY) {
       return false;
     }
-    jobs.put(award.assignment(), new Held(award, bid, context.now(), null));
+    Held job = new Held(award, bid, context.now(), context.now().plus(leaseOf(award)), null);
+    jobs.put(award.assignment(), job);
+    count(job, 1);
+    lookSoon(job);
+    context.bids.used(bid, context.now());
     context.emit(new WorkerEffect.ConfirmAward(award.assignment(), true));
     return true;
   }
 
-  void payloadReceived(Assignment assignment, Content payload) {
-    jobs.computeIfPresent(assignment, (_, it) -> new Held(it.award, it.bid, it.since, payload));
+  private static Duration leaseOf(WorkerEvent.AwardReceived award) {
+    return Comparables.max(
+        OpenAttempt.MIN_LEASE, Comparables.min(award.lease(), OpenAttempt.MAX_LEASE));
   }
 
-  /** Removes the oldest job that waits for such a slot. */
-  Optional<Held> next(Reservation.Purpose purpose) {
-    Optional<Held> next =
-        jobs.values().stream().filter(it -> it.bid.purpose().equals(purpose)).findFirst();
-    next.ifPresent(it -> jobs.remove(it.award.assignment()));
+  private void lookSoon(Held job) {
+    lookAt =
+        Comparables.min(
+            lookAt,
+            context
+                .now()
+                .plus(
+                    Comparables.min(
+                        LOOK_INTERVAL,
+                        Duration.ofNanos(
+                            leaseOf(job.award).toNanos() / OpenAttempt.HEARTBEATS_PER_LEASE))));
+  }
+
+  private void count(Held job, int change) {
+    bidder.countHeld(job.bid, change);
+    long size = job.award.payloadSize();
+    if (size > Bytes.MAX_PIECE) {
+      context.payloadBytes += change * size;
+    } else {
+      memory += change * size;
+    }
+  }
+
+  /**
+   * Notes news of a job's payload.
+   *
+   * @param payload absent while it is still on its way
+   */
+  void payloadArrived(Assignment assignment, @Nullable Content payload) {
+    Held job = jobs.get(assignment);
+    if (job != null && job.payload == null) {
+      Duration wait =
+          payload == null
+              ? leaseOf(job.award)
+              : MIN_WAIT.plusMillis(
+                  PATIENCE
+                      * bidder
+                          .expectedWait(job.bid)
+                          .plus(Duration.between(job.since, context.now()))
+                          .toMillis());
+      jobs.put(
+          assignment, new Held(job.award, job.bid, job.since, context.now().plus(wait), payload));
+    }
+  }
+
+  /** Removes the oldest job that waits for such a slot, and prefers one whose payload has come. */
+  Held next(Reservation.Purpose purpose) {
+    Held next =
+        waitingFor(purpose)
+            .filter(it -> it.payload != null)
+            .findFirst()
+            .or(() -> waitingFor(purpose).findFirst())
+            .orElseThrow();
+    remove(next.award.assignment());
     return next;
+  }
+
+  private Stream<Held> waitingFor(Reservation.Purpose purpose) {
+    return jobs.values().stream().filter(it -> it.bid.purpose().equals(purpose));
   }
 
   boolean has(Assignment assignment) {
     return jobs.containsKey(assignment);
   }
 
-  /** Forgets a job, whose award may then be presented anew. Returns whether it was held. */
-  boolean remove(Assignment assignment) {
-    return jobs.remove(assignment) != null;
+  boolean hasAny(Predicate<Assignment> wanted) {
+    return jobs.keySet().stream().anyMatch(wanted);
   }
 
-  /** Gives back the jobs that have waited for too long. */
+  /** Forgets a job, whose award may then be presented anew. Returns whether it was held. */
+  boolean remove(Assignment assignment) {
+    Held job = jobs.remove(assignment);
+    if (job != null) {
+      count(job, -1);
+    }
+    lookAt = jobs.isEmpty() ? Instant.MAX : lookAt;
+    return job != null;
+  }
+
+  /**
+   * Gives back the jobs that have waited for too long or in vain, and renews the leases of the
+   * others.
+   */
   void expire() {
-    while (nextDeadline().filter(context::isPast).isPresent()) {
-      giveBack(jobs.firstEntry().getKey());
+    if (context.isPast(lookAt)) {
+      lookAt = Instant.MAX;
+      for (Held job : List.copyOf(jobs.values())) {
+        if (context.isPast(job.until) || bidder.isWithdrawn(job.bid)) {
+          giveBack(job.award.assignment());
+        } else {
+          context.emit(new WorkerEffect.SendHeartbeat(job.award.assignment(), null));
+          lookSoon(job);
+        }
+      }
     }
   }
 
@@ -91,7 +189,7 @@ final class HeldJobs {
 
   /** Tells the requester that the job has not begun, and makes sure that it never does. */
   private void giveBack(Assignment assignment) {
-    jobs.remove(assignment);
+    remove(assignment);
     context.bids.forbid(assignment);
     Failure failure =
         Failure.transientFailure(FailureCode.WORK_FAILED, "no slot became free for the job");
@@ -99,7 +197,6 @@ final class HeldJobs {
   }
 
   Optional<Instant> nextDeadline() {
-    return Optional.ofNullable(jobs.firstEntry())
-        .map(first -> first.getValue().since.plus(MAX_WAIT));
+    return Optional.of(lookAt).filter(Instant.MAX::isAfter);
   }
 }

@@ -32,7 +32,7 @@ final class OpenAttempt {
    */
   static final Duration STOP_TIME = Duration.ofSeconds(6);
 
-  private static final int HEARTBEATS_PER_LEASE = 3;
+  static final int HEARTBEATS_PER_LEASE = 3;
 
   final Assignment assignment;
   final Reservation bid;

@@ -55,6 +55,7 @@ final class UnacknowledgedResults {
   private final Map<Assignment, Failure> failures = new BoundedMap<>(MAX_FAILURES);
 
   private long diskBytes;
+  private Instant checkAt = Instant.MAX;
 
   private static final class Kept {
     private final StoredResult about;
@@ -106,6 +107,7 @@ final class UnacknowledgedResults {
     }
     if (!isConnected) {
       write(kept);
+      checkLater(kept);
     }
     makeRoom();
     if (isConnected) {
@@ -169,21 +171,30 @@ final class UnacknowledgedResults {
     Kept kept = results.get(assignment);
     if (kept != null) {
       kept.isAwaited = false;
+      checkLater(kept);
       write(kept);
     }
   }
 
   /**
-   * Drops the results of a finished job, except those that a connected requester is about to
-   * acknowledge.
+   * Asks whether the results without a connected requester are still wanted. One that is not gets
+   * cancelled.
    */
-  void jobClosed(Predicate<Assignment> isOfJob) {
-    results.values().stream()
-        .filter(kept -> !kept.isAwaited)
-        .map(kept -> kept.about.assignment())
-        .filter(isOfJob)
-        .toList()
-        .forEach(this::acknowledged);
+  private void check() {
+    checkAt = Instant.MAX;
+    for (Kept kept : results.values()) {
+      if (!kept.isAwaited) {
+        context.emit(new WorkerEffect.CheckAttempt(kept.about.assignment()));
+        checkLater(kept);
+      }
+    }
+  }
+
+  /** The longer a result has been kept, the less often it is asked about. */
+  private void checkLater(Kept kept) {
+    Duration age = Duration.between(kept.about.since(), context.now());
+    checkAt =
+        min(checkAt, context.now().plus(OpenAttempt.CHECK_PAUSE).plusSeconds(age.toSeconds() / 8));
   }
 
   boolean has(Assignment assignment) {
@@ -196,10 +207,6 @@ final class UnacknowledgedResults {
 
   boolean isEmpty() {
     return results.isEmpty();
-  }
-
-  boolean areAllAwaited() {
-    return results.values().stream().allMatch(kept -> kept.isAwaited);
   }
 
   boolean isAnyAwaited() {
@@ -223,6 +230,7 @@ final class UnacknowledgedResults {
       }
     }
     results.putAll(newer);
+    checkAt = context.now().plus(OpenAttempt.CHECK_PAUSE);
     makeRoom();
     expire();
   }
@@ -302,6 +310,9 @@ final class UnacknowledgedResults {
 
   /** Copies to disk what is not acknowledged in time, and removes what is too old. */
   void expire() {
+    if (context.isPast(checkAt)) {
+      check();
+    }
     while (nextWrite().filter(context::isPast).isPresent()) {
       write(unwritten.getFirst());
     }
@@ -317,7 +328,8 @@ final class UnacknowledgedResults {
   }
 
   Optional<Instant> nextDeadline() {
-    Stream<Instant> regular = Stream.concat(nextExpiry().stream(), nextWrite().stream());
+    Stream<Instant> regular =
+        Stream.concat(nextExpiry().map(it -> min(it, checkAt)).stream(), nextWrite().stream());
     return Stream.concat(regular, retries.values().stream()).min(Instant::compareTo);
   }
 

@@ -25,16 +25,17 @@ import java.util.stream.Stream;
 
 /**
  * The worker of a peer: gives slots to requesters, accepts awards, starts handlers, and keeps
- * results until they are acknowledged. A job comes when a slot is free for it, and only a few short
- * ones wait here, as {@link HeldJobs}.
+ * results until they are acknowledged. A job comes when a slot is free for it, and only a few wait
+ * here, as {@link HeldJobs}.
  *
  * <p>Two guarantees hold whatever requesters and the network do. Reserved slots and attempts never
  * use more slots than there are; if assertions are enabled, this is verified after each event. And
  * an attempt runs at most once, because it begins only on a bid that this worker has made since its
  * start, and which it forgets together with the attempts on it.
  *
- * <p>A requester cannot cancel an attempt whose stream is broken. So the worker asks about such an
- * attempt every few seconds, and stops it as soon as the two meet again and it is not wanted.
+ * <p>A requester cannot cancel an attempt whose stream is broken. So the worker asks about such a
+ * result or attempt every few seconds, and stops it as soon as the two meet again and it is not
+ * wanted.
  *
  * <p>An attempt outlives its requester: the one that takes the job over attaches to it, and gets
  * the result. {@link AttemptHolders} says which requester is obeyed.
@@ -72,7 +73,7 @@ public final class Worker {
     results = new UnacknowledgedResults(context);
     bidder = new Bidder(context, random);
 
-    held = new HeldJobs(context);
+    held = new HeldJobs(context, bidder);
   }
 
   /**
@@ -92,6 +93,7 @@ public final class Worker {
     }
     dispatch(event);
     bidder.grantFree();
+    beginHeld();
     assert context.config.concurrency().keySet().stream().allMatch(this::isCountedRight)
         : context.capacity;
     nextDeadline =
@@ -126,14 +128,6 @@ public final class Worker {
     return bidder.load(cpu, memory);
   }
 
-  /**
-   * Whether an attempt or a result has lost its requester. Only then does the worker need to watch
-   * the broadcast outcomes.
-   */
-  public boolean hasLostRequester() {
-    return !open.values().stream().allMatch(each -> each.isConnected) || !results.areAllAwaited();
-  }
-
   /** Whether no attempt is open and no result is kept for its requester. */
   public boolean isIdle() {
     return open.isEmpty() && results.isEmpty();
@@ -150,23 +144,27 @@ public final class Worker {
   /** Whether the worker has an attempt or an unacknowledged result of this job. */
   public boolean hasJob(JobId job) {
     Predicate<Assignment> isOfJob = assignment -> assignment.attempt().job().equals(job);
-    return open.keySet().stream().anyMatch(isOfJob) || results.hasAny(isOfJob);
+    return open.keySet().stream().anyMatch(isOfJob)
+        || held.hasAny(isOfJob)
+        || results.hasAny(isOfJob);
   }
 
   private void dispatch(WorkerEvent event) {
     switch (event) {
       case WorkerEvent.OfferReceived offer -> bidder.offerReceived(offer);
-      case WorkerEvent.JobClosed(PeerId requester, JobId job) -> jobClosed(requester, job);
+
       case WorkerEvent.AwardReceived award -> awardReceived(award);
       case WorkerEvent.SuccessorArrived it -> successorArrived(it.award(), it.isEntitled());
       // Send heartbeats during the transfer, because a large payload on a slow link can outlast the
       // lease.
       case WorkerEvent.PayloadArriving(Assignment id) ->
-          find(id).filter(one -> !one.isRunning()).ifPresent(this::sendHeartbeat);
+          find(id)
+              .filter(one -> !one.isRunning())
+              .ifPresentOrElse(this::sendHeartbeat, () -> held.payloadArrived(id, null));
       case WorkerEvent.PayloadReceived(Assignment id, Content payload) ->
           find(id)
               .ifPresentOrElse(
-                  one -> payloadReceived(one, payload), () -> held.payloadReceived(id, payload));
+                  one -> payloadReceived(one, payload), () -> held.payloadArrived(id, payload));
       case WorkerEvent.ProgressMade(Assignment id, Progress progress) ->
           running(id).ifPresent(one -> progressMade(one, progress));
       case WorkerEvent.RunCompleted done ->
@@ -299,9 +297,14 @@ public final class Worker {
     return attempt;
   }
 
-  /** Gives the slot that has just been kept for its requester to a held job. */
+  /** Gives reserved slots to the held jobs that wait for them. */
+  private void beginHeld() {
+    for (var slot = bidder.takeForHeld(); slot != null; slot = bidder.takeForHeld()) {
+      begin(held.next(slot));
+    }
+  }
+
   private void begin(HeldJobs.Held job) {
-    bidder.pass(job.bid());
     OpenAttempt attempt = accept(job.award(), job.bid());
     attempt.connected(job.award().lease(), context.now());
     if (job.payload() != null) {
@@ -387,17 +390,6 @@ public final class Worker {
     }
   }
 
-  /**
-   * The job is over, so no requester will ask for an attempt whose connection is lost. A connected
-   * requester cancels its attempts itself.
-   */
-  private void jobClosed(PeerId requester, JobId job) {
-    Predicate<Assignment> isOfJob =
-        each -> each.requester().equals(requester) && each.attempt().job().equals(job);
-    results.jobClosed(isOfJob);
-    all(attempt -> !attempt.isConnected && isOfJob.test(attempt.assignment)).forEach(this::stop);
-  }
-
   private void handBack(OpenAttempt attempt) {
     String state = attempt.isRunning() ? "was not done yet" : "had not begun";
     Failure failure =
@@ -461,11 +453,10 @@ public final class Worker {
    * That is zero, too, if a held job takes it.
    */
   private Duration free(OpenAttempt attempt) {
-    Duration slotFor = bidder.keep(remove(attempt), attempt.bid);
-    Optional<HeldJobs.Held> next =
-        slotFor.isZero() ? Optional.empty() : held.next(attempt.bid.purpose());
-    next.ifPresent(this::begin);
-    return next.isPresent() ? Duration.ZERO : slotFor;
+    Demand demand = remove(attempt);
+    Duration slotFor = bidder.keep(demand, attempt.bid);
+    beginHeld();
+    return demand.reserved == 0 ? Duration.ZERO : slotFor;
   }
 
   private void stopped(Assignment assignment) {

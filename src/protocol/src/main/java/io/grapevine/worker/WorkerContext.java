@@ -23,7 +23,7 @@ final class WorkerContext {
   /** The bytes that the disk had room for when it was last measured. */
   long room = Long.MAX_VALUE;
 
-  /** The bytes of the large payloads of attempts that have a slot. */
+  /** The bytes of the large payloads of attempts that have a slot or are held. */
   long payloadBytes;
 
   private Instant now = Instant.MIN;

@@ -2,14 +2,12 @@ package io.grapevine.worker;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
-import io.grapevine.job.JobId;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.selection.Readiness;
-import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -30,9 +28,6 @@ public sealed interface WorkerEvent {
    */
   record OfferReceived(Offer offer, double cpu, double memory, Readiness readiness)
       implements WorkerEvent {}
-
-  /** The requester broadcast that the job is over. */
-  record JobClosed(PeerId requester, JobId job) implements WorkerEvent {}
 
   /**
    * A requester presents an award.

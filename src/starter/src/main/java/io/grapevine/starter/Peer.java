@@ -18,6 +18,7 @@ import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One running peer.
@@ -31,7 +32,7 @@ import java.util.Optional;
  * @param journal the peer's jobs
  * @param callbacks notifies clients that their jobs have ended, if this peer is the service
  * @param ledger the outcomes of all peers
- * @param ledgerSync reads missed outcomes from other peers
+ * @param ledgerSync reads missed outcomes from other peers; absent if this one keeps no ledger
  * @param limits for the exchange with other peers
  */
 public record Peer(
@@ -44,7 +45,7 @@ public record Peer(
     SqlJobJournal journal,
     CallbackAdmission callbacks,
     OutcomeLedger ledger,
-    LedgerSync ledgerSync,
+    @Nullable LedgerSync ledgerSync,
     NetworkConfig limits)
     implements AutoCloseable {
 
@@ -76,7 +77,7 @@ public record Peer(
     schedules.close();
     coordination.close();
     callbacks.close();
-    ledgerSync.close();
+    Optional.ofNullable(ledgerSync).ifPresent(LedgerSync::close);
     ledger.close();
     journal.close();
     network.close();

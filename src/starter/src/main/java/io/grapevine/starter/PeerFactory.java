@@ -181,12 +181,12 @@ final class PeerFactory {
     SqlJobJournal journal = openJournal(store, identity.peerId());
     boolean keepsAll = roles.contains(Role.REQUESTER) || jobs.keepAllOutcomes();
     Guests guests = location.isFirst() ? guests(store, identity.peerId()) : Guests.NONE;
-    OutcomeLedger ledger = store.ledger(identity.peerId(), keepsAll, guests);
+    OutcomeLedger ledger = store.ledger(identity.peerId(), guests);
 
     PeerNetwork peers = listen(identity, location, observers);
     Swarm host = peers.host();
     InstantSource clock = store.database().clock();
-    var limits = new NetworkConfig(spool, jobs.allowedWorkers(), guests);
+    var limits = new NetworkConfig(spool, jobs.allowedWorkers(), guests, keepsAll);
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
     HandlerRunner runner = runner(work, location, observers);
     runner.setStarting(isEmbedded && location.isFirst());
@@ -214,10 +214,9 @@ final class PeerFactory {
     Schedules schedules = new Schedules(journal.schedules(), coordination, clock);
 
     LedgerSync ledgerSync =
-        LedgerSync.start(peers, ledger, new MonotonicClock(clock), observers.network());
-    if (keepsAll) {
-      ledgerSync.serve();
-    }
+        keepsAll
+            ? LedgerSync.start(peers, ledger, new MonotonicClock(clock), observers.network())
+            : null;
     if (host instanceof Host own) {
       membership.serve(own, names);
     } else {

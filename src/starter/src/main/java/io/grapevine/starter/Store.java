@@ -20,7 +20,6 @@ import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.StoreException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -101,15 +100,10 @@ record Store(Database database, JournalConfig jobsKept, int outcomesKept) implem
     return SqlJobJournal.open(database, self, jobsKept, database.clock());
   }
 
-  /**
-   * @param keepsAll false to store only the outcomes that name this peer as their worker
-   */
-  OutcomeLedger ledger(PeerId self, boolean keepsAll, Guests guests) {
+  /** */
+  OutcomeLedger ledger(PeerId self, Guests guests) {
     return SqlOutcomeLedger.open(
-        database,
-        outcomesKept,
-        it -> !guests.isGuest(it.requester()) && (keepsAll || Objects.equals(self, it.worker())),
-        OutcomeCodec::read);
+        database, outcomesKept, it -> !guests.isGuest(it.requester()), OutcomeCodec::read);
   }
 
   boolean isShared() {

@@ -100,7 +100,7 @@ final class StreamTable {
   /**
    * Doubles the window of a stream that it limits, if there is room. Half of what a session may
    * leave unread stays for windows that have not grown. Halves a window that is too large. Call it
-   * when credit for half a window is due, which then is withheld.
+   * when credit is due, of which a shrinking window withholds its half.
    *
    * @return by how many bytes it grew; negative if it shrank
    */

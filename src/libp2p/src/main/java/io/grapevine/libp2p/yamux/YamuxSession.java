@@ -414,7 +414,7 @@ public final class YamuxSession {
   }
 
   private void creditIfDue(YamuxStream stream) {
-    boolean due = stream.unreportedCredit >= stream.window.size() / 2;
+    boolean due = stream.unreportedCredit >= stream.window.creditStep();
     if (due && !stream.finReceived && !stream.reset) {
       if (budget.pressed()) {
         creditHeldBack = true;

@@ -12,7 +12,6 @@ import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.ledger.LedgerEntry;
-import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
@@ -84,26 +83,13 @@ record NetworkReceiver(
 
   @Override
   public void outcomesHeard(OutcomeEnvelope envelope) {
-    OutcomeLedger ledger = components.ledger();
-    ledger.append(envelope, components.clock().instant());
-    List<Outcome> passing = envelope.outcomes().stream().filter(it -> !ledger.keeps(it)).toList();
-    if (!passing.isEmpty()) {
-      heard(passing);
-    }
+    components.ledger().append(envelope, components.clock().instant());
   }
 
   /** Notifies the listeners of new outcomes. */
   void appended(List<LedgerEntry> entries) {
-    heard(entries.stream().map(LedgerEntry::outcome).toList());
-  }
-
-  private void heard(List<Outcome> outcomes) {
-    post(
-        EventPriority.GOSSIP,
-        () -> {
-          worker.hear(outcomes);
-          listeners.notifyEach(each -> each.outcomesHeard(outcomes));
-        });
+    List<Outcome> outcomes = entries.stream().map(LedgerEntry::outcome).toList();
+    post(EventPriority.GOSSIP, () -> listeners.notifyEach(each -> each.outcomesHeard(outcomes)));
   }
 
   @Override

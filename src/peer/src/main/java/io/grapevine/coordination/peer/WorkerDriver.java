@@ -14,7 +14,6 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
@@ -160,13 +159,6 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
         runner.readiness(offer.type(), new Requirements(offer.requirements(), List.of()));
     withdrawIfUnable(offer.type());
     handle(new WorkerEvent.OfferReceived(offer, sample.cpu(), sample.memory(), readiness));
-  }
-
-  /** The outcomes of jobs arrived from their requesters. */
-  void hear(List<Outcome> outcomes) {
-    if (worker.hasLostRequester()) {
-      outcomes.forEach(each -> handle(new WorkerEvent.JobClosed(each.requester(), each.job())));
-    }
   }
 
   void handle(WorkerEvent event) {

@@ -72,7 +72,7 @@ public final class LedgerSync implements AutoCloseable {
 
   private final NetworkObserver observer;
   private final LedgerClient client;
-  private final LedgerServer server;
+
   private final Set<PeerId> forgers = Collections.newSetFromMap(new BoundedMap<>(MAX_FORGERS));
   private final CountDownLatch closed = new CountDownLatch(1);
   private final Semaphore changes = new Semaphore(0);
@@ -132,7 +132,7 @@ public final class LedgerSync implements AutoCloseable {
             .findFirst()
             .orElse(now.minus(FIRST_WINDOW));
     this.window = new Window(since, now);
-    this.server = new LedgerServer(ledger, clock);
+    network.host().register(new LedgerServer(ledger, clock).binding(observer));
     network
         .host()
         .addListener(
@@ -159,14 +159,6 @@ public final class LedgerSync implements AutoCloseable {
       PeerNetwork network, OutcomeLedger ledger, InstantSource clock, NetworkObserver observer) {
     return new LedgerSync(
         network, ledger, clock, InstantSource.system(), observer, READ_LIMIT, TICK);
-  }
-
-  /**
-   * Lets other peers read this ledger. They take its answer to be complete, so a ledger that keeps
-   * only some outcomes must not be served.
-   */
-  public void serve() {
-    network.host().register(server.binding(observer));
   }
 
   private void run() {

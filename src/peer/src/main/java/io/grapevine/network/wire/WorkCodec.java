@@ -67,8 +67,8 @@ public final class WorkCodec {
       case WorkMessage.Reset _ -> frame.setReset(Reset.getDefaultInstance());
       case WorkMessage.LargeResult it ->
           frame.getLargeResultBuilder().setNextAwardMs(WireFields.millis(it.slotFor(), 0));
-      case WorkMessage.Confirmation(boolean hasPayload) ->
-          frame.getConfirmationBuilder().setHasPayload(hasPayload);
+      case WorkMessage.Confirmation(boolean hasPayload, long offset) ->
+          frame.getConfirmationBuilder().setHasPayload(hasPayload).setPayloadOffset(offset);
       case WorkMessage.Decline decline ->
           frame
               .getDeclineBuilder()
@@ -131,6 +131,7 @@ public final class WorkCodec {
         .setMayWait(award.mayWait())
         .setSideStream(award.onSideStream())
         .setUnstarted(award.unstarted())
+        .setResultOffset(award.resultOffset())
         .setSubmitter(Objects.requireNonNullElse(award.submitter(), ""))
         .build();
   }
@@ -153,7 +154,10 @@ public final class WorkCodec {
           new WorkMessage.LargeResult(
               WireFields.duration(frame.getLargeResult().getNextAwardMs(), 0));
       case AWARD -> decode(frame.getAward());
-      case CONFIRMATION -> new WorkMessage.Confirmation(frame.getConfirmation().getHasPayload());
+      case CONFIRMATION ->
+          new WorkMessage.Confirmation(
+              frame.getConfirmation().getHasPayload(),
+              WireFields.size(frame.getConfirmation().getPayloadOffset()));
       case DECLINE ->
           new WorkMessage.Decline(
               WireFields.reason(
@@ -203,7 +207,8 @@ public final class WorkCodec {
         submitter.isEmpty() ? null : submitter,
         award.getMayWait(),
         award.getSideStream(),
-        WireFields.between(award.getUnstarted(), 0, award.getAttempt() - 1, "unstarted"));
+        WireFields.between(award.getUnstarted(), 0, award.getAttempt() - 1, "unstarted"),
+        WireFields.size(award.getResultOffset()));
   }
 
   private static ByteString token(AwardToken token) {

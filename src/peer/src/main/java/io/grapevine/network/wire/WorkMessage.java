@@ -25,6 +25,7 @@ public sealed interface WorkMessage {
    * @param mayWait whether the worker may hold the job until a slot is free
    * @param onSideStream whether the attempt has its stream to itself
    * @param unstarted how many of the job's earlier awards certainly never started
+   * @param resultOffset how many bytes of the result have come on earlier streams
    */
   record Award(
       AttemptId attempt,
@@ -41,11 +42,15 @@ public sealed interface WorkMessage {
       @Nullable String submitter,
       boolean mayWait,
       boolean onSideStream,
-      int unstarted)
+      int unstarted,
+      long resultOffset)
       implements WorkMessage {}
 
-  /** From the worker: it accepts the award, and says whether it has the payload already. */
-  record Confirmation(boolean hasPayload) implements WorkMessage {}
+  /**
+   * From the worker: it accepts the award, and says whether it has the payload already, or else how
+   * many of its bytes.
+   */
+  record Confirmation(boolean hasPayload, long payloadOffset) implements WorkMessage {}
 
   /** From the worker: it does not accept the award. */
   record Decline(DeclineReason reason, String detail) implements WorkMessage {}

@@ -153,10 +153,16 @@ final class Lease implements AutoCloseable {
    * @throws Owners.EpochOverException if it is over
    */
   void fence(WriteBatch batch) throws SQLException {
-    if (lost.get() || !owners.holds(batch, epoch)) {
-      lost.set(true);
+    if (lost.get()) {
       throw new Owners.EpochOverException();
     }
+    owners.hold(
+        batch,
+        epoch,
+        () -> {
+          lost.set(true);
+          throw new Owners.EpochOverException();
+        });
   }
 
   /**

@@ -52,11 +52,12 @@ final class Owners {
     return epoch.isEmpty() ? 0 : epoch.getFirst();
   }
 
-  /** Whether the epoch is current. If it is, it cannot end before this transaction ends. */
-  boolean holds(WriteBatch batch, long epoch) throws SQLException {
-    return batch.exists(
+  /** Checks that the epoch is current. If it is, it cannot end before this transaction ends. */
+  void hold(WriteBatch batch, long epoch, Runnable ifOver) throws SQLException {
+    batch.defer(
         "SELECT 1 FROM owners WHERE peer = ? AND epoch = ? AND fenced = 0"
             + dialect.rowLock(" FOR SHARE"),
+        ifOver,
         self.toString(),
         epoch);
   }

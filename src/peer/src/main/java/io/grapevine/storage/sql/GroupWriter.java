@@ -374,8 +374,9 @@ public final class GroupWriter implements AutoCloseable {
       target.connection().setAutoCommit(false);
     }
     if (dialect == Dialect.POSTGRESQL) {
-      target.query(
-          Postgres.BEGIN, (_, _) -> true, System.nanoTime() - impatientUntil < 0 ? "250ms" : "5s");
+      target.pipeline();
+      target.defer(
+          Postgres.BEGIN, () -> {}, System.nanoTime() - impatientUntil < 0 ? "250ms" : "5s");
     }
     for (Waiting waiting : group) {
       waiting.write().addTo(target);

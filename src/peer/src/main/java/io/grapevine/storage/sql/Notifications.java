@@ -110,7 +110,9 @@ public final class Notifications implements AutoCloseable {
       String text = sender + " " + String.join(" ", hints);
       var _ =
           writer.submit(
-              batch -> batch.query("SELECT pg_notify(?, ?)", (_, _) -> true, CHANNEL, text));
+              batch -> batch.defer("SELECT pg_notify(?, ?)", () -> {}, CHANNEL, text),
+              0,
+              GroupWriter.LAZY);
     }
     unsent.clear();
   }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.RowMapper;
 import org.springframework.jdbc.core.RowMapperResultSetExtractor;
@@ -22,6 +23,8 @@ import org.springframework.jdbc.core.RowMapperResultSetExtractor;
  * Statements stay prepared as long as the connection lasts, so their texts must be constant.
  */
 public final class WriteBatch {
+  private static final int MAX_DEFERRED = 3;
+
   private final Connection connection;
   private final Map<String, Batch> batches = new LinkedHashMap<>();
   private final Map<String, PreparedStatement> queries = new LinkedHashMap<>();
@@ -46,8 +49,48 @@ public final class WriteBatch {
     }
   }
 
+  /** The queries that travel with the next statement. */
+  private final List<Deferred> deferred = new ArrayList<>();
+
+  private boolean isPipelined;
+
+  private record Deferred(String sql, List<Object> values, Runnable ifEmpty) {}
+
   WriteBatch(Connection connection) {
     this.connection = connection;
+  }
+
+  /**
+   * Lets {@link #defer} save round trips. The driver has to accept several statements in one, as
+   * PostgreSQL's does.
+   */
+  void pipeline() {
+    isPipelined = true;
+  }
+
+  /**
+   * Runs a query before the next statement, and in the same round trip. It runs only once for a
+   * group.
+   *
+   * @param ifEmpty runs if there is no row, and may throw to roll the transaction back
+   */
+  public void defer(String sql, Runnable ifEmpty, Object... values) throws SQLException {
+    if (confirmed.add(List.of(sql, List.of(values)))) {
+      deferred.add(new Deferred(sql, List.of(values), ifEmpty));
+      // Each combination of statements stays prepared, so there must be few.
+      if (!isPipelined || deferred.size() > MAX_DEFERRED) {
+        sendDeferred();
+      }
+    }
+  }
+
+  private void sendDeferred() throws SQLException {
+    if (!deferred.isEmpty()) {
+      Deferred last = deferred.removeLast();
+      if (query(last.sql(), (_, _) -> true, last.values().toArray()).isEmpty()) {
+        last.ifEmpty().run();
+      }
+    }
   }
 
   /**
@@ -86,14 +129,18 @@ public final class WriteBatch {
   /** Runs a statement that returns rows now, before any row of this group is sent. */
   public <T> List<T> query(String sql, RowMapper<T> mapper, @Nullable Object... values)
       throws SQLException {
-    try (ResultSet rows = prepare(sql, values).executeQuery()) {
+    return read(run(sql, List.<@Nullable Object[]>of(values)), mapper);
+  }
+
+  private static <T> List<T> read(PreparedStatement done, RowMapper<T> mapper) throws SQLException {
+    try (ResultSet rows = done.getResultSet()) {
       return new RowMapperResultSetExtractor<>(mapper).extractData(rows);
     }
   }
 
   /** Runs a change now, before any row of this group is sent. Returns how many rows it changed. */
   public int execute(String sql, @Nullable Object... values) throws SQLException {
-    return prepare(sql, values).executeUpdate();
+    return run(sql, List.<@Nullable Object[]>of(values)).getUpdateCount();
   }
 
   /**
@@ -103,10 +150,7 @@ public final class WriteBatch {
   public <T> List<T> queryAll(String sql, RowMapper<T> mapper, List<@Nullable Object[]> rows)
       throws SQLException {
     if (takesColumns(sql) && !rows.isEmpty()) {
-      bindColumns(statement(sql), rows);
-      try (ResultSet found = statement(sql).executeQuery()) {
-        return new RowMapperResultSetExtractor<>(mapper).extractData(found);
-      }
+      return read(run(sql, rows), mapper);
     }
     List<T> found = new ArrayList<>();
     for (@Nullable Object[] row : rows) {
@@ -118,8 +162,7 @@ public final class WriteBatch {
   /** Like {@link #queryAll}, for a change that returns nothing. */
   public void executeAll(String sql, List<@Nullable Object[]> rows) throws SQLException {
     if (takesColumns(sql) && !rows.isEmpty()) {
-      bindColumns(statement(sql), rows);
-      statement(sql).executeUpdate();
+      run(sql, rows);
       return;
     }
     for (@Nullable Object[] row : rows) {
@@ -147,12 +190,33 @@ public final class WriteBatch {
     return statement;
   }
 
-  private PreparedStatement prepare(String sql, @Nullable Object... values) throws SQLException {
-    PreparedStatement statement = statement(sql);
+  /**
+   * Runs a statement behind the deferred queries. It has one row of values, unless it takes
+   * columns.
+   */
+  private PreparedStatement run(String sql, List<@Nullable Object[]> rows) throws SQLException {
+    List<Deferred> ahead = List.copyOf(deferred);
+    deferred.clear();
+    PreparedStatement statement =
+        statement(
+            ahead.isEmpty()
+                ? sql
+                : ahead.stream()
+                    .map(Deferred::sql)
+                    .collect(Collectors.joining(";", "", ";" + sql)));
+    Object[] first = ahead.stream().flatMap(it -> it.values().stream()).toArray();
+    bind(statement, 0, first);
     if (takesColumns(sql)) {
-      bindColumns(statement, List.<@Nullable Object[]>of(values));
+      bindColumns(statement, first.length, rows);
     } else {
-      bind(statement, values);
+      bind(statement, first.length, rows.getFirst());
+    }
+    statement.execute();
+    for (Deferred query : ahead) {
+      if (read(statement, (_, _) -> true).isEmpty()) {
+        query.ifEmpty().run();
+      }
+      statement.getMoreResults();
     }
     return statement;
   }
@@ -182,13 +246,12 @@ public final class WriteBatch {
     for (Write last : afterRows) {
       last.addTo(this);
     }
+    sendDeferred();
   }
 
   /** Closes the statements, and leaves the connection open. */
   void close() throws SQLException {
-    for (Batch batch : batches.values()) {
-      batch.statement.close();
-    }
+
     for (PreparedStatement query : queries.values()) {
       query.close();
     }
@@ -201,6 +264,7 @@ public final class WriteBatch {
     }
     used.clear();
     confirmed.clear();
+    deferred.clear();
     afterRows.clear();
     gathered.clear();
   }
@@ -211,23 +275,23 @@ public final class WriteBatch {
       if (!sql.startsWith("INSERT") && !sql.startsWith("UPDATE") && !sql.startsWith("DELETE")) {
         throw new IllegalArgumentException("not an INSERT, UPDATE or DELETE: " + sql);
       }
-      batch = new Batch(connection.prepareStatement(sql), takesColumns(sql));
+      batch = new Batch(sql);
       batches.put(sql, batch);
     }
     used.add(sql);
     return batch;
   }
 
-  private static void bind(PreparedStatement statement, @Nullable Object... values)
+  private static void bind(PreparedStatement statement, int offset, @Nullable Object... values)
       throws SQLException {
     for (int i = 0; i < values.length; i++) {
       switch (values[i]) {
-        case null -> statement.setObject(i + 1, null);
-        case byte[] bytes -> statement.setBytes(i + 1, bytes);
+        case null -> statement.setObject(offset + i + 1, null);
+        case byte[] bytes -> statement.setBytes(offset + i + 1, bytes);
         // Peers can send texts that PostgreSQL rejects.
-        case String text -> statement.setString(i + 1, WellFormedText.of(text));
-        case Long number -> statement.setLong(i + 1, number);
-        case Integer number -> statement.setInt(i + 1, number);
+        case String text -> statement.setString(offset + i + 1, WellFormedText.of(text));
+        case Long number -> statement.setLong(offset + i + 1, number);
+        case Integer number -> statement.setInt(offset + i + 1, number);
         case Object other ->
             throw new IllegalArgumentException("a column cannot hold a " + other.getClass());
       }
@@ -239,8 +303,8 @@ public final class WriteBatch {
     return sql.contains("FROM unnest(");
   }
 
-  private static void bindColumns(PreparedStatement statement, List<@Nullable Object[]> rows)
-      throws SQLException {
+  private static void bindColumns(
+      PreparedStatement statement, int offset, List<@Nullable Object[]> rows) throws SQLException {
     for (int column = 0; column < rows.getFirst().length; column++) {
       // A column of nulls needs no array, since unnest fills up the shorter ones.
       Object array = null;
@@ -251,20 +315,18 @@ public final class WriteBatch {
           Array.set(array, row, value instanceof String text ? WellFormedText.of(text) : value);
         }
       }
-      statement.setObject(column + 1, array);
+      statement.setObject(offset + column + 1, array);
     }
   }
 
-  private static final class Batch {
-    private final PreparedStatement statement;
-    private final boolean takesColumns;
+  private final class Batch {
+    private final String sql;
     private final List<@Nullable Object[]> rows = new ArrayList<>();
     private final List<@Nullable Supplier<? extends RuntimeException>> expectations =
         new ArrayList<>();
 
-    Batch(PreparedStatement statement, boolean takesColumns) {
-      this.statement = statement;
-      this.takesColumns = takesColumns;
+    Batch(String sql) {
+      this.sql = sql;
     }
 
     void add(@Nullable Supplier<? extends RuntimeException> otherwise, @Nullable Object... values) {
@@ -273,15 +335,18 @@ public final class WriteBatch {
     }
 
     void send() throws SQLException {
-      if (takesColumns) {
-        bindColumns(statement, rows);
+      if (takesColumns(sql)) {
+        PreparedStatement statement = run(sql, rows);
         // The writer finds out which write is at fault by repeating each one alone.
-        check(0, statement.executeUpdate() == rows.size());
+        check(0, statement.getUpdateCount() == rows.size());
         statement.clearParameters();
         return;
       }
+      sendDeferred();
+      PreparedStatement statement = statement(sql);
+      statement.clearBatch();
       for (@Nullable Object[] row : rows) {
-        bind(statement, row);
+        bind(statement, 0, row);
         statement.addBatch();
       }
       int[] counts = statement.executeBatch();
@@ -297,8 +362,7 @@ public final class WriteBatch {
       }
     }
 
-    void clear() throws SQLException {
-      statement.clearBatch();
+    void clear() {
       rows.clear();
       expectations.clear();
     }

@@ -41,6 +41,9 @@ public record Announcement(
     Duration pausedFor,
     List<String> capabilities,
     Map<WorkType, String> obstacles) {
+  /** The capability of a peer that subscribes to the outcomes, and serves its ledger. */
+  public static final String LEDGER = "ledger";
+
   /** The maximum length of a peer's name. */
   public static final int MAX_NAME_LENGTH = 63;
 
@@ -119,5 +122,21 @@ public record Announcement(
         && text.length() <= MAX_NAME_LENGTH
         && text.equals(text.strip())
         && text.chars().allMatch(character -> character >= ' ' && character <= '~');
+  }
+
+  /** Returns this announcement with these capabilities in place of its own. */
+  public Announcement withCapabilities(List<String> others) {
+    return new Announcement(
+        peer,
+        name,
+        workTypes,
+        load,
+        version,
+        variants,
+        attributes,
+        interval,
+        pausedFor,
+        others,
+        obstacles);
   }
 }
