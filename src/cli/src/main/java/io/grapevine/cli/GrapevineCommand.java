@@ -82,6 +82,7 @@ public final class GrapevineCommand {
             .addSubcommand(new InviteCommand(terminal, peer))
             .addSubcommand(new MembersCommand(terminal, peer))
             .addSubcommand(new AppointCommand(terminal, peer))
+            .addSubcommand(new AllowCommand(terminal, peer))
             .addSubcommand(new RemoveCommand(terminal, peer))
             .addSubcommand(new LeaveCommand(terminal, peer))
             .addSubcommand(new PauseCommand(terminal, peer))

@@ -4,18 +4,51 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.resources.AddressScope;
 import io.grapevine.membership.Invitation;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
 /** Prints only the invitation to stdout, so that scripts can capture it. */
 @Command(name = "invite", description = "Print an invitation for another machine.")
-record InviteCommand(Terminal terminal, PeerClient peer) implements Callable<Integer> {
+final class InviteCommand implements Callable<Integer> {
+  private final Terminal terminal;
+  private final PeerClient peer;
+
+  @Parameters(paramLabel = "TYPE", description = "The work types that the machine may do.")
+  List<String> types = new ArrayList<>();
+
+  @Option(
+      names = "--pool",
+      paramLabel = "NAME",
+      description = "Admit any number of such workers, until the pool is removed.")
+  @Nullable String pool;
+
+  @Option(names = "--member", description = "Give the machine all rights in place of types.")
+  boolean member;
+
+  InviteCommand(Terminal terminal, PeerClient peer) {
+    this.terminal = terminal;
+    this.peer = peer;
+  }
+
   @Override
   public Integer call() throws IOException {
-    JsonNode response = peer.call("POST", "/network/invitations");
+    if (types.isEmpty() != member) {
+      List.of(
+              "Say what the new machine may do:",
+              "  grapevine invite TYPE...              a worker that gets only jobs of these types",
+              "  grapevine invite --pool NAME TYPE...  any number of such workers",
+              "  grapevine invite --member             a machine that may read and run every job")
+          .forEach(terminal::note);
+      return ExitCode.USAGE;
+    }
+    JsonNode response = peer.call("/network/invitations", Members.withRights("POST", types, pool));
     String line = response.path("line").asString("");
     List<Multiaddr> addresses = Invitation.parse(line).addresses();
     terminal.note("On the other machine, add --join to grapevine work or serve, and paste this:");
@@ -23,7 +56,9 @@ record InviteCommand(Terminal terminal, PeerClient peer) implements Callable<Int
     terminal.note(
         response.path("singleUse").asBoolean(false)
             ? "It works for one machine, for a day, while this peer runs. Keep it secret."
-            : "It works for any number of machines. Keep it secret: it is the key.");
+            : pool != null
+                ? "It works for any number of machines, until you remove the pool. Keep it secret."
+                : "It works for any number of machines. Keep it secret: it is the key.");
     response
         .path("warning")
         .stringValueOpt()

@@ -2,13 +2,38 @@ package io.grapevine.cli;
 
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
+import java.net.http.HttpRequest;
 import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
-/** The members of the network, as the REST API lists them. */
+/** The members and the pools of the network, as the REST API lists them. */
 record Members(List<JsonNode> items) {
   static Members of(PeerClient peer) throws IOException {
-    return new Members(peer.call("GET", "/network/members").path("items").valueStream().toList());
+    JsonNode all = peer.call("GET", "/network/members");
+    return new Members(
+        Stream.concat(all.path("items").valueStream(), all.path("pools").valueStream()).toList());
+  }
+
+  /** Makes a request that gives a machine these types, or all rights if there are none. */
+  static UnaryOperator<HttpRequest.Builder> withRights(
+      String method, List<String> types, @Nullable String pool) {
+    ObjectNode body =
+        JsonNodeFactory.instance
+            .objectNode()
+            .put("member", types.isEmpty())
+            .put("pool", pool)
+            .removeNulls();
+    types.forEach(body.putArray("types")::add);
+    return request ->
+        request
+            .header("Content-Type", "application/json")
+            .method(method, HttpRequest.BodyPublishers.ofString(body.toString()));
   }
 
   /**
@@ -52,12 +77,30 @@ record Members(List<JsonNode> items) {
     return List.of(
         member.path("name").stringValueOpt().orElse("(new machine)"),
         state(member) + (pause.isString() ? ", paused until " + Terminal.localTime(pause) : ""),
-        member.path("administrator").asBoolean(false) ? "administrator" : "member",
+        role(member),
         member.path("version").asString(""),
         member.path("peerId").asString(""));
   }
 
+  private static String role(JsonNode member) {
+    if (member.path("types").isEmpty()) {
+      return member.path("administrator").asBoolean(false) ? "administrator" : "member";
+    }
+    String types =
+        member
+            .path("types")
+            .valueStream()
+            .map(JsonNode::asString)
+            .collect(Collectors.joining(", "));
+    return "worker for "
+        + types
+        + member.path("pool").stringValueOpt().map(it -> " in pool " + it).orElse("");
+  }
+
   private static String state(JsonNode member) {
+    if (!member.has("connected") && member.has("types")) {
+      return "pool";
+    }
     if (member.path("self").asBoolean(false)) {
       return "this machine";
     }

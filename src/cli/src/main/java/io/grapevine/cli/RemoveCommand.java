@@ -7,7 +7,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Parameters;
 
 /** Removes a member, and lists the machines that it invited, since a thief may have added them. */
-@Command(name = "remove", description = "Remove a machine from the network.")
+@Command(name = "remove", description = "Remove a machine or a pool from the network.")
 final class RemoveCommand implements Callable<Integer> {
   private final Terminal terminal;
   private final PeerClient peer;
@@ -26,6 +26,9 @@ final class RemoveCommand implements Callable<Integer> {
     peer.call("DELETE", "/network/members/" + id);
     String label = machine.equals(id) ? id : "%s (%s)".formatted(machine, id);
     terminal.print(label + " is removed. The others disconnect it now, or when they are back.");
+    terminal.note(
+        "This machine's unused invitations for single machines no longer work. Those of other pools"
+            + " do.");
     Members invited = Members.of(peer).where("invitedBy", id);
     if (!invited.items().isEmpty()) {
       terminal.print("It invited these machines, which stay. Remove those that you do not know:");

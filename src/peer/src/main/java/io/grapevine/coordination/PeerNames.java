@@ -153,11 +153,14 @@ public final class PeerNames {
       names.keySet().stream()
           .filter(known -> !known.equals(self))
           .findFirst()
-          .ifPresent(
-              oldest -> {
-                forget(oldest);
-                archive.remove(oldest);
-              });
+          .ifPresent(this::remove);
+    }
+  }
+
+  /** Forgets a peer that will not come back. */
+  public synchronized void remove(PeerId peer) {
+    if (forget(peer) != null) {
+      archive.remove(peer);
     }
   }
 

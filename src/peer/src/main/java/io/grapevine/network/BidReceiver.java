@@ -54,26 +54,32 @@ final class BidReceiver {
     offers.put(offer.id(), offer.type());
   }
 
-  private boolean mayDo(Bid bid) {
-    WorkType type = offers.get(bid.offer());
+  private boolean mayDo(PeerId worker, long offer) {
+    WorkType type = offers.get(offer);
     Guests guests = context.config().guests();
-    return type == null ? !guests.isGuest(bid.worker()) : guests.mayDo(bid.worker(), type);
+    return type == null ? !guests.isGuest(worker) : guests.mayDo(worker, type);
+  }
+
+  private void refuse(PeerId worker, long offer) {
+    context
+        .events()
+        .schedulerEvent(
+            new SchedulerEvent.RefusalReceived(
+                new Refusal(
+                    offer,
+                    worker,
+                    RefusalReason.NOT_ALLOWED,
+                    context.config().guests().objectionTo(worker))));
   }
 
   /** Passes a message from an authenticated sender to the scheduler. */
   void receive(PeerId sender, BidMessage message) {
     var allowed = context.config().allowedWorkers();
     switch (message) {
-      case BidMessage.Placed(Bid bid) when !mayDo(bid) ->
-          receive(
-              sender,
-              new BidMessage.Refused(
-                  new Refusal(
-                      bid.offer(),
-                      sender,
-                      RefusalReason.NOT_ALLOWED,
-                      "it is a remote worker, and the type is not in"
-                          + " grapevine.jobs.remote-types")));
+      case BidMessage.Placed(Bid bid) when !mayDo(sender, bid.offer()) ->
+          refuse(sender, bid.offer());
+      case BidMessage.Refused(Refusal refusal) when !mayDo(sender, refusal.offer()) ->
+          refuse(sender, refusal.offer());
       case BidMessage.Placed(Bid bid) when allowed.isEmpty() || allowed.contains(sender) ->
           context.events().schedulerEvent(new SchedulerEvent.BidReceived(bid));
       case BidMessage.Placed _ -> context.observer().bidDropped();

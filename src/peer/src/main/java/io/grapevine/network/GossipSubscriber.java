@@ -48,9 +48,11 @@ final class GossipSubscriber {
     if (context.config().keepsLedger()) {
       gossip.subscribe(
           Topics.OUTCOMES,
-          (_, message) -> {
+          (author, message) -> {
             OutcomeEnvelope outcomes = OutcomeCodec.open(message);
-            return () -> context.events().outcomesHeard(outcomes);
+            return context.config().guests().isGuest(author)
+                ? () -> {}
+                : () -> context.events().outcomesHeard(outcomes);
           });
       // Mere workers do not pass outcomes on, so the peers with a ledger need connections to each
       // other.
@@ -61,7 +63,9 @@ final class GossipSubscriber {
         (author, message) -> {
           AnnouncementCodec.Decoded decoded = AnnouncementCodec.decode(message, author);
           return () -> {
-            context.events().announcementHeard(decoded.announcement());
+            context
+                .events()
+                .announcementHeard(context.config().guests().permitted(decoded.announcement()));
             discover(decoded);
           };
         });

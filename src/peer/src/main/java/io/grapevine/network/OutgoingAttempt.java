@@ -201,10 +201,10 @@ final class OutgoingAttempt implements WorkStream.Receiver {
       return;
     }
     if (!context.config().guests().mayDo(award.worker(), job.type())) {
-      // The slot dates from a time when this worker was an instance.
+      // The slot dates from a time when this worker had more rights.
       Failure former =
           Failure.transientFailure(
-              FailureCode.WORKER_STOPPING, "the worker has lost its lease in the store");
+              FailureCode.WORKER_STOPPING, context.config().guests().objectionTo(award.worker()));
       report(new AttemptEvent.WorkFailed(award.attempt(), former, false, Duration.ZERO));
       abandon(AttemptEnd.NOT_BEGUN);
       return;

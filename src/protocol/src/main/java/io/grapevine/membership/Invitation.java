@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.grapevine.job.Version;
 import io.grapevine.job.data.Digest;
+import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
@@ -37,8 +38,14 @@ public record Invitation(
    *
    * @param network the id of the list
    * @param secret random bytes
+   * @param isPool whether any number of machines can join with it, for as long as its pool exists
    */
-  public record Ticket(Digest network, Digest secret) {
+  public record Ticket(Digest network, Digest secret, boolean isPool) {
+    /** The key whose peer id stands for the pool on the list. */
+    public KeyPair poolKey() {
+      return KeyPair.fromSeed(secret.toBytes());
+    }
+
     /** Omits the secret, so that it cannot leak into logs. */
     @Override
     public String toString() {
@@ -54,6 +61,7 @@ public record Invitation(
 
   private static final byte KEY_ONLY = 1;
   private static final byte WITH_TICKET = 2;
+  private static final byte FOR_POOL = 3;
   private static final int CHECKSUM_BYTES = 4;
 
   /** Drops the addresses beyond {@link #MAX_ADDRESSES}. */
@@ -74,7 +82,7 @@ public record Invitation(
   public String toLine() {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
     write(content, version.getBytes(US_ASCII));
-    content.write(ticket == null ? KEY_ONLY : WITH_TICKET);
+    content.write(ticket == null ? KEY_ONLY : ticket.isPool() ? FOR_POOL : WITH_TICKET);
     content.writeBytes(key.toBytes());
     if (ticket != null) {
       content.writeBytes(ticket.network().toBytes());
@@ -137,7 +145,7 @@ public record Invitation(
       throw broken();
     }
     byte form = content.get();
-    if (form != KEY_ONLY && form != WITH_TICKET) {
+    if (form != KEY_ONLY && form != WITH_TICKET && form != FOR_POOL) {
       throw new MalformedException(
           "The invitation comes from Grapevine %s, and this machine has %s. Install the same version on both."
               .formatted(version, Version.CURRENT));
@@ -147,7 +155,7 @@ public record Invitation(
     if (form != KEY_ONLY) {
       Digest network = Statement.digest(content);
       Digest secret = Statement.digest(content);
-      ticket = new Ticket(network, secret);
+      ticket = new Ticket(network, secret, form == FOR_POOL);
     }
     PeerId inviter = PeerId.decode(next(content));
     List<Multiaddr> addresses = new ArrayList<>();

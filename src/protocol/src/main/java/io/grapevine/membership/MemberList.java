@@ -31,6 +31,10 @@ import java.util.stream.Stream;
  *       wins against what happens at the same time, and a later invitation wins against it.
  *   <li>The removal of an administrator names those of its statements that stay valid, so that it
  *       cannot add any with an earlier date.
+ *   <li>An admission replaces those of its subject that it names. Of several that remain, one with
+ *       limited {@link Rights} wins. An administrator has all rights.
+ *   <li>A pool is admitted like a machine, under a key that comes from its secret. Its machines are
+ *       not on the list: each shows a statement that it has signed with that key.
  *   <li>Each term has its own room. A statement that is not valid or does not fit is dropped. If a
  *       later statement makes it valid, it comes again with the list of a peer that has it.
  * </ul>
@@ -67,6 +71,9 @@ public final class MemberList {
   /** Maps each member to a statement that grants its membership. */
   private final Map<PeerId, Statement> members = new LinkedHashMap<>();
 
+  /** The same for each pool. */
+  private final Map<PeerId, Statement> pools = new LinkedHashMap<>();
+
   /**
    * @param checked statements whose signatures were checked before
    */
@@ -96,9 +103,19 @@ public final class MemberList {
         }
       }
     }
-    valid.values().stream()
-        .filter(statement -> statement.kind != Kind.REMOVE && ends(statement).isEmpty())
-        .forEach(statement -> members.putIfAbsent(statement.subject, statement));
+    members.putAll(administrators);
+    admissions()
+        .sorted(Comparator.comparing(it -> it.rights.isFull()))
+        .filter(it -> !administrators.containsKey(it.subject))
+        .forEach(it -> (it.rights.isPool() ? pools : members).putIfAbsent(it.subject, it));
+  }
+
+  /** The admissions that were neither ended nor replaced. */
+  private Stream<Statement> admissions() {
+    List<Statement> all = valid.values().stream().filter(it -> it.kind == Kind.ADMIT).toList();
+    Set<Digest> replaced = new LinkedHashSet<>();
+    all.forEach(it -> replaced.addAll(it.seen));
+    return all.stream().filter(it -> !replaced.contains(it.id) && ends(it).isEmpty());
   }
 
   /**
@@ -154,7 +171,14 @@ public final class MemberList {
       return of(
           List.of(
               Statement.sign(
-                  founder, Kind.FOUND, NO_TERM, number, nonce, founder.peerId(), Set.of())));
+                  founder,
+                  Kind.FOUND,
+                  NO_TERM,
+                  number,
+                  nonce,
+                  founder.peerId(),
+                  Rights.FULL,
+                  Set.of())));
     } catch (MalformedException impossible) {
       throw new IllegalStateException("a peer's own signature is valid", impossible);
     }
@@ -167,7 +191,66 @@ public final class MemberList {
 
   /** Signs the statement with which a peer shows that it acts for the founder. */
   public Statement delegate(KeyPair founder, PeerId peer) {
-    return Statement.sign(founder, Kind.DELEGATE, id(), 0, NO_TERM, peer, Set.of());
+    return Statement.sign(founder, Kind.DELEGATE, id(), 0, NO_TERM, peer, Rights.FULL, Set.of());
+  }
+
+  /**
+   * Signs the statement with which a machine shows that it has the secret of a pool. It is of no
+   * use to any other.
+   */
+  public static Statement poolProof(Invitation.Ticket ticket, PeerId machine) {
+    KeyPair pool = ticket.poolKey();
+    return Statement.sign(
+        pool,
+        Kind.DELEGATE,
+        ticket.network(),
+        0,
+        Digest.of(pool.peerId().toBytes()),
+        machine,
+        Rights.FULL,
+        Set.of());
+  }
+
+  /**
+   * The pool to which a machine belongs by the statements that it shows, even if that pool was
+   * removed.
+   *
+   * @throws MalformedException if the signature is forged
+   */
+  public Optional<PeerId> poolOf(PeerId machine, Collection<Statement> shown)
+      throws MalformedException {
+    Optional<Statement> proof =
+        shown.stream()
+            .filter(
+                it ->
+                    it.kind == Kind.DELEGATE && it.term.equals(id()) && it.subject.equals(machine))
+            .findFirst();
+    Optional<PeerId> pool =
+        proof.flatMap(
+            own ->
+                valid.values().stream()
+                    .filter(
+                        it ->
+                            it.rights.isPool() && Digest.of(it.subject.toBytes()).equals(own.nonce))
+                    .map(it -> it.subject)
+                    .findFirst());
+    if (pool.isPresent()) {
+      proof.orElseThrow().requireSignatureOf(pool.get());
+    }
+    return pool;
+  }
+
+  public Set<PeerId> pools() {
+    return Collections.unmodifiableSet(pools.keySet());
+  }
+
+  /** The rights of a member or a pool; empty for any other peer. */
+  public Optional<Rights> rightsOf(PeerId peer) {
+    return entryOf(peer).map(it -> it.rights);
+  }
+
+  private Optional<Statement> entryOf(PeerId peer) {
+    return Optional.ofNullable(members.containsKey(peer) ? members.get(peer) : pools.get(peer));
   }
 
   /**
@@ -176,7 +259,9 @@ public final class MemberList {
    * @throws MalformedException if the signature is forged
    */
   public Optional<PeerId> delegateIn(Statement statement) throws MalformedException {
-    if (statement.kind != Kind.DELEGATE || !statement.term.equals(id())) {
+    if (statement.kind != Kind.DELEGATE
+        || !statement.term.equals(id())
+        || !statement.nonce.equals(NO_TERM)) {
       return Optional.empty();
     }
     statement.requireSignatureOf(terms.getFirst().subject);
@@ -214,29 +299,41 @@ public final class MemberList {
   }
 
   /**
-   * This list with a further member.
+   * This list with a further member or pool, or with other rights for one.
    *
    * @param nonce unpredictable; {@link #admittedWith} finds the member by it
    * @throws MembershipException if the author may not do this, or has no room left
    */
-  public MemberList admit(KeyPair author, PeerId peer, Digest nonce) throws MembershipException {
-    return sign(author, Kind.ADMIT, peer, nonce, removalsOf(peer));
+  public MemberList admit(KeyPair author, PeerId peer, Rights rights, Digest nonce)
+      throws MembershipException {
+    return sign(
+        author,
+        Kind.ADMIT,
+        peer,
+        rights,
+        nonce,
+        Stream.concat(removalsOf(peer), admissions().filter(it -> it.subject.equals(peer))));
   }
 
   /** This list with a further administrator, the most junior one. Fails like {@link #admit}. */
   public MemberList appoint(KeyPair founder, PeerId peer, Digest nonce) throws MembershipException {
-    return sign(founder, Kind.APPOINT, peer, nonce, removalsOf(peer));
+    return sign(founder, Kind.APPOINT, peer, Rights.FULL, nonce, removalsOf(peer));
   }
 
   /** This list without a member. Fails like {@link #admit}. */
   public MemberList remove(KeyPair author, PeerId peer, Digest nonce) throws MembershipException {
     Stream<Statement> stay =
         terms.stream().filter(term -> term.subject.equals(peer)).flatMap(this::signedIn);
-    return sign(author, Kind.REMOVE, peer, nonce, stay);
+    return sign(author, Kind.REMOVE, peer, Rights.FULL, nonce, stay);
   }
 
   private MemberList sign(
-      KeyPair author, Kind kind, PeerId subject, Digest nonce, Stream<Statement> seen)
+      KeyPair author,
+      Kind kind,
+      PeerId subject,
+      Rights rights,
+      Digest nonce,
+      Stream<Statement> seen)
       throws MembershipException {
     Statement term = administrators.get(author.peerId());
     if (term == null) {
@@ -244,13 +341,15 @@ public final class MemberList {
     }
     List<Statement> earlier = signedIn(term).toList();
     List<Digest> ids = seen.map(statement -> statement.id).toList();
-    Statement next = Statement.sign(author, kind, term.id, earlier.size(), nonce, subject, ids);
+    Statement next =
+        Statement.sign(author, kind, term.id, earlier.size(), nonce, subject, rights, ids);
     int bytes = earlier.stream().mapToInt(Statement::size).sum() + next.size();
     if (bytes > (kind == Kind.REMOVE ? MAX_TERM_BYTES : MAX_TERM_BYTES / 2)
         || (kind == Kind.APPOINT && terms.size() == MAX_TERMS)) {
       throw new MembershipException(
           "The list of members has no room for this change by this machine. Use another"
-              + " administrator, or begin a new network.");
+              + " administrator, or begin a new network. Machines that come and go belong in a"
+              + " pool.");
     }
     try {
       MemberList changed = with(List.of(next));
@@ -289,9 +388,7 @@ public final class MemberList {
 
   /** The administrator that made a peer a member; empty for the founder and for other peers. */
   public Optional<PeerId> inviterOf(PeerId member) {
-    return Optional.ofNullable(members.get(member))
-        .map(statement -> valid.get(statement.term))
-        .map(term -> term.subject);
+    return entryOf(member).map(statement -> valid.get(statement.term)).map(term -> term.subject);
   }
 
   /** How often each peer was removed, also one that was admitted again. */
@@ -321,7 +418,7 @@ public final class MemberList {
 
   /** The statements that show to any peer of this network that a peer is a member; may be none. */
   public List<Statement> proofOf(PeerId member) {
-    return withTerms(Stream.ofNullable(members.get(member)));
+    return withTerms(entryOf(member).stream());
   }
 
   /**
@@ -330,7 +427,7 @@ public final class MemberList {
    */
   public List<Statement> newsFor(PeerId peer) {
     return withTerms(
-        members.containsKey(peer)
+        entryOf(peer).isPresent()
             ? terms.stream().flatMap(term -> ends(term).stream())
             : removalsOf(peer));
   }

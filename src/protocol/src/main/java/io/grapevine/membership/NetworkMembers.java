@@ -1,5 +1,6 @@
 package io.grapevine.membership;
 
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
 import java.util.Map;
@@ -28,12 +29,29 @@ public interface NetworkMembers {
   Optional<PeerId> inviterOf(PeerId member);
 
   /**
-   * An invitation for one machine, valid for a day. In a network whose key comes from a file it
-   * holds only that key, and works for any number of machines.
+   * An invitation for one machine, valid for a day, or for a new pool. In a network whose key comes
+   * from a file it holds only that key, and works for any number of machines.
    *
    * @throws MembershipException if this peer has no private network, or is no administrator
    */
-  Invitation invite() throws MembershipException;
+  Invitation invite(Rights rights) throws MembershipException;
+
+  /**
+   * The ids under which the pools are on the list. Their machines are among the {@link #members}
+   * that this peer has met lately.
+   */
+  Set<PeerId> pools();
+
+  /** What a member or a pool may do; empty for a stranger. Never waits. */
+  Optional<Rights> rightsOf(PeerId peer);
+
+  /**
+   * Replaces the types of a member or a pool. No types make a machine a full member.
+   *
+   * @throws MembershipException if this peer is no administrator, or the other one is, or is a
+   *     machine of a pool
+   */
+  void setTypes(PeerId peer, List<WorkType> types) throws MembershipException;
 
   /**
    * Makes a member an administrator, unless it is one.
@@ -56,4 +74,10 @@ public interface NetworkMembers {
    * @throws MembershipException if this peer is still a member
    */
   void leave() throws MembershipException;
+
+  /**
+   * Whether nothing is known of a peer, not even a removal. That is so for a machine of a pool some
+   * time after it has gone.
+   */
+  boolean isForgotten(PeerId peer);
 }

@@ -31,8 +31,8 @@ public final class Statement {
     /** The subject loses its membership, and its role as an administrator if it had one. */
     REMOVE,
     /**
-     * The subject acts for a founder that is not a machine. It shows this statement, which is never
-     * part of the list.
+     * The subject acts for a founder that is not a machine, or for the pool that the nonce names.
+     * It shows this statement, which is never part of the list.
      */
     DELEGATE
   }
@@ -59,9 +59,12 @@ public final class Statement {
 
   final PeerId subject;
 
+  /** What an admission allows. */
+  final Rights rights;
+
   /**
-   * In a removal, the subject's own statements that stay valid. Otherwise the removals of the
-   * subject that this statement overrules.
+   * In a removal, the subject's own statements that stay valid. Otherwise the admissions and
+   * removals of the subject that this statement overrules.
    */
   final Set<Digest> seen = new LinkedHashSet<>();
 
@@ -78,6 +81,8 @@ public final class Statement {
     number = content.getInt();
     nonce = digest(content);
     subject = PeerId.decode(next(content, Byte.toUnsignedInt(content.get())));
+    rights =
+        Rights.parse(new String(next(content, Short.toUnsignedInt(content.getShort())), US_ASCII));
     while (content.hasRemaining()) {
       seen.add(digest(content));
     }
@@ -92,7 +97,9 @@ public final class Statement {
   public static Statement decode(byte[] encoded) throws MalformedException {
     try {
       return new Statement(encoded.clone());
-    } catch (BufferUnderflowException | IndexOutOfBoundsException broken) {
+    } catch (BufferUnderflowException
+        | IllegalArgumentException
+        | IndexOutOfBoundsException broken) {
       throw new MalformedException("a statement about a member is cut, or of an unknown kind");
     }
   }
@@ -104,13 +111,20 @@ public final class Statement {
       int number,
       Digest nonce,
       PeerId subject,
+      Rights rights,
       Collection<Digest> seen) {
+    byte[] text = rights.toText().getBytes(US_ASCII);
     byte[] peer = subject.toBytes();
     ByteBuffer content =
         ByteBuffer.allocate(
-            2 + Integer.BYTES + peer.length + (2 + seen.size()) * Digest.SIZE_BYTES);
+            2
+                + Integer.BYTES
+                + peer.length
+                + Short.BYTES
+                + text.length
+                + (2 + seen.size()) * Digest.SIZE_BYTES);
     content.put((byte) KINDS.indexOf(kind)).put(term.toBytes()).putInt(number).put(nonce.toBytes());
-    content.put((byte) peer.length).put(peer);
+    content.put((byte) peer.length).put(peer).putShort((short) text.length).put(text);
     seen.forEach(id -> content.put(id.toBytes()));
     try {
       return new Statement(join(content.array(), author.sign(join(DOMAIN, content.array()))));

@@ -26,7 +26,8 @@ import org.springframework.context.annotation.Import;
   CallbackConfiguration.class,
   DoctorConfiguration.class,
   EndpointConfiguration.class,
-  ReadyMessage.class
+  ReadyMessage.class,
+  WorkerWarnings.class
 })
 public class ServiceConfiguration {
   @Bean

@@ -63,7 +63,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -140,7 +139,7 @@ final class PeerFactory {
       roles.add(Role.REQUESTER);
     }
     List<Multiaddr> bootstrap =
-        network.peersToJoin().isEmpty() ? membership.applicationAddresses() : network.peersToJoin();
+        network.peersToJoin().isEmpty() ? membership.bootstrapAddresses() : network.peersToJoin();
     Location location =
         new Location(
             network.listen(), network.announce(), discovery(bootstrap, network.mdns()), true);
@@ -180,7 +179,7 @@ final class PeerFactory {
             roles.contains(Role.WORKER) ? catalog.concurrency() : Collections.emptySortedMap());
     SqlJobJournal journal = openJournal(store, identity.peerId());
     boolean keepsAll = roles.contains(Role.REQUESTER) || jobs.keepAllOutcomes();
-    Guests guests = location.isFirst() ? guests(store, identity.peerId()) : Guests.NONE;
+    Guests guests = guests(store, identity.peerId(), location);
     OutcomeLedger ledger = store.ledger(identity.peerId(), guests);
 
     PeerNetwork peers = listen(identity, location, observers);
@@ -215,7 +214,8 @@ final class PeerFactory {
 
     LedgerSync ledgerSync =
         keepsAll
-            ? LedgerSync.start(peers, ledger, new MonotonicClock(clock), observers.network())
+            ? LedgerSync.start(
+                peers, ledger, guests::isGuest, new MonotonicClock(clock), observers.network())
             : null;
     if (host instanceof Host own) {
       membership.serve(own, names);
@@ -247,18 +247,22 @@ final class PeerFactory {
   }
 
   /**
-   * A network has guests if its store is that of an application, or if the settings expect some.
+   * A peer needs a lease for full rights if the store is that of an application, or if the settings
+   * say so.
    */
-  private Guests guests(Store store, PeerId self) {
-    if (jobs.remoteTypes().isEmpty()
-        && (hasOwnNetwork || !StoredMembership.exists(store.network()))) {
-      return Guests.NONE;
+  private Guests guests(Store store, PeerId self, Location location) {
+    if (!location.isFirst()
+        || (jobs.remoteTypes().isEmpty()
+            && (hasOwnNetwork || !StoredMembership.exists(store.network())))) {
+      return new Guests(self, membership, Set.of(), null);
     }
     return new Guests(
+        self,
+        membership,
         jobs.remoteTypes(),
         () -> {
           membership.refresh();
-          return Stream.concat(Stream.of(self), store.network().livingPeers().stream()).toList();
+          return store.network().livingPeers();
         });
   }
 

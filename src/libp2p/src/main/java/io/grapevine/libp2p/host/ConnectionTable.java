@@ -105,6 +105,9 @@ final class ConnectionTable {
    */
   List<PeerLink> forStreams(PeerId peer) {
     List<PeerLink> links = links(peer);
+    if (links.size() > 1 && links.getLast().mayBeCopyOf(links.getFirst())) {
+      return links;
+    }
     List<PeerLink> silent = PeerLink.silentSinceTheLatest(links);
     return Stream.concat(links.stream().filter(link -> !silent.contains(link)), silent.stream())
         .toList();

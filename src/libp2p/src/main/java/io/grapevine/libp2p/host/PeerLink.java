@@ -1,6 +1,7 @@
 package io.grapevine.libp2p.host;
 
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.noise.Incarnation;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PrivateNetwork;
 import io.grapevine.libp2p.resources.AddressScope;
@@ -11,9 +12,11 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A connection in the table, with its address and its permit.
@@ -106,6 +109,19 @@ record PeerLink(
     return isDraining() && System.nanoTime() - drainingSince.get() > time.toNanos();
   }
 
+  private @Nullable Incarnation incarnation() {
+    return connection.noise().incarnation().orElse(null);
+  }
+
+  /**
+   * Whether this connection may lead to a copy of the peer, because the process at the other one
+   * has had no time to answer.
+   */
+  boolean mayBeCopyOf(PeerLink original) {
+    return !Objects.equals(incarnation(), original.incarnation())
+        && connection.age().compareTo(Duration.ofSeconds(1)) < 0;
+  }
+
   private boolean dialedBySmallerPeer() {
     boolean selfSmaller = self.compareTo(peer()) < 0;
     return connection.outbound() == selfSmaller;
@@ -113,10 +129,13 @@ record PeerLink(
 
   /**
    * Both ends sort their connections in the same order: direct ones before relayed ones, then those
-   * that the peer with the smaller id dialled, then by the transcript of the handshake.
+   * that the peer with the smaller id dialled, then by the transcript of the handshake. If two
+   * processes have the peer's key, those of the earlier one come before all.
    */
   static Comparator<PeerLink> preferredFirst() {
-    return Comparator.comparing(PeerLink::isRelayed)
+    return Comparator.comparing(
+            PeerLink::incarnation, Comparator.nullsLast(Comparator.naturalOrder()))
+        .thenComparing(PeerLink::isRelayed)
         .thenComparing(PeerLink::dialedBySmallerPeer, Comparator.reverseOrder())
         .thenComparing(link -> link.connection.noise().transcript(), Arrays::compareUnsigned);
   }

@@ -29,6 +29,14 @@ public final class KeyPair {
     }
   }
 
+  /** The identity that 32 secret random bytes stand for. */
+  public static KeyPair fromSeed(byte[] seed) {
+    if (seed.length != SEED) {
+      throw new IllegalArgumentException("a seed has " + SEED + " bytes");
+    }
+    return new KeyPair(seed.clone());
+  }
+
   /** A new random identity. */
   public static KeyPair generate(SecureRandom random) {
     byte[] seed = new byte[SEED];

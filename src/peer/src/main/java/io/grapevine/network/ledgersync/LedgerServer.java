@@ -4,14 +4,17 @@ import com.google.protobuf.ByteString;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.FrameServer;
 import io.grapevine.network.NetworkObserver;
 import io.grapevine.network.Topics;
 import io.grapevine.network.wire.LedgerAnswer;
 import io.grapevine.network.wire.LedgerRequest;
 import io.grapevine.network.wire.WireFields;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.function.Predicate;
 
 /** Serves the ledger of this peer to others, page by page. */
 final class LedgerServer {
@@ -38,7 +41,7 @@ final class LedgerServer {
     this.clock = clock;
   }
 
-  ProtocolBinding binding(NetworkObserver observer) {
+  ProtocolBinding binding(Predicate<PeerId> isGuest, NetworkObserver observer) {
     return new ProtocolBinding(
         Topics.LEDGER_PROTOCOL,
         STREAMS_PER_PEER,
@@ -47,7 +50,12 @@ final class LedgerServer {
             ANSWERS_PER_SECOND,
             MAX_SILENCE,
             observer,
-            (request, _) -> answer(request)));
+            (request, peer) -> {
+              if (isGuest.test(peer)) {
+                throw new IOException("an invited worker may not read the ledger");
+              }
+              return answer(request);
+            }));
   }
 
   LedgerAnswer answer(byte[] frame) throws MalformedException {

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,6 +73,7 @@ public final class LedgerSync implements AutoCloseable {
 
   private final NetworkObserver observer;
   private final LedgerClient client;
+  private final Predicate<PeerId> isGuest;
 
   private final Set<PeerId> forgers = Collections.newSetFromMap(new BoundedMap<>(MAX_FORGERS));
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -115,12 +117,14 @@ public final class LedgerSync implements AutoCloseable {
   LedgerSync(
       PeerNetwork network,
       OutcomeLedger ledger,
+      Predicate<PeerId> isGuest,
       InstantSource clock,
       InstantSource wall,
       NetworkObserver observer,
       Duration readLimit,
       Duration tick) {
     this.tick = tick;
+    this.isGuest = isGuest;
     this.network = network;
     this.wall = wall;
     this.observer = observer;
@@ -132,7 +136,7 @@ public final class LedgerSync implements AutoCloseable {
             .findFirst()
             .orElse(now.minus(FIRST_WINDOW));
     this.window = new Window(since, now);
-    network.host().register(new LedgerServer(ledger, clock).binding(observer));
+    network.host().register(new LedgerServer(ledger, clock).binding(isGuest, observer));
     network
         .host()
         .addListener(
@@ -156,9 +160,13 @@ public final class LedgerSync implements AutoCloseable {
    * @param clock gives the times of the ledger's entries
    */
   public static LedgerSync start(
-      PeerNetwork network, OutcomeLedger ledger, InstantSource clock, NetworkObserver observer) {
+      PeerNetwork network,
+      OutcomeLedger ledger,
+      Predicate<PeerId> isGuest,
+      InstantSource clock,
+      NetworkObserver observer) {
     return new LedgerSync(
-        network, ledger, clock, InstantSource.system(), observer, READ_LIMIT, TICK);
+        network, ledger, isGuest, clock, InstantSource.system(), observer, READ_LIMIT, TICK);
   }
 
   private void run() {
@@ -202,7 +210,7 @@ public final class LedgerSync implements AutoCloseable {
         network.host().connections().stream()
             .map(ConnectionSnapshot::peer)
             .distinct()
-            .filter(peer -> !forgers.contains(peer))
+            .filter(peer -> !forgers.contains(peer) && !isGuest.test(peer))
             .collect(Collectors.toCollection(ArrayList::new));
     Collections.shuffle(peers);
     return peers;

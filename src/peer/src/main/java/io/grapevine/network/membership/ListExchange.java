@@ -109,6 +109,6 @@ final class ListExchange {
         ? java.util.stream.Stream.concat(
                 list.statements().stream(), membership.delegations(true).stream())
             .toList()
-        : list.newsFor(peer);
+        : list.newsFor(membership.entryOf(peer));
   }
 }

@@ -13,6 +13,7 @@ import java.net.SocketException;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -46,8 +47,12 @@ final class MemberAddresses {
     return Stream.concat(met, stated.stream().filter(Multiaddr::isPlainTcp)).toList();
   }
 
-  /** Puts a member's current addresses in front of the stored ones, and drops the oldest. */
-  static List<Multiaddr> with(List<Multiaddr> stored, PeerId peer, List<Multiaddr> current) {
+  /**
+   * Puts a member's current addresses in front of the stored ones, and drops the oldest. Those of
+   * administrators come first, and stay.
+   */
+  static List<Multiaddr> with(
+      List<Multiaddr> stored, PeerId peer, List<Multiaddr> current, List<PeerId> administrators) {
     Multihash id = peer.toMultihash();
     Set<Multiaddr> all = new LinkedHashSet<>();
     current.forEach(place -> all.add(place.withPeer(id)));
@@ -57,7 +62,11 @@ final class MemberAddresses {
         .skip(STORED_PER_MEMBER)
         .toList()
         .forEach(all::remove);
-    return all.stream().limit(MAX_STORED).toList();
+    Predicate<Multiaddr> stays =
+        place -> PeerId.at(place).filter(administrators::contains).isPresent();
+    return Stream.concat(
+            all.stream().filter(stays), all.stream().filter(stays.negate()).limit(MAX_STORED))
+        .toList();
   }
 
   /** The dialled address, or those that the other peer claims at the IP address that it has. */

@@ -4,7 +4,6 @@ import static io.grapevine.network.membership.MemberCodec.MAX_GREETING_BYTES;
 import static io.grapevine.network.wire.MemberVerdict.MEMBER_VERDICT_ADMITTED;
 import static io.grapevine.network.wire.MemberVerdict.MEMBER_VERDICT_NO_MEMBER;
 
-import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.Greeting;
 import io.grapevine.membership.MemberList;
@@ -17,6 +16,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The one message in each direction before a connection is admitted. Each side shows the statements
@@ -46,7 +46,7 @@ final class MemberGreeting implements Greeting {
     }
     MemberMessage theirs = WireFields.read(in, MemberMessage.parser(), MAX_GREETING_BYTES);
     if (!outbound && !theirs.getSecret().isEmpty()) {
-      WireFields.send(out, redeem(peer, WireFields.digest(theirs.getSecret())));
+      WireFields.send(out, redeem(peer, theirs));
       return;
     }
     membership.learn(peer, MemberCodec.statements(theirs));
@@ -63,9 +63,10 @@ final class MemberGreeting implements Greeting {
     MemberList list = membership.state().list();
     List<Statement> shown = new ArrayList<>();
     if (list != null) {
-      shown.addAll(withProof ? list.proofOf(self) : List.of());
+      shown.addAll(withProof ? list.proofOf(membership.entryOf(self)) : List.of());
+      Optional.ofNullable(membership.state().poolProof()).ifPresent(shown::add);
       shown.addAll(withProof ? membership.delegations(false) : List.of());
-      shown.addAll(list.newsFor(peer));
+      shown.addAll(list.newsFor(membership.entryOf(peer)));
     }
     // Statements that do not fit follow later with the full list. The margin allows for protobuf
     // framing.
@@ -80,8 +81,15 @@ final class MemberGreeting implements Greeting {
     return MemberCodec.message(fitting);
   }
 
-  private MemberMessage.Builder redeem(PeerId peer, Digest proof) {
-    MemberVerdict verdict = membership.redeem(peer, proof);
+  private MemberMessage.Builder redeem(PeerId peer, MemberMessage request) throws IOException {
+    MemberVerdict verdict;
+    if (request.getStatementsCount() == 0) {
+      verdict = membership.redeem(peer, WireFields.digest(request.getSecret()));
+    } else {
+      membership.refresh();
+      membership.learn(peer, MemberCodec.statements(request));
+      verdict = membership.isMember(peer) ? MEMBER_VERDICT_ADMITTED : MEMBER_VERDICT_NO_MEMBER;
+    }
     NetworkState state = membership.state();
     if (verdict != MEMBER_VERDICT_ADMITTED || state.list() == null) {
       return MemberMessage.newBuilder().setVerdict(verdict);

@@ -1,6 +1,7 @@
 package io.grapevine.network.membership;
 
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.data.KeyedDigest;
@@ -18,12 +19,13 @@ import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.NetworkMembers;
+import io.grapevine.membership.Rights;
 import io.grapevine.membership.Statement;
+import io.grapevine.network.membership.NetworkState.OpenInvitation;
 import io.grapevine.network.wire.MemberVerdict;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Collections;
@@ -86,6 +88,11 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   private final Map<PeerId, Statement> delegates =
       Collections.synchronizedMap(new BoundedMap<>(MAX_DELEGATES));
 
+  private final PoolMachines poolMachines = new PoolMachines();
+
+  /** The id under which this peer is on the list. */
+  private final PeerId ownEntry;
+
   /** The state that {@link #refresh} has read last. */
   private byte[] refreshed = new byte[0];
 
@@ -110,6 +117,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     this.state = state;
     this.file = file;
     this.clock = clock;
+    this.ownEntry = state.entryOf(identity.peerId());
   }
 
   /**
@@ -205,11 +213,20 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
    * The addresses of the application that has invited this peer. They have no peer id, since any
    * instance may answer.
    */
-  public List<Multiaddr> applicationAddresses() {
-    return state.addresses().stream()
+  private List<Multiaddr> applicationAddresses() {
+    return state.inviter().stream()
         .filter(address -> PeerId.at(address).filter(this::isApplication).isPresent())
         .map(Multiaddr::withoutPeer)
         .toList();
+  }
+
+  /**
+   * The addresses that this peer dials however many connections it has. Other workers are of no use
+   * to a worker.
+   */
+  public List<Multiaddr> bootstrapAddresses() {
+    boolean isWorker = rightsOf(identity.peerId()).filter(it -> !it.isFull()).isPresent();
+    return isWorker && applicationAddresses().isEmpty() ? state.inviter() : applicationAddresses();
   }
 
   private static Digest random() {
@@ -244,8 +261,16 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
           }
 
           @Override
+          public void peerDisconnected(PeerId peer) {
+            poolMachines
+                .poolOf(peer)
+                .ifPresent(pool -> poolMachines.seen(peer, pool, clock.instant()));
+          }
+
+          @Override
           public void peerLocated(PeerId peer) {
             if (file != null
+                && poolMachines.poolOf(peer).isEmpty()
                 && !isOwn(peer)
                 && !isDelegate()
                 && applicationAddresses().isEmpty()
@@ -284,11 +309,44 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
 
   @Override
   public boolean isMember(PeerId peer) {
+    // Whoever has the secret of a pool also has its key, but must not act as the pool itself.
+    return isOwn(peer) || (rightsOf(peer).isPresent() && !pools().contains(peer));
+  }
+
+  @Override
+  public Optional<Rights> rightsOf(PeerId peer) {
     MemberList list = state.list();
-    return list == null
-        || list.members().contains(peer)
-        || isOwn(peer)
-        || delegates.containsKey(peer);
+    return list == null || delegates.containsKey(peer)
+        ? Optional.of(Rights.FULL)
+        : list.rightsOf(peer).or(() -> list.rightsOf(entryOf(peer)));
+  }
+
+  /** The id under which a peer is on the list, which is that of its pool if it has one. */
+  PeerId entryOf(PeerId peer) {
+    return peer.equals(identity.peerId()) || isOwn(peer)
+        ? ownEntry
+        : poolMachines.poolOf(peer).orElse(peer);
+  }
+
+  @Override
+  public Set<PeerId> pools() {
+    MemberList list = state.list();
+    return list == null ? Set.of() : list.pools();
+  }
+
+  @Override
+  public boolean isForgotten(PeerId peer) {
+    MemberList list = state.list();
+    return list != null && rightsOf(peer).isEmpty() && !list.isRemoved(entryOf(peer));
+  }
+
+  private void forgetAbsent() {
+    for (PeerId gone :
+        poolMachines.forgetAbsent(
+            peer -> exchanges.stream().anyMatch(it -> it.host().isConnected(peer)),
+            clock.instant())) {
+      Optional.ofNullable(names).ifPresent(known -> known.remove(gone));
+    }
   }
 
   private boolean isOwn(PeerId peer) {
@@ -297,7 +355,8 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
 
   /** The addresses at which members were last known, the latest first, each with its peer id. */
   public List<Multiaddr> addresses() {
-    return state.addresses().stream()
+    return Stream.concat(state.inviter().stream(), state.addresses().stream())
+        .distinct()
         .filter(
             address ->
                 PeerId.at(address)
@@ -309,7 +368,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   /** Whether this peer knows that an administrator removed it. */
   public boolean isRemoved() {
     MemberList list = state.list();
-    return list != null && list.isRemoved(identity.peerId());
+    return list != null && list.isRemoved(ownEntry);
   }
 
   @Override
@@ -324,6 +383,10 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
       return known();
     }
     Set<PeerId> members = new LinkedHashSet<>(list.members());
+    forgetAbsent();
+    Stream.concat(Stream.of(identity.peerId()), poolMachines.all().stream())
+        .filter(it -> pools().contains(entryOf(it)))
+        .forEach(members::add);
     members.removeIf(this::isApplication);
     return members;
   }
@@ -355,26 +418,82 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   }
 
   @Override
-  public synchronized Invitation invite() throws MembershipException {
-    Invitation.Ticket ticket = state.isListed() || !isPrivate() ? ticket() : null;
+  public synchronized Invitation invite(Rights rights) throws MembershipException {
+    boolean isKeyEnough = isPrivate() && !state.isListed();
+    if (isKeyEnough && !rights.isFull()) {
+      throw new MembershipException(
+          "This network has a shared key and no list of members, so an invitation cannot name"
+              + " types. Invite a member, and set grapevine.jobs.remote-types on the peers that"
+              + " share the store.");
+    }
+    Invitation.Ticket ticket = isKeyEnough ? null : ticket(rights);
     return new Invitation(keys().getFirst(), identity.peerId(), own(), ticket);
   }
 
   /** Makes the secret of an invitation, and stores its digest. */
-  private Invitation.Ticket ticket() throws MembershipException {
+  private Invitation.Ticket ticket(Rights rights) throws MembershipException {
     MemberList list = list();
     requireAmong(list.administrators(), "Only an administrator can invite.");
-    // Fails here, and not at the new machine, if the list has no room.
-    MemberList _ = list.admit(identity, identity.peerId(), random());
+    requireTypesInApplication(rights.types());
     Digest secret = random();
-    Map<Digest, Instant> open = new HashMap<>();
+    Invitation.Ticket ticket = new Invitation.Ticket(list.id(), secret, rights.isPool());
+    // Fails here, and not at the new machine, if the list has no room.
+    MemberList longer = list.admit(identity, ticket.poolKey().peerId(), rights, random());
+    if (rights.isPool()) {
+      if (pools().stream()
+          .anyMatch(it -> list.rightsOf(it).orElseThrow().pool().equals(rights.pool()))) {
+        throw new MembershipException(
+            "The pool %s exists, and its invitation is not kept. Use the line that you have, remove the pool, or choose another name."
+                .formatted(rights.pool()));
+      }
+      commit(state.withList(longer));
+      return ticket;
+    }
+    Map<Digest, OpenInvitation> open = new HashMap<>();
     state.invitations().entrySet().stream()
-        .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+        .sorted(
+            Map.Entry.comparingByValue(Comparator.comparing(OpenInvitation::expiresAt).reversed()))
         .limit(MAX_INVITATIONS - 1)
         .forEach(invitation -> open.put(invitation.getKey(), invitation.getValue()));
-    open.put(Digest.of(secret.toBytes()), clock.instant().plus(INVITATION_LIFE));
+    open.put(
+        Digest.of(secret.toBytes()),
+        new OpenInvitation(clock.instant().plus(INVITATION_LIFE), rights));
     commit(state.withInvitations(open));
-    return new Invitation.Ticket(list.id(), secret);
+    return ticket;
+  }
+
+  private void requireTypesInApplication(List<WorkType> types) throws MembershipException {
+    if (isDelegate() && types.isEmpty()) {
+      throw new MembershipException(
+          "Only the instances of an application are its full members. Name the types of the"
+              + " worker.");
+    }
+  }
+
+  @Override
+  public synchronized void setTypes(PeerId peer, List<WorkType> types) throws MembershipException {
+    MemberList list = list();
+    requireAmong(list.administrators(), "Only an administrator can change types.");
+    requireTypesInApplication(types);
+    requireOwnEntry(peer, list);
+    Rights before = list.rightsOf(peer).orElse(null);
+    if (before == null
+        || list.administrators().contains(peer)
+        || (before.isPool() && types.isEmpty())) {
+      throw new MembershipException(
+          "An administrator always has all rights, and a pool always has types.");
+    }
+    Rights after = new Rights(types, before.pool());
+    commit(
+        state.withList(after.equals(before) ? list : list.admit(identity, peer, after, random())));
+  }
+
+  private void requireOwnEntry(PeerId peer, MemberList list) throws MembershipException {
+    if (list.rightsOf(peer).isEmpty() && !entryOf(peer).equals(peer)) {
+      throw new MembershipException(
+          "That machine belongs to a pool, and could come back under another id. Stop it, or change"
+              + " or remove the whole pool.");
+    }
   }
 
   /**
@@ -422,12 +541,12 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
           ? MemberVerdict.MEMBER_VERDICT_ADMITTED
           : MemberVerdict.MEMBER_VERDICT_INVITATION_USED;
     }
-    Instant end = state.invitations().get(invitation);
-    if (end == null || !clock.instant().isBefore(end)) {
+    OpenInvitation open = state.invitations().get(invitation);
+    if (open == null || !clock.instant().isBefore(open.expiresAt())) {
       return MemberVerdict.MEMBER_VERDICT_INVITATION_EXPIRED;
     }
     try {
-      commit(state.withList(list.admit(identity, peer, invitation)));
+      commit(state.withList(list.admit(identity, peer, open.rights(), invitation)));
       return MemberVerdict.MEMBER_VERDICT_ADMITTED;
     } catch (MembershipException failed) {
       LOG.error("The invited peer {} cannot join. {}", peer, failed.getMessage());
@@ -443,6 +562,10 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
           "A remote worker of an application cannot be an administrator.");
     }
     requireAmong(list.administrators().subList(0, 1), "Only the first machine can appoint.");
+    if (rightsOf(peer).filter(it -> !it.isFull()).isPresent()) {
+      throw new MembershipException(
+          "A worker or a pool cannot be an administrator. Appoint a full member.");
+    }
     boolean isOne = list.administrators().contains(peer);
     commit(state.withList(isOne ? list : list.appoint(identity, peer, random())));
   }
@@ -460,6 +583,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
       requireAmong(administrators.subList(0, rank), "Only an earlier administrator can do this.");
     }
     requireAmong(administrators, "Only an administrator can remove a machine.");
+    requireOwnEntry(peer, list);
     // The removed machine may have a further invitation.
     commit(state.withList(list.remove(identity, peer, random())).withInvitations(Map.of()));
   }
@@ -469,6 +593,10 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     if (!state.isListed()) {
       throw new MembershipException(
           "This network has no list of members, so there is none to leave. Stop the peer instead.");
+    }
+    if (state.poolProof() != null) {
+      throw new MembershipException(
+          "A machine of a pool need not leave. Stop it, and the others forget it.");
     }
     List<PeerId> senior =
         administrators().stream().takeWhile(peer -> !peer.equals(identity.peerId())).toList();
@@ -553,6 +681,11 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     } else if (merged != list) {
       keep(state.withList(merged));
     }
+    // A proof counts only from its subject, since any machine of a pool could sign one for others.
+    Objects.requireNonNull(state.list())
+        .poolOf(sender, statements)
+        .ifPresent(pool -> poolMachines.seen(sender, pool, clock.instant()));
+    forgetAbsent();
   }
 
   /** Stores the current addresses of a member, so that this peer finds it after a restart. */
@@ -562,7 +695,8 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
       return;
     }
     List<Multiaddr> addresses =
-        MemberAddresses.with(addresses(), peer, MemberAddresses.current(host, peer));
+        MemberAddresses.with(
+            addresses(), peer, MemberAddresses.current(host, peer), administrators());
     if (!Set.copyOf(addresses).equals(Set.copyOf(state.addresses()))
         || !own().equals(state.own())) {
       keep(state.withAddresses(addresses, own()));
@@ -612,7 +746,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     before.members().stream()
         .filter(peer -> !after.members().contains(peer) && !isOwn(peer))
         .forEach(peer -> LOG.info("{} was removed from this network", label(peer)));
-    if (!before.isRemoved(identity.peerId())) {
+    if (!before.isRemoved(ownEntry)) {
       warnIfRemoved();
     }
   }

@@ -11,6 +11,7 @@ import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.MemberList;
+import io.grapevine.membership.Rights;
 import io.grapevine.membership.Statement;
 import io.grapevine.network.wire.NetworkFile;
 import java.io.IOException;
@@ -81,15 +82,23 @@ public record MembershipFile(Path path) implements MembershipStore {
     NetworkFile file = NetworkFile.parseFrom(encoded);
     List<PreSharedKey> keys = List.of(PreSharedKey.of(file.getKey().toByteArray()));
     List<Statement> statements = decode(file.getStatementsList(), Statement::decode);
-    Map<Digest, Instant> invitations = new HashMap<>();
+    Map<Digest, NetworkState.OpenInvitation> invitations = new HashMap<>();
     file.getOpenInvitationsMap()
-        .forEach((id, end) -> invitations.put(new Digest(id), Instant.ofEpochSecond(end)));
+        .forEach(
+            (id, open) ->
+                invitations.put(
+                    new Digest(id),
+                    new NetworkState.OpenInvitation(
+                        Instant.ofEpochSecond(open.getExpiresAt()),
+                        Rights.parse(open.getRights()))));
     return new NetworkState(
         keys,
         statements.isEmpty() ? null : MemberList.of(statements),
         invitations,
         decode(file.getAddressesList(), Multiaddr::decode),
-        decode(file.getOwnAddressesList(), Multiaddr::decode));
+        decode(file.getOwnAddressesList(), Multiaddr::decode),
+        decode(file.getInviterAddressesList(), Multiaddr::decode),
+        file.getPoolProof().isEmpty() ? null : Statement.decode(file.getPoolProof().toByteArray()));
   }
 
   /** Replaces the file atomically. */
@@ -102,13 +111,24 @@ public record MembershipFile(Path path) implements MembershipStore {
         NetworkFile.newBuilder()
             .setKey(ByteString.copyFrom(state.keys().getFirst().toBytes()))
             .addAllAddresses(encode(state.addresses(), Multiaddr::toBytes))
-            .addAllOwnAddresses(encode(state.own(), Multiaddr::toBytes));
+            .addAllOwnAddresses(encode(state.own(), Multiaddr::toBytes))
+            .addAllInviterAddresses(encode(state.inviter(), Multiaddr::toBytes));
+    if (state.poolProof() != null) {
+      file.setPoolProof(ByteString.copyFrom(state.poolProof().toBytes()));
+    }
     if (state.list() != null) {
       file.addAllStatements(encode(state.list().statements(), Statement::toBytes));
     }
     state
         .invitations()
-        .forEach((id, end) -> file.putOpenInvitations(id.hex(), end.getEpochSecond()));
+        .forEach(
+            (id, open) ->
+                file.putOpenInvitations(
+                    id.hex(),
+                    NetworkFile.OpenInvitation.newBuilder()
+                        .setExpiresAt(open.expiresAt().getEpochSecond())
+                        .setRights(open.rights().toText())
+                        .build()));
     return file.build().toByteArray();
   }
 }

@@ -1,9 +1,13 @@
 package io.grapevine.network.membership;
 
 import io.grapevine.job.data.Digest;
+import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.MemberList;
+import io.grapevine.membership.Rights;
+import io.grapevine.membership.Statement;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -14,19 +18,26 @@ import org.jspecify.annotations.Nullable;
  *
  * @param keys the preferred one first; none if the network is open
  * @param list null if the key alone makes a member
- * @param invitations when each invitation of this peer expires, by the digest of its secret
+ * @param invitations the open ones of this peer, each by the digest of its secret
  * @param addresses of members to dial at a start, with their ids
  * @param own the addresses that this peer had when it last met a member
+ * @param inviter the addresses in the invitation with which this peer has joined, as they stood
+ *     there
+ * @param poolProof null unless this peer is a machine of a pool
  */
 record NetworkState(
     List<PreSharedKey> keys,
     @Nullable MemberList list,
-    Map<Digest, Instant> invitations,
+    Map<Digest, OpenInvitation> invitations,
     List<Multiaddr> addresses,
-    List<Multiaddr> own) {
+    List<Multiaddr> own,
+    List<Multiaddr> inviter,
+    @Nullable Statement poolProof) {
+
+  record OpenInvitation(Instant expiresAt, Rights rights) {}
 
   static NetworkState of(List<PreSharedKey> keys) {
-    return new NetworkState(keys, null, Map.of(), List.of(), List.of());
+    return new NetworkState(keys, null, Map.of(), List.of(), List.of(), List.of(), null);
   }
 
   /** Whether the network has a list of members. That never changes while a peer runs. */
@@ -35,14 +46,29 @@ record NetworkState(
   }
 
   NetworkState withList(MemberList next) {
-    return new NetworkState(keys, next, invitations, addresses, own);
+    return new NetworkState(keys, next, invitations, addresses, own, inviter, poolProof);
   }
 
-  NetworkState withInvitations(Map<Digest, Instant> next) {
-    return new NetworkState(keys, list, Map.copyOf(next), addresses, own);
+  NetworkState withInvitations(Map<Digest, OpenInvitation> next) {
+    return new NetworkState(keys, list, Map.copyOf(next), addresses, own, inviter, poolProof);
   }
 
   NetworkState withAddresses(List<Multiaddr> next, List<Multiaddr> nextOwn) {
-    return new NetworkState(keys, list, invitations, next, nextOwn);
+    return new NetworkState(keys, list, invitations, next, nextOwn, inviter, poolProof);
+  }
+
+  NetworkState joined(List<Multiaddr> at, @Nullable Statement proof) {
+    return new NetworkState(keys, list, invitations, addresses, List.of(), at, proof);
+  }
+
+  /** The id under which this peer is on the list, which is that of its pool if it has one. */
+  PeerId entryOf(PeerId self) {
+    try {
+      return list == null || poolProof == null
+          ? self
+          : list.poolOf(self, List.of(poolProof)).orElse(self);
+    } catch (MalformedException damaged) {
+      return self;
+    }
   }
 }

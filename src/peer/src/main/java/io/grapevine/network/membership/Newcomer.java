@@ -15,13 +15,13 @@ import io.grapevine.libp2p.pnet.PrivateNetwork;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.MembershipException;
+import io.grapevine.membership.Statement;
 import io.grapevine.network.wire.MemberMessage;
 import io.grapevine.network.wire.WireFields;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -61,12 +61,16 @@ public final class Newcomer {
     } else if (isMember(invitation, identity.peerId(), file)) {
       state = file.load();
     }
-    List<Multiaddr> addresses = new ArrayList<>();
-    invitation
-        .addresses()
-        .forEach(one -> addresses.add(one.withPeer(invitation.inviter().toMultihash())));
-    addresses.addAll(state.addresses());
-    file.save(state.withAddresses(addresses.stream().distinct().toList(), List.of()));
+    file.save(
+        state.joined(
+            invitation.addresses().stream()
+                .map(one -> one.withPeer(invitation.inviter().toMultihash()))
+                .toList(),
+            poolProof(ticket, identity.peerId())));
+  }
+
+  private static @Nullable Statement poolProof(Invitation.@Nullable Ticket ticket, PeerId self) {
+    return ticket != null && ticket.isPool() ? MemberList.poolProof(ticket, self) : null;
   }
 
   /**
@@ -79,13 +83,17 @@ public final class Newcomer {
     return read(file)
         .filter(known -> known.keys().contains(invitation.key()))
         .filter(known -> Optional.ofNullable(known.list()).map(MemberList::id).equals(invited))
-        .filter(known -> known.list() == null || known.list().members().contains(self))
+        .filter(
+            known -> known.list() == null || known.list().rightsOf(known.entryOf(self)).isPresent())
         .isPresent();
   }
 
   /** Whether the file shows that a peer has used this very invitation, so that it is spent. */
   public static boolean hasRedeemed(Invitation invitation, PeerId self, MembershipFile file) {
     Invitation.Ticket ticket = invitation.ticket();
+    if (poolProof(ticket, self) instanceof Statement proof) {
+      return read(file).map(NetworkState::poolProof).filter(proof::equals).isPresent();
+    }
     return ticket != null
         && read(file)
             .map(NetworkState::list)
@@ -96,7 +104,11 @@ public final class Newcomer {
   /** Whether the file shows a peer as a member of a network that it did not found itself. */
   public static boolean hasJoined(PeerId self, MembershipFile file) {
     return read(file)
-        .filter(known -> known.list() == null || known.list().inviterOf(self).isPresent())
+        .filter(
+            known ->
+                known.list() == null
+                    || known.poolProof() != null
+                    || known.list().inviterOf(self).isPresent())
         .isPresent();
   }
 
@@ -123,10 +135,14 @@ public final class Newcomer {
           "This machine made the invitation, or has a copy of its data. Run serve --join on the new"
               + " machine, in a folder of its own.");
     }
+    Digest proof = Membership.proof(Digest.of(ticket.secret().toBytes()), identity.peerId());
     Request request =
         new Request(
             invitation.key(),
-            Membership.proof(Digest.of(ticket.secret().toBytes()), identity.peerId()));
+            MemberCodec.message(
+                    Optional.ofNullable(poolProof(ticket, identity.peerId())).stream().toList())
+                .setSecret(ByteString.copyFrom(proof.toBytes()))
+                .build());
     String failure = "it takes no invitations";
     try (Host host = Host.builder().keyPair(identity).network(request).build()) {
       host.start();
@@ -181,6 +197,8 @@ public final class Newcomer {
           case MEMBER_VERDICT_INVITATION_EXPIRED ->
               "The invitation is not valid any more; it works for a day, and until"
                   + " a machine is removed. Run invite again.";
+          case MEMBER_VERDICT_NO_MEMBER ->
+              "The pool of this invitation was removed. Run invite --pool again.";
           default -> "The inviting machine cannot store a further member. Its log says why.";
         };
     if (refusal != null) {
@@ -189,7 +207,8 @@ public final class Newcomer {
     try {
       MemberList list = MemberList.of(MemberCodec.statements(answer));
       WireFields.require(
-          list.id().equals(ticket.network()) && list.members().contains(self),
+          list.id().equals(ticket.network())
+              && list.rightsOf(ticket.isPool() ? ticket.poolKey().peerId() : self).isPresent(),
           "it does not admit this machine to the network of the invitation");
       return list;
     } catch (MalformedException wrong) {
@@ -205,10 +224,10 @@ public final class Newcomer {
    */
   private static final class Request implements PrivateNetwork, Greeting {
     private final PreSharedKey key;
-    private final Digest proof;
+    private final MemberMessage proof;
     private volatile @Nullable MemberMessage answer;
 
-    Request(PreSharedKey key, Digest proof) {
+    Request(PreSharedKey key, MemberMessage proof) {
       this.key = key;
       this.proof = proof;
     }
@@ -236,8 +255,7 @@ public final class Newcomer {
     @Override
     public void exchange(PeerId peer, boolean outbound, InputStream in, OutputStream out)
         throws IOException {
-      ByteString secret = ByteString.copyFrom(proof.toBytes());
-      WireFields.send(out, MemberMessage.newBuilder().setSecret(secret));
+      WireFields.send(out, proof.toBuilder());
       answer = WireFields.read(in, MemberMessage.parser(), MemberCodec.MAX_LIST_BYTES);
     }
   }

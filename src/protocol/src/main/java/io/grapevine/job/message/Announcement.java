@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,5 +139,25 @@ public record Announcement(
         pausedFor,
         others,
         obstacles);
+  }
+
+  /** Returns this announcement without capabilities, and with only some of its types. */
+  public Announcement onlyAsWorkerOf(Predicate<WorkType> isKept) {
+    SortedSet<WorkType> types = new TreeSet<>(workTypes);
+    Map<WorkType, String> faults = new TreeMap<>(obstacles);
+    types.removeIf(isKept.negate());
+    faults.keySet().removeIf(isKept.negate());
+    return new Announcement(
+        peer,
+        name,
+        types,
+        load,
+        version,
+        variants.stream().filter(it -> isKept.test(it.type())).toList(),
+        attributes,
+        interval,
+        pausedFor,
+        List.of(),
+        faults);
   }
 }

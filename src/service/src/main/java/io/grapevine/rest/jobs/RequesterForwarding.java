@@ -5,6 +5,7 @@ import io.grapevine.coordination.channel.PeerHttp;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.NetworkMembers;
+import io.grapevine.membership.Rights;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.UnknownKeys;
 import io.grapevine.rest.problem.ProblemException;
@@ -174,7 +175,10 @@ final class RequesterForwarding implements UnknownKeys {
   private List<PeerId> origins(JobId id) {
     return id.mayBelongTo(names.self())
         ? List.of()
-        : members.members().stream().filter(id::mayBelongTo).toList();
+        : members.members().stream()
+            .filter(id::mayBelongTo)
+            .filter(it -> members.rightsOf(it).filter(Rights::isFull).isPresent())
+            .toList();
   }
 
   /**

@@ -12,7 +12,7 @@ public record InvitationView(String line, boolean singleUse, @Nullable String wa
     boolean isLocal = invitation.addresses().stream().allMatch(InvitationView::isOfOneMachine);
     return new InvitationView(
         invitation.toLine(),
-        invitation.ticket() != null,
+        invitation.ticket() != null && !invitation.ticket().isPool(),
         isLocal
             ? "Other machines may not reach this peer. The line has only addresses that belong to"
                 + " one machine or its containers: "

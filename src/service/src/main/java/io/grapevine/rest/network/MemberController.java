@@ -7,9 +7,11 @@ import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Version;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.NetworkMembers;
+import io.grapevine.membership.Rights;
 import io.grapevine.rest.model.InvitationView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -19,6 +21,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +32,7 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.PutMapping;
+import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
@@ -55,8 +59,46 @@ final class MemberController {
 
   @PostMapping("/invitations")
   @ResponseStatus(HttpStatus.CREATED)
-  InvitationView invite() throws MembershipException {
-    return InvitationView.of(members.invite());
+  InvitationView invite(@RequestBody(required = false) @Nullable RightsRequest request)
+      throws MembershipException {
+    return InvitationView.of(members.invite(rights(request)));
+  }
+
+  @PutMapping("/members/{peerId}/types")
+  @ResponseStatus(HttpStatus.NO_CONTENT)
+  void setTypes(@PathVariable PeerId peerId, @RequestBody RightsRequest request)
+      throws MembershipException {
+    members.setTypes(member(peerId), rights(request).types());
+  }
+
+  /** Full rights are never a default, so that nobody gives them away by mistake. */
+  private static Rights rights(@Nullable RightsRequest request) {
+    List<String> types = request == null || request.types() == null ? List.of() : request.types();
+    if (request == null || types.isEmpty() != Objects.equals(request.member(), true)) {
+      throw ProblemException.of(
+          ProblemType.INVALID_REQUEST,
+          "Send either the types of a worker, as in {\"types\":[\"render\"]}, or {\"member\":true}"
+              + " for a machine that may read and run every job.");
+    }
+    try {
+      return new Rights(
+          types.stream().map(it -> new WorkType(Objects.toString(it, ""))).toList(),
+          Objects.toString(request.pool(), ""));
+    } catch (IllegalArgumentException wrong) {
+      throw ProblemException.of(ProblemType.INVALID_REQUEST, String.valueOf(wrong.getMessage()));
+    }
+  }
+
+  private @Nullable List<String> typesOf(PeerId peer) {
+    return members
+        .rightsOf(peer)
+        .filter(it -> !it.isFull())
+        .map(it -> it.types().stream().map(WorkType::name).toList())
+        .orElse(null);
+  }
+
+  private @Nullable String poolOf(PeerId peer) {
+    return members.rightsOf(peer).filter(Rights::isPool).map(Rights::pool).orElse(null);
   }
 
   @GetMapping("/members")
@@ -91,13 +133,24 @@ final class MemberController {
                         connected.contains(peer),
                         names.lastSeen(peer).orElse(null),
                         pauses.get(peer),
-                        versions.get(peer)))
+                        versions.get(peer),
+                        typesOf(peer),
+                        poolOf(peer)))
             .sorted(
                 Comparator.comparing(MemberView::self)
                     .thenComparing(MemberView::connected)
                     .reversed()
                     .thenComparing(MemberView::name, Comparator.nullsLast(String::compareTo))
                     .thenComparing(MemberView::peerId))
+            .toList(),
+        members.pools().stream()
+            .map(
+                it ->
+                    new PoolView(
+                        it.toString(),
+                        poolOf(it),
+                        typesOf(it),
+                        members.inviterOf(it).map(PeerId::toString).orElse(null)))
             .toList(),
         removed(),
         members.isPrivate());
@@ -165,7 +218,7 @@ final class MemberController {
   }
 
   private PeerId member(PeerId peer) {
-    if (!members.members().contains(peer)) {
+    if (!members.members().contains(peer) && !members.pools().contains(peer)) {
       throw ProblemException.of(
           ProblemType.NOT_FOUND,
           "This peer knows no member " + peer + ". Take one from the list of members.");
@@ -179,7 +232,20 @@ final class MemberController {
         .collect(Collectors.toSet());
   }
 
-  record Members(List<MemberView> items, List<RemovedView> removed, boolean privateNetwork) {}
+  record RightsRequest(
+      @Nullable List<String> types, @Nullable String pool, @Nullable Boolean member) {}
+
+  record PoolView(
+      String peerId,
+      @Nullable String name,
+      @Nullable List<String> types,
+      @Nullable String invitedBy) {}
+
+  record Members(
+      List<MemberView> items,
+      List<PoolView> pools,
+      List<RemovedView> removed,
+      boolean privateNetwork) {}
 
   record RemovedView(String peerId, @Nullable String name) {}
 
@@ -192,5 +258,7 @@ final class MemberController {
       boolean connected,
       @Nullable Instant lastSeen,
       @Nullable Instant pausedUntil,
-      @Nullable String version) {}
+      @Nullable String version,
+      @Nullable List<String> types,
+      @Nullable String pool) {}
 }

@@ -34,8 +34,8 @@ import org.springframework.util.unit.DataSize;
  * @param keepAllOutcomes whether a peer that is only a worker stores the outcomes of other workers,
  *     too, as a requester does
  * @param drainLimit longest wait for running work when the peer stops
- * @param remoteTypes the only work types that an application gives to remote workers, which are the
- *     peers that do not use its store
+ * @param remoteTypes the only work types for peers that do not use this store, unless their
+ *     invitations name types. It is meant for a network with a shared key
  */
 @ConfigurationProperties("grapevine.jobs")
 public record JobProperties(

@@ -1,0 +1,49 @@
+package io.grapevine.cli;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Replaces the types of a worker or a pool. */
+@Command(name = "allow", description = "Set the work types that a machine or a pool may do.")
+final class AllowCommand implements Callable<Integer> {
+  private final Terminal terminal;
+  private final PeerClient peer;
+
+  @Parameters(
+      index = "0",
+      paramLabel = "MACHINE",
+      description = "The name or id of a member or a pool.")
+  String machine = "";
+
+  @Parameters(index = "1..*", paramLabel = "TYPE", description = "All its types from now on.")
+  List<String> types = new ArrayList<>();
+
+  @Option(names = "--member", description = "Give the machine all rights in place of types.")
+  boolean member;
+
+  AllowCommand(Terminal terminal, PeerClient peer) {
+    this.terminal = terminal;
+    this.peer = peer;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    if (types.isEmpty() != member) {
+      terminal.note("Give either the types or --member.");
+      return ExitCode.USAGE;
+    }
+    peer.call(
+        "/network/members/%s/types".formatted(Members.of(peer).find(machine)),
+        Members.withRights("PUT", types, null));
+    terminal.print(
+        machine
+            + (member ? " is a full member." : " may do only " + String.join(", ", types) + "."));
+    return ExitCode.OK;
+  }
+}
