@@ -122,4 +122,9 @@ public interface JobRunner extends AutoCloseable {
 
   /** Holds jobs back while the application around the peer is not ready for them. */
   default void setStarting(boolean isStarting) {}
+
+  /** The number of threads that have ignored their interrupt and are still alive. */
+  default int stuckThreads() {
+    return 0;
+  }
 }

@@ -138,7 +138,8 @@ final class IncomingAttempt implements WorkStream.Receiver {
             award.lease(),
             award.submitter(),
             award.mayWait(),
-            award.attempt().number() - award.unstarted());
+            award.attempt().number() - award.unstarted(),
+            award.labels());
     post(
         requester.equals(assignment.requester())
             ? received

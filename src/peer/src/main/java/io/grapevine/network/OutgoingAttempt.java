@@ -192,7 +192,8 @@ final class OutgoingAttempt implements WorkStream.Receiver {
         award.mayWait(),
         needsSideStream(),
         award.attempt().number() - award.number(),
-        restOfResult.offset());
+        restOfResult.offset(),
+        job.options().labels());
   }
 
   /** Sends the payload after the award, unless the worker has it from an earlier stream. */

@@ -10,6 +10,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -38,6 +39,11 @@ public interface JobContext {
    */
   default Optional<Client> submitter() {
     return Optional.empty();
+  }
+
+  /** The labels of the job. */
+  default Map<String, String> labels() {
+    return Map.of();
   }
 
   /** Time until the run is stopped, never negative. */

@@ -251,7 +251,13 @@ final class FailureDetector {
       // It may have waited for a slot or for its payload until its worker was last heard.
       start = max(start, heardAt);
     }
-    return limit == null || attempt.isFinished ? Instant.MAX : min(start, now()).plus(limit);
+    if (limit == null || attempt.isFinished) {
+      return Instant.MAX;
+    }
+    Instant end = min(start, now()).plus(limit);
+    // A worker that was heard after this time has an overdue handler, which must not run twice
+    // because of one broken connection.
+    return spec.isPlain() && heardAt.isAfter(end) ? heardAt.plus(config.lease()) : end;
   }
 
   // Silence

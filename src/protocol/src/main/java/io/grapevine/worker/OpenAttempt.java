@@ -27,20 +27,10 @@ final class OpenAttempt {
   /** Pause between two checks whether a requester without a channel still wants the attempt. */
   static final Duration CHECK_PAUSE = Duration.ofSeconds(3);
 
-  /**
-   * The runner interrupts a handler at its time limit, and has this long to report where it was.
-   */
-  static final Duration STOP_TIME = Duration.ofSeconds(6);
-
   static final int HEARTBEATS_PER_LEASE = 3;
 
   final Assignment assignment;
   final Reservation bid;
-
-  /**
-   * When a handler that the runner has not reported is given up. Its time counts from its start.
-   */
-  Instant endsAt = Instant.MAX;
 
   /** The client that submitted the job; null if the requester did not name one. */
   final @Nullable Client submitter;
@@ -91,10 +81,10 @@ final class OpenAttempt {
     heardAt = now;
   }
 
-  /** When the wait for the payload ends, a heartbeat or check is due, or the job's time is over. */
+  /** When the wait for the payload ends, or a heartbeat or check is due. */
   Instant nextDeadline() {
     Duration silence = isRunning() ? lease.dividedBy(HEARTBEATS_PER_LEASE) : lease;
     Instant next = heardAt.plus(progress == null ? silence : min(silence, PROGRESS_PAUSE));
-    return min(isConnected ? next : heardAt.plus(CHECK_PAUSE), endsAt);
+    return isConnected ? next : heardAt.plus(CHECK_PAUSE);
   }
 }

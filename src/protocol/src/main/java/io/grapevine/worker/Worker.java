@@ -55,10 +55,7 @@ public final class Worker {
    */
   private final Map<Assignment, OpenAttempt> open = new LinkedHashMap<>();
 
-  /**
-   * The attempts whose handlers were interrupted. They keep their slots until they return, or are
-   * reported as stuck.
-   */
+  /** The attempts whose handlers were interrupted. They keep their slots until they return. */
   private final Map<Assignment, OpenAttempt> stopping = new LinkedHashMap<>();
 
   private Optional<Instant> nextDeadline = Optional.empty();
@@ -235,6 +232,8 @@ public final class Worker {
     } else if (!context.config.allows(assignment.requester(), event.submitter())) {
       context.decline(
           assignment, DeclineReason.NOT_ALLOWED, "this client is not allowed to send work here");
+    } else if (assignment.attempt().number() > 1 && isStillRunning(assignment)) {
+      declineForGood(assignment, "an earlier attempt of the job still runs here");
     } else if (bidder.isWithdrawn(bid.get())) {
       declineForGood(assignment, "this worker cannot do such jobs at the moment");
     } else if (event.payloadSize() > context.maxPayloadSize(assignment.requester())) {
@@ -245,6 +244,13 @@ public final class Worker {
       declineForGood(assignment, "every slot is taken");
       bidder.cameLate(bid.get());
     }
+  }
+
+  private boolean isStillRunning(Assignment next) {
+    return Stream.concat(open.values().stream(), stopping.values().stream())
+        .anyMatch(
+            each ->
+                each.isRunning() && each.assignment.attempt().job().equals(next.attempt().job()));
   }
 
   /** The attempt must never start later, because the requester now turns to other workers. */
@@ -332,10 +338,16 @@ public final class Worker {
     attempt.startedAt = context.now();
     attempt.heard(context.now());
     Duration limit = min(award.timeLeft(), OpenAttempt.MAX_TIME_LEFT);
-    attempt.endsAt = context.now().plus(limit).plus(OpenAttempt.STOP_TIME);
+
     context.emit(
         new WorkerEffect.StartRun(
-            attempt.assignment, attempt.type(), payload, limit, attempt.submitter, award.number()));
+            attempt.assignment,
+            attempt.type(),
+            payload,
+            limit,
+            attempt.submitter,
+            award.number(),
+            award.labels()));
   }
 
   // Handler
@@ -401,15 +413,14 @@ public final class Worker {
 
   // End
 
-  /** Sends a heartbeat or check that is due, or ends an attempt whose time is over. */
+  /**
+   * Sends a heartbeat or check that is due, or ends the wait for a payload. The runner limits the
+   * time of a handler.
+   */
   private void timeUp(OpenAttempt attempt) {
     if (!attempt.isRunning()) {
       failBeforeStart(attempt, "the payload did not come within the lease");
-    } else if (context.isPast(attempt.endsAt)) {
-      stop(attempt);
-      Failure late =
-          Failure.transientFailure(FailureCode.DEADLINE_EXCEEDED, "the job's time is over");
-      sendFailure(attempt, late, Duration.ZERO);
+
     } else if (attempt.isConnected) {
       sendHeartbeat(attempt);
     } else {

@@ -11,6 +11,7 @@ import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** An action that a {@link Worker} asks its driver to carry out, in this order. */
@@ -47,7 +48,8 @@ public sealed interface WorkerEffect {
       Content payload,
       Duration limit,
       @Nullable Client submitter,
-      int number)
+      int number,
+      Map<String, String> labels)
       implements WorkerEffect {}
 
   /** Interrupt the handler; its result is ignored. */

@@ -10,6 +10,7 @@ import io.grapevine.job.message.Offer;
 import io.grapevine.job.selection.Readiness;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +50,8 @@ public sealed interface WorkerEvent {
       Duration lease,
       @Nullable String submitter,
       boolean mayWait,
-      int number)
+      int number,
+      Map<String, String> labels)
       implements WorkerEvent {}
 
   /**

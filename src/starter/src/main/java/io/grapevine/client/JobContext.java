@@ -1,6 +1,7 @@
 package io.grapevine.client;
 
 import java.time.Duration;
+import java.util.Map;
 
 /** The job that a {@link JobHandler} method runs. It is thread-safe. */
 public interface JobContext {
@@ -9,7 +10,13 @@ public interface JobContext {
    */
   JobId id();
 
-  /** The number of this attempt, from 1. Workers that declined the job have used numbers too. */
+  /** The name of the handler. */
+  String type();
+
+  /** The labels with which the job was submitted. */
+  Map<String, String> labels();
+
+  /** The number of this attempt, from 1. */
   int attempt();
 
   /** The time until the handler is interrupted, never negative. */
@@ -17,6 +24,7 @@ public interface JobContext {
 
   /**
    * Whether the run has been stopped. Only a handler that computes without blocking needs to ask.
+   * One that gives up must throw, since a normal return after its timeout is a success.
    */
   boolean isCancelled();
 

@@ -1,6 +1,7 @@
 package io.grapevine.starter;
 
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEvent;
@@ -16,6 +17,7 @@ final class ApplicationLifecycle implements SmartLifecycle, ApplicationListener<
   private final ApplicationContext context;
   private final Peer peer;
   private final AtomicBoolean isWorking = new AtomicBoolean();
+  private final AtomicReference<Runnable> whenReady = new AtomicReference<>(() -> {});
   private volatile boolean isRefreshed;
   private volatile boolean isRunning;
 
@@ -32,11 +34,21 @@ final class ApplicationLifecycle implements SmartLifecycle, ApplicationListener<
       isRefreshed = true;
       // Only a SpringApplication says when it is ready.
       if (!context.containsBean("springApplicationArguments")) {
-        startWorking();
+        ready();
       }
     } else if (event instanceof ApplicationReadyEvent) {
-      startWorking();
+      ready();
     }
+  }
+
+  /** Sets what runs once the start can no longer fail in a bean or a runner. */
+  void whenReady(Runnable action) {
+    whenReady.set(action);
+  }
+
+  private void ready() {
+    whenReady.getAndSet(() -> {}).run();
+    startWorking();
   }
 
   /**
@@ -47,10 +59,6 @@ final class ApplicationLifecycle implements SmartLifecycle, ApplicationListener<
     if (isRefreshed && isWorking.compareAndSet(false, true)) {
       peer.coordination().startWorking();
     }
-  }
-
-  boolean isWorking() {
-    return isWorking.get();
   }
 
   @Override

@@ -148,7 +148,12 @@ final class ClientViews {
     }
   }
 
-  record Context(io.grapevine.work.JobContext job) implements JobContext {
+  record Context(String type, io.grapevine.work.JobContext job) implements JobContext {
+    @Override
+    public Map<String, String> labels() {
+      return job.labels();
+    }
+
     @Override
     public JobId id() {
       return ClientViews.id(job.attempt().job());

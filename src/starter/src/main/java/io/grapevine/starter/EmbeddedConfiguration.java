@@ -1,6 +1,7 @@
 package io.grapevine.starter;
 
 import io.grapevine.client.JobClient;
+import io.grapevine.client.JobInterceptor;
 import io.grapevine.client.TestJobs;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Client;
@@ -94,7 +95,8 @@ class EmbeddedConfiguration {
                 Optional.ofNullable(beans.getBeanProvider(JobTransactions.class).getIfAvailable()),
                 beans.getBean(Payloads.class),
                 beans.getBean(HandlerCatalog.class),
-                beans.getBean(JobProperties.class));
+                beans.getBean(JobProperties.class),
+                beans.getBeanProvider(JobInterceptor.class).orderedStream().toList());
     return new PeerJobClient(
         SingletonSupplier.of(parts),
         () -> beans.getBean(ApplicationLifecycle.class).startWorking(),
@@ -152,6 +154,7 @@ class EmbeddedConfiguration {
   /** Copies what handlers log into the logs of their jobs, if the application uses Logback. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(name = "ch.qos.logback.classic.LoggerContext")
+  @ConditionalOnBooleanProperty(name = "grapevine.capture-logs", matchIfMissing = true)
   static class LogConfiguration {
     @Bean
     SmartInitializingSingleton grapevineJobLogAppender() {
@@ -177,8 +180,14 @@ class EmbeddedConfiguration {
             newClient(context, context.getEnvironment()),
             catalog,
             store.network(),
-            context.getBean(ApplicationLifecycle.class)::isWorking)
+            context.getBean(ApplicationLifecycle.class))
         : null;
+  }
+
+  @Bean
+  @Lazy(false)
+  FailureEvents grapevineFailureEvents(Peer peer, ApplicationContext context) {
+    return new FailureEvents(peer.coordination(), context);
   }
 
   @Bean

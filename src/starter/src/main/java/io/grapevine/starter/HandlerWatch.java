@@ -5,7 +5,9 @@ import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.StoredQueue;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.job.WorkType;
+import io.grapevine.starter.settings.StartupException;
 import io.grapevine.storage.jobs.StoreNetwork;
+import io.grapevine.storage.jobs.StoreNetwork.Declaration;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +43,8 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
   private final PeerJobClient jobs;
   private final HandlerCatalog handlers;
   private final StoreNetwork store;
-  private final BooleanSupplier isReady;
+
+  private final ApplicationLifecycle lifecycle;
   private final Instant startedAt;
   private final Map<String, Cron> declared = new TreeMap<>();
   private final Set<WorkType> reported = new HashSet<>();
@@ -53,8 +55,8 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
       PeerJobClient jobs,
       HandlerCatalog handlers,
       StoreNetwork store,
-      BooleanSupplier isReady) {
-    this.isReady = isReady;
+      ApplicationLifecycle lifecycle) {
+    this.lifecycle = lifecycle;
     this.peer = peer;
     this.jobs = jobs;
     this.handlers = handlers;
@@ -69,9 +71,32 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
         method.schedule().ifPresent(cron -> declared.put(type.name(), cron));
       }
     }
-    store.declare(peer.peerId(), declared.keySet());
-    declared.forEach(this::put);
-    task.start();
+    store.declare(
+        peer.peerId(),
+        declared.entrySet().stream().map(it -> declaration(it.getKey(), it.getValue())).toList());
+    store.declarations().forEach(this::requireNoConflict);
+    // A release that fails to start must change no schedule.
+    lifecycle.whenReady(
+        () -> {
+          declared.forEach(this::put);
+          task.start();
+        });
+  }
+
+  private Declaration declaration(String type, Cron cron) {
+    return new Declaration(type, jobs.name(), cron.expression() + " " + cron.zone());
+  }
+
+  /**
+   * A job goes to any handler of its type, so each application would run its method at the other's
+   * times.
+   */
+  private void requireNoConflict(Declaration other) {
+    if (declared.containsKey(other.name()) && !other.application().equals(jobs.name())) {
+      throw new StartupException(
+          "The applications %s and %s share a store, and each has a scheduled @JobHandler named %s. Rename one handler, or give each application its own schema. If the application was renamed, stop its old instances first."
+              .formatted(other.application(), jobs.name(), other.name()));
+    }
   }
 
   private void put(String type, Cron cron) {
@@ -91,16 +116,18 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
   }
 
   private void check() {
-    // A release that fails to start must delete nothing.
-    if (!isReady.getAsBoolean()) {
-      return;
-    }
+    List<Declaration> living = store.declarations();
     Map<String, Cron> missing = new TreeMap<>(declared);
     for (Schedule schedule : ownOrAnnotated().toList()) {
       String name = schedule.id().name();
+      if (missing.containsKey(name) && isOutdated(schedule, living)) {
+        continue;
+      }
       if (missing.remove(name) == null
           && schedule.origin() == Schedule.Origin.ANNOTATION
-          && (declared.containsKey(name) || (jobs.isOwn(schedule) && !store.isDeclared(name)))) {
+          && (declared.containsKey(name)
+              || (jobs.isOwn(schedule)
+                  && living.stream().noneMatch(it -> it.name().equals(name))))) {
         peer.schedules().delete(schedule.id());
         LOG.info(
             "The schedule {} is deleted, because no instance declares it any more, or it exists"
@@ -110,6 +137,14 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
     }
     missing.forEach(this::put);
     reportUnhandled();
+  }
+
+  /** Whether the times are those of a release that no longer runs, as after a rollback. */
+  private boolean isOutdated(Schedule schedule, List<Declaration> living) {
+    return schedule.origin() == Schedule.Origin.ANNOTATION
+        && jobs.isOwn(schedule)
+        && (schedule.definition() == null
+            || !living.contains(declaration(schedule.id().name(), schedule.definition().cron())));
   }
 
   private void reportUnhandled() {

@@ -1,17 +1,29 @@
 package io.grapevine.starter;
 
 import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import ch.qos.logback.core.AsyncAppenderBase;
+import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
+import ch.qos.logback.core.spi.AppenderAttachable;
+import ch.qos.logback.core.spi.FilterReply;
 import io.grapevine.work.runner.CurrentJob;
-import java.time.Instant;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
-import org.springframework.util.StringUtils;
 
-/** Adds each line that is logged on the thread of a handler to the log of its job. */
+/**
+ * Adds each line that is logged on the thread of a handler to the log of its job. It uses the
+ * encoder and the filters of the application's own log, so what is masked there is masked here.
+ * Without such a log it copies nothing.
+ */
 final class JobLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   private static final String NAME = "GRAPEVINE_JOB";
+  private static final Pattern COLOUR = Pattern.compile("\\e\\[[0-9;]*m");
 
   /** The appender has no state, so one serves all contexts of a process. */
   static synchronized void install() {
@@ -33,13 +45,32 @@ final class JobLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
         .ifPresent(job -> job.context().log(format(event)));
   }
 
-  private static String format(ILoggingEvent event) {
-    return "%s %s %s: %s\n%s"
-        .formatted(
-            Instant.ofEpochMilli(event.getTimeStamp()),
-            event.getLevel(),
-            StringUtils.unqualify(event.getLoggerName()),
-            event.getFormattedMessage(),
-            ThrowableProxyUtil.asString(event.getThrowableProxy()));
+  private String format(ILoggingEvent event) {
+    OutputStreamAppender<ILoggingEvent> own =
+        firstWithEncoder(((LoggerContext) getContext()).getLogger(Logger.ROOT_LOGGER_NAME));
+    if (own == null || own.getFilterChainDecision(event) == FilterReply.DENY) {
+      return "";
+    }
+    Charset charset =
+        own.getEncoder() instanceof LayoutWrappingEncoder<?> layout && layout.getCharset() != null
+            ? layout.getCharset()
+            : StandardCharsets.UTF_8;
+    return COLOUR.matcher(new String(own.getEncoder().encode(event), charset)).replaceAll("");
+  }
+
+  private static @Nullable OutputStreamAppender<ILoggingEvent> firstWithEncoder(
+      AppenderAttachable<ILoggingEvent> parent) {
+    for (var appenders = parent.iteratorForAppenders(); appenders.hasNext(); ) {
+      var found =
+          switch (appenders.next()) {
+            case OutputStreamAppender<ILoggingEvent> it when it.isStarted() -> it;
+            case AsyncAppenderBase<ILoggingEvent> it -> firstWithEncoder(it);
+            default -> null;
+          };
+      if (found != null) {
+        return found;
+      }
+    }
+    return null;
   }
 }

@@ -7,6 +7,7 @@ import io.grapevine.client.FanOut;
 import io.grapevine.client.JobBuilder;
 import io.grapevine.client.JobContext;
 import io.grapevine.client.JobHandler;
+import io.grapevine.client.JobInterceptor;
 import io.grapevine.client.WorkException;
 import io.grapevine.coordination.Child;
 import io.grapevine.coordination.ChildList;
@@ -45,6 +46,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -64,6 +66,7 @@ import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.function.SingletonSupplier;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JavaType;
 
@@ -80,6 +83,7 @@ final class MethodHandler implements WorkHandler {
 
   private final BeanFactory beans;
   private final Payloads json;
+  private final Supplier<List<JobInterceptor>> interceptors;
   private final JobOptions defaults;
   private final String beanName;
   private final Method method;
@@ -101,6 +105,9 @@ final class MethodHandler implements WorkHandler {
             .map(parameter -> GenericTypeResolver.resolveType(parameter, beanType))
             .toList();
     this.beans = beans;
+    this.interceptors =
+        SingletonSupplier.of(
+            () -> beans.getBeanProvider(JobInterceptor.class).orderedStream().toList());
     this.json = beans.getBean(Payloads.class);
     Duration pause = duration(resolve(beans, declared.backoff()));
     this.defaults =
@@ -218,6 +225,11 @@ final class MethodHandler implements WorkHandler {
     return Optional.ofNullable(cron);
   }
 
+  /** The type of the method's payload; null if it takes none. */
+  @Nullable JavaType payloadType() {
+    return payloadType;
+  }
+
   /** The options that the annotation sets. */
   JobOptions defaults() {
     return defaults;
@@ -251,20 +263,31 @@ final class MethodHandler implements WorkHandler {
     MDC.put("jobId", job.attempt().job().toString());
     MDC.put("jobType", type.name());
     try {
-      Object returned = invoke(job);
+      Object returned = intercept(new ClientViews.Context(type.name(), job), interceptors.get());
       return returned instanceof FanOut list
           ? write(list, job.output(ListTypes.CHILDREN))
           : resultOf(returned);
     } catch (InvocationTargetException thrown) {
       throw failure(requireNonNullElse(thrown.getCause(), thrown), job);
-    } catch (IllegalAccessException | IOException | RuntimeException failed) {
+    } catch (Exception failed) {
       throw failure(failed, job);
     } finally {
       MDC.clear();
     }
   }
 
-  private @Nullable Object invoke(io.grapevine.work.JobContext job)
+  private @Nullable Object intercept(ClientViews.Context job, List<JobInterceptor> chain)
+      throws Exception {
+    try {
+      return chain.isEmpty()
+          ? invoke(job)
+          : chain.getFirst().aroundRun(job, () -> intercept(job, chain.subList(1, chain.size())));
+    } catch (InvocationTargetException thrown) {
+      throw thrown.getCause() instanceof Exception own ? own : thrown;
+    }
+  }
+
+  private @Nullable Object invoke(ClientViews.Context context)
       throws InvocationTargetException, IllegalAccessException {
     Object bean = beans.getBean(beanName);
     Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
@@ -274,8 +297,8 @@ final class MethodHandler implements WorkHandler {
             .map(
                 parameter ->
                     parameter == JobContext.class
-                        ? new ClientViews.Context(job)
-                        : json.read(job.payload(), requireNonNull(payloadType)))
+                        ? context
+                        : json.read(context.job().payload(), requireNonNull(payloadType)))
             .toArray();
     return invocable.invoke(bean, arguments);
   }
@@ -321,7 +344,7 @@ final class MethodHandler implements WorkHandler {
     try {
       return returned instanceof WorkResult asItIs
           ? asItIs
-          : WorkResult.of(Content.JSON, json.json().writeValueAsBytes(returned));
+          : WorkResult.of(Content.JSON, json.writeResult(returned));
     } catch (JacksonException unwritable) {
       // The work is done, so it must not be repeated.
       throw WorkException.permanent("The handler's result cannot be written as JSON.")

@@ -1,23 +1,34 @@
 package io.grapevine.starter;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.grapevine.job.Content;
+import java.io.ByteArrayOutputStream;
 import java.math.BigDecimal;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 import org.springframework.util.ClassUtils;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.BeanProperty;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.SerializationFeature;
+import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
@@ -52,6 +63,7 @@ final class Payloads {
   private static final Set<String> BLANK = Set.of("", "0", "0.0", "false");
 
   private final JsonMapper json;
+  private final Map<Class<?>, List<BeanProperty>> checkedMembers = new ConcurrentHashMap<>();
 
   Payloads(JsonMapper application) {
     json =
@@ -82,10 +94,104 @@ final class Payloads {
    */
   byte[] write(@Nullable Object value) {
     try {
-      return json.writer(SerializationFeature.FAIL_ON_EMPTY_BEANS).writeValueAsBytes(value);
+      return write(value, json.writer(SerializationFeature.FAIL_ON_EMPTY_BEANS));
     } catch (JacksonException unwritable) {
       throw new IllegalArgumentException(
           "The value cannot be written as JSON: " + unwritable.getOriginalMessage(), unwritable);
+    }
+  }
+
+  byte[] writeResult(@Nullable Object value) {
+    return write(value, json.writer());
+  }
+
+  private static byte[] write(@Nullable Object value, ObjectWriter writer) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (JsonGenerator out = writer.createGenerator(bytes)) {
+      write(value, out);
+    }
+    return bytes.toByteArray();
+  }
+
+  /**
+   * Writes each element as a value of its own. Jackson leaves out type ids in a collection whose
+   * element type is erased.
+   */
+  private static void write(@Nullable Object value, JsonGenerator out) {
+    if (value instanceof Collection<?> elements && isOfJdk(value.getClass())) {
+      out.writeStartArray();
+      elements.forEach(it -> write(it, out));
+      out.writeEndArray();
+    } else if (value instanceof Map<?, ?> entries
+        && isOfJdk(value.getClass())
+        && entries.keySet().stream().allMatch(String.class::isInstance)) {
+      out.writeStartObject();
+      entries.forEach((name, it) -> write(it, out.writeName((String) name)));
+      out.writeEndObject();
+    } else {
+      out.writePOJO(value);
+    }
+  }
+
+  private static boolean isOfJdk(Class<?> type) {
+    return type.getPackageName().startsWith("java.");
+  }
+
+  /**
+   * @throws IllegalArgumentException if an object of a subclass would be read as its base class
+   */
+  void requireWhole(@Nullable Object value, JavaType declared) {
+    requireWhole(value, declared, Collections.newSetFromMap(new IdentityHashMap<>()));
+  }
+
+  private void requireWhole(@Nullable Object value, JavaType declared, Set<Object> seen) {
+    if (value == null) {
+      return;
+    }
+    if (declared.getContentType() instanceof JavaType element) {
+      elementsOf(value).forEach(it -> requireWhole(it, element, seen));
+    } else if (!isOfJdk(declared.getRawClass())
+        && declared.getRawClass().isInstance(value)
+        && !(value instanceof JsonNode)
+        && seen.add(value)) {
+      Assert.isTrue(
+          declared.hasRawClass(value.getClass()) || arrivesAsItself(value, declared),
+          () ->
+              "A %s would arrive as a mere %s. Put @JsonTypeInfo on that type, or give the handler the subclass."
+                  .formatted(value.getClass().getName(), declared.toCanonical()));
+      for (BeanProperty member :
+          checkedMembers.computeIfAbsent(value.getClass(), this::plainMembers)) {
+        requireWhole(member.getMember().getValue(value), member.getType(), seen);
+      }
+    }
+  }
+
+  private static Collection<?> elementsOf(Object value) {
+    return switch (value) {
+      case Collection<?> it -> it;
+      case Map<?, ?> it -> it.values();
+      case Object[] it -> Arrays.asList(it);
+      case Optional<?> it -> it.stream().toList();
+      default -> List.of();
+    };
+  }
+
+  /** The members that do not say themselves how they are read. */
+  private List<BeanProperty> plainMembers(Class<?> type) {
+    return members(json.constructType(type)).stream()
+        .filter(
+            it ->
+                !it.isVirtual()
+                    && it.getAnnotation(JsonTypeInfo.class) == null
+                    && it.getAnnotation(JsonDeserialize.class) == null)
+        .toList();
+  }
+
+  private boolean arrivesAsItself(Object value, JavaType declared) {
+    try {
+      return value.getClass().isInstance(json.readValue(json.writeValueAsBytes(value), declared));
+    } catch (JacksonException _) {
+      return false;
     }
   }
 

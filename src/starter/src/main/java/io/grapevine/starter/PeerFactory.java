@@ -376,7 +376,7 @@ final class PeerFactory {
     return new HandlerRunner(
         catalog,
         work.concurrency(),
-        RunnerConfig.of(spool),
+        RunnerConfig.of(spool, work.sharedSlots() > 0 ? work.sharedSlots() : work.processors()),
         work.concurrency().isEmpty()
             ? Availability.always()
             : worker.availability(pause, () -> probe.sample().cpuOfOthers()),

@@ -51,6 +51,12 @@ final class PeerJobBuilder implements JobBuilder {
     return this;
   }
 
+  /** The request, once the application's interceptors have had their turn. */
+  JobRequest intercepted() {
+    client.interceptors().forEach(it -> it.beforeSubmit(defaults.type().name(), this));
+    return request();
+  }
+
   JobRequest request() {
     options.labels(labels).requirements(new Requirements(hard, soft));
     return new JobRequest(
@@ -195,7 +201,7 @@ final class PeerJobBuilder implements JobBuilder {
 
   @Override
   public JobId submit() {
-    return client.submit(request());
+    return client.submit(intercepted());
   }
 
   @Override
@@ -205,7 +211,7 @@ final class PeerJobBuilder implements JobBuilder {
     Assert.isTrue(
         !request().isBatch() && idempotencyKey == null,
         "A schedule cannot have a batch or an idempotency key.");
-    client.schedule(name, new Cron(cron, zone), request(), Schedule.Origin.CLIENT);
+    client.schedule(name, new Cron(cron, zone), intercepted(), Schedule.Origin.CLIENT);
   }
 
   private static List<io.grapevine.job.JobId> ids(JobId... jobs) {

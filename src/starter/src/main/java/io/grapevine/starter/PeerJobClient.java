@@ -9,6 +9,7 @@ import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
 import io.grapevine.client.JobId;
 import io.grapevine.client.JobInfo;
+import io.grapevine.client.JobInterceptor;
 import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobRejectedException.Reason;
 import io.grapevine.client.JobResult;
@@ -63,6 +64,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.dao.DataAccessException;
 import org.springframework.util.Assert;
+import tools.jackson.databind.JavaType;
 
 /** The {@link JobClient} that calls the peer of this process directly. */
 final class PeerJobClient implements JobClient, SmartLifecycle {
@@ -91,7 +93,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       Optional<JobTransactions> transactions,
       Payloads payloads,
       HandlerCatalog handlers,
-      JobProperties limits) {}
+      JobProperties limits,
+      List<JobInterceptor> interceptors) {}
 
   /**
    * @param parts are resolved at the first call. The peer depends on its handlers, so a handler
@@ -111,14 +114,14 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
         type,
         payload instanceof Content content
             ? content
-            : Content.of(Content.JSON, parts.get().payloads().write(payload)));
+            : Content.of(Content.JSON, write(type, payload)));
   }
 
   @Override
   public JobBuilder batch(String type, Iterable<?> payloads) {
     ByteArrayOutputStream lines = new ByteArrayOutputStream();
     for (Object payload : payloads) {
-      lines.writeBytes(parts.get().payloads().write(payload));
+      lines.writeBytes(write(type, payload));
       lines.write('\n');
     }
     return builder(type, Content.of(ListTypes.ITEMS, lines.toByteArray()));
@@ -127,6 +130,25 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   @Override
   public JobBuilder pipe(JobId source, String type) {
     return builder(type, JobRequest.PENDING_PAYLOAD).payloadFrom(internal(source));
+  }
+
+  private byte[] write(String type, @Nullable Object payload) {
+    Payloads json = parts.get().payloads();
+    byte[] written = json.write(payload);
+    if (parts.get().handlers().handler(new WorkType(type)).orElse(null)
+            instanceof MethodHandler method
+        && method.payloadType() instanceof JavaType declared) {
+      json.requireWhole(payload, declared);
+    }
+    return written;
+  }
+
+  String name() {
+    return name;
+  }
+
+  List<JobInterceptor> interceptors() {
+    return parts.get().interceptors();
   }
 
   private PeerJobBuilder builder(String type, Content payload) {
@@ -183,7 +205,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public List<JobId> submitAll(List<JobBuilder> jobs) {
-    List<JobRequest> requests = jobs.stream().map(job -> ((PeerJobBuilder) job).request()).toList();
+    List<JobRequest> requests =
+        jobs.stream().map(job -> ((PeerJobBuilder) job).intercepted()).toList();
     Assert.isTrue(
         requests.size() <= BulkSubmission.MAX_JOBS
             && requests.stream().allMatch(it -> it.idempotencyKey() == null && !it.isBatch()),

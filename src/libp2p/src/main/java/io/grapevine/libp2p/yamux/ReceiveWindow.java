@@ -56,8 +56,12 @@ final class ReceiveWindow {
     return more;
   }
 
-/**
- * The credit that is worth an update. What is not reported is missing on the path, so a large window is renewed in small steps. One that is about to shrink collects the half that it will withhold.
- */
-int creditStep() { return oversized() ? size / 2 : Math.max(YamuxConfig.WINDOW_BYTES / 2, size / 16); }
+  /**
+   * The credit that is worth an update. What is not reported is missing on the path, so a large
+   * window is renewed in small steps. One that is about to shrink collects the half that it will
+   * withhold.
+   */
+  int creditStep() {
+    return oversized() ? size / 2 : Math.max(YamuxConfig.WINDOW_BYTES / 2, size / 16);
+  }
 }

@@ -3,6 +3,7 @@ package io.grapevine.coordination.peer;
 import io.grapevine.coordination.Child;
 import io.grapevine.coordination.ChildPolicy;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Schedule;
 import io.grapevine.coordination.ScheduleGuard;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.job.Job;
@@ -12,7 +13,9 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
@@ -61,9 +64,12 @@ record ChildAdmission(
 
   private static JobRequest request(JobSpec parent, Child child) {
     JobOptions own = parent.options();
+    Map<String, String> labels = new HashMap<>(own.labels());
+    labels.remove(Schedule.LABEL);
     JobOptions.Builder options =
         child.options().toBuilder()
             .priority(own.priority())
+            .labels(labels)
             .readers(own.readers())
             .workers(own.workers());
     if (parent.isBatch()) {

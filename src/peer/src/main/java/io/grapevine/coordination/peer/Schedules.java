@@ -233,6 +233,11 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     }
     if (job != null) {
       peer.stored(List.of(job));
+    } else if (due > 0
+        && schedule.lastJob() != null
+        && schedule.lastStatus() == JobStatus.SCHEDULED) {
+      // Its pause before a retry may be far longer than the time between two turns.
+      peer.runNow(schedule.lastJob());
     }
     if (skips != null) {
       boolean isNews =

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.grapevine.job.AwardCredential;
 import io.grapevine.job.AwardToken;
 import io.grapevine.job.Client;
+import io.grapevine.job.Labels;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.Progress;
 import io.grapevine.job.TraceParent;
@@ -13,10 +14,12 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.job.Labels;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +56,7 @@ public final class WorkCodec {
               3L
                   * (it.mediaType().length()
                       + (it.trace() == null ? 0 : it.trace().baggage().length()));
+          case WorkMessage.Award it -> 2 * usual * it.labels().size();
           case WorkMessage.Result it -> 3L * it.mediaType().length();
           case WorkMessage.WorkFailure it -> WireFields.failure(it.failure()).getSerializedSize();
           case WorkMessage.Decline _, WorkMessage.Progressed _ -> usual;
@@ -132,6 +136,7 @@ public final class WorkCodec {
         .setSideStream(award.onSideStream())
         .setUnstarted(award.unstarted())
         .setResultOffset(award.resultOffset())
+        .putAllLabels(award.labels())
         .setSubmitter(Objects.requireNonNullElse(award.submitter(), ""))
         .build();
   }
@@ -186,6 +191,11 @@ public final class WorkCodec {
   private static WorkMessage.Award decode(Award award) throws MalformedException {
     String submitter = award.getSubmitter();
     require(
+        award.getLabelsCount() <= Labels.MAX_COUNT
+            && award.getLabelsMap().entrySet().stream()
+                .allMatch(it -> Labels.isValid(it.getKey(), it.getValue())),
+        "the labels are malformed");
+    require(
         submitter.isEmpty() || Client.isName(submitter),
         "the submitter is not the name of a client");
     require(
@@ -208,7 +218,8 @@ public final class WorkCodec {
         award.getMayWait(),
         award.getSideStream(),
         WireFields.between(award.getUnstarted(), 0, award.getAttempt() - 1, "unstarted"),
-        WireFields.size(award.getResultOffset()));
+        WireFields.size(award.getResultOffset()),
+        Map.copyOf(award.getLabelsMap()));
   }
 
   private static ByteString token(AwardToken token) {

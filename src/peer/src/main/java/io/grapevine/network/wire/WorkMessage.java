@@ -13,6 +13,7 @@ import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.selection.ReservationId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** A message on a work stream. {@code work.proto} describes their order. */
@@ -43,7 +44,8 @@ public sealed interface WorkMessage {
       boolean mayWait,
       boolean onSideStream,
       int unstarted,
-      long resultOffset)
+      long resultOffset,
+      Map<String, String> labels)
       implements WorkMessage {}
 
   /**

@@ -1,17 +1,21 @@
 package io.grapevine.storage.jobs;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -67,16 +71,33 @@ public final class StoreNetwork {
   }
 
   /** Notes the schedules that the code of a peer declares, for as long as that peer lives. */
-  public void declare(PeerId self, Set<String> schedules) {
+  public void declare(PeerId self, Collection<Declaration> schedules) {
     write(
         "UPDATE owners SET schedules = ? WHERE peer = ?",
-        String.join(" ", schedules),
+        schedules.stream().map(Declaration::toWord).collect(Collectors.joining(" ")),
         self.toString());
   }
 
-  /** Whether a living peer declares a schedule with this name. */
-  public boolean isDeclared(String schedule) {
-    return ofLiving("schedules").anyMatch(schedule::equals);
+  /** The schedules that the living peers declare. */
+  public List<Declaration> declarations() {
+    return ofLiving("schedules").flatMap(Declaration::parse).toList();
+  }
+
+  /** A scheduled method, with the name of its application, and its cron expression and zone. */
+  public record Declaration(String name, String application, String times) {
+    String toWord() {
+      return Stream.of(name, application, times)
+          .map(it -> URLEncoder.encode(it, UTF_8))
+          .collect(Collectors.joining("/"));
+    }
+
+    static Stream<Declaration> parse(String word) {
+      List<String> parts =
+          Stream.of(word.split("/", -1)).map(it -> URLDecoder.decode(it, UTF_8)).toList();
+      return parts.size() == 3
+          ? Stream.of(new Declaration(parts.get(0), parts.get(1), parts.get(2)))
+          : Stream.empty();
+    }
   }
 
   private Stream<String> ofLiving(String column) {

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
@@ -35,6 +36,7 @@ final class HandlerRun {
 
   private final Assignment assignment;
   private final int number;
+  private final Map<String, String> labels;
   private final WorkType type;
   private final Content payload;
   private final @Nullable Client submitter;
@@ -51,6 +53,12 @@ final class HandlerRun {
   private @Nullable Thread working;
   private @Nullable RunResult stopReason;
   private boolean over;
+
+  /** Whether only its time limit has stopped the run, so that a result still counts. */
+  private boolean isOverdue;
+
+  private boolean hasReturned;
+  private int latestPercent;
   private @Nullable Progress withheld;
   private boolean releaseDue;
   private long progressNotBefore = startedNanos;
@@ -59,6 +67,7 @@ final class HandlerRun {
       StartRun start, RunListener listener, ScheduledExecutorService timer, RunnerConfig config) {
     this.assignment = start.assignment();
     this.number = start.number();
+    this.labels = start.labels();
     this.type = start.type();
     this.payload = start.payload();
     this.submitter = start.submitter();
@@ -75,6 +84,10 @@ final class HandlerRun {
   /** The number of the attempt, as its handler sees it. */
   int number() {
     return number;
+  }
+
+  Map<String, String> labels() {
+    return labels;
   }
 
   WorkType type() {
@@ -154,6 +167,7 @@ final class HandlerRun {
    * @param reason is reported in place of what the handler returns
    */
   synchronized boolean stop(RunResult reason) {
+    isOverdue = false;
     if (isCancelled()) {
       return false;
     }
@@ -162,6 +176,47 @@ final class HandlerRun {
       working.interrupt();
     }
     return true;
+  }
+
+  /**
+   * Like {@link #stop}, but a handler that then returns normally has succeeded. The output of a
+   * live job is cut off.
+   */
+  boolean timeOut(RunResult reason) {
+    boolean mayFinish = !isLive();
+    synchronized (this) {
+      boolean isFirst = !hasReturned && stop(reason);
+      isOverdue = isFirst && mayFinish;
+      return isFirst;
+    }
+  }
+
+  /**
+   * Called by the thread whose handler has returned. An interrupt that it has ignored must not
+   * spoil its result.
+   */
+  synchronized void returned() {
+    hasReturned = true;
+    if (isOverdue) {
+      Thread.interrupted();
+    }
+  }
+
+  /** Tells the client if the handler goes on beyond its time limit. */
+  synchronized void reportIfOverdue() {
+    if (isOverdue && !over) {
+      report(
+          new Progress(
+              latestPercent,
+              "The attempt is overdue. Its handler was interrupted, and has not returned yet."));
+    }
+  }
+
+  /** Where the handler is now, as the stack of an exception for the log. */
+  synchronized Throwable position() {
+    Throwable position = new IllegalStateException("the handler is here");
+    position.setStackTrace(working == null ? new StackTraceElement[0] : working.getStackTrace());
+    return position;
   }
 
   /** Schedules an action, unless the run ends before. */
@@ -206,7 +261,9 @@ final class HandlerRun {
         && own.stackTrace() != null) {
       return new RunResult.Failed(reason.with(own.stackTrace()));
     }
-    return stopReason == null ? byHandler : stopReason;
+    return stopReason == null || (isOverdue && byHandler instanceof RunResult.Completed)
+        ? byHandler
+        : stopReason;
   }
 
   /** Waits until the end was reported; false if it takes longer. */
@@ -246,6 +303,7 @@ final class HandlerRun {
   }
 
   private void report(Progress progress) {
+    latestPercent = progress.percent();
     withheld = null;
     progressNotBefore = System.nanoTime() + progressIntervalNanos;
     try {

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -41,8 +41,9 @@ import org.slf4j.LoggerFactory;
  * limit the number of runs. This class limits the time of a run, and reports how it ended exactly
  * once.
  *
- * <p>Java cannot end a handler that ignores its interrupt: the run is reported as failed and its
- * thread is abandoned. While too many abandoned threads are alive, the worker is unable to work.
+ * <p>Java cannot end a handler that ignores its interrupt. Such a run goes on and keeps its slot,
+ * so a job never runs beside itself, and no concurrency is exceeded. While stuck threads have all
+ * slots of a type, the worker is unable to work for it.
  */
 public final class HandlerRunner implements JobRunner {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerRunner.class);
@@ -55,8 +56,11 @@ public final class HandlerRunner implements JobRunner {
   private static final Failure PAUSED =
       Failure.transientFailure(FailureCode.WORKER_STOPPING, "The owner has paused this machine.");
 
+  /** A handler that heeds its interrupt has usually returned by then. */
+  private static final Duration OVERDUE = Duration.ofSeconds(1);
+
   private final HandlerCatalog catalog;
-  private final Set<WorkType> enabled;
+  private final Map<WorkType, Integer> concurrency;
   private final RunnerConfig config;
   private final Availability availability;
 
@@ -72,7 +76,7 @@ public final class HandlerRunner implements JobRunner {
   private final Map<Assignment, HandlerRun> runs = new ConcurrentHashMap<>();
   private final CrashLog crashes = new CrashLog();
 
-  private final AtomicInteger abandoned = new AtomicInteger();
+  private final Set<HandlerRun> stuck = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   /**
@@ -85,7 +89,7 @@ public final class HandlerRunner implements JobRunner {
       Availability availability,
       JobTracing tracing) {
     this.catalog = catalog;
-    this.enabled = new TreeSet<>(concurrency.keySet());
+    this.concurrency = new TreeMap<>(concurrency);
     this.config = config;
     this.availability = availability;
     this.tracing = tracing;
@@ -105,7 +109,7 @@ public final class HandlerRunner implements JobRunner {
   public Readiness readiness(WorkType type, Requirements wanted) {
     return offDuty()
         .map(Readiness::unequipped)
-        .or(() -> fault().map(Readiness::unavailable))
+        .or(() -> fault().or(() -> blockage(type)).map(Readiness::unavailable))
         .or(
             () ->
                 catalog
@@ -116,13 +120,26 @@ public final class HandlerRunner implements JobRunner {
 
   /** Why no type can be done at the moment. */
   private Optional<String> fault() {
-    if (room() < 0) {
-      return Optional.of("the disk of this worker is full");
+    return room() < 0 ? Optional.of("the disk of this worker is full") : Optional.empty();
+  }
+
+  private Optional<String> blockage(WorkType type) {
+    if (stuck.isEmpty()) {
+      return Optional.empty();
     }
-    int stuck = abandoned.get();
-    return stuck < config.maxAbandoned()
+    int own = concurrency.getOrDefault(type, 0);
+    long count =
+        stuck.stream()
+            .filter(
+                run ->
+                    own > 0
+                        ? run.type().equals(type)
+                        : concurrency.getOrDefault(run.type(), 0) == 0)
+            .count();
+    return count < (own > 0 ? own : config.sharedSlots())
         ? Optional.empty()
-        : Optional.of("this worker has %s handlers that ignore their interrupts".formatted(stuck));
+        : Optional.of(
+            "its slots are taken by %s handlers that ignore their interrupts".formatted(count));
   }
 
   @Override
@@ -169,7 +186,7 @@ public final class HandlerRunner implements JobRunner {
   public List<Variant> variants() {
     return offDuty().isPresent()
         ? List.of()
-        : enabled.stream()
+        : concurrency.keySet().stream()
             .flatMap(type -> catalog.handler(type, ReadinessReporter.class).stream())
             .flatMap(handler -> handler.variants().stream())
             .limit(Variant.MAX_COUNT)
@@ -181,9 +198,9 @@ public final class HandlerRunner implements JobRunner {
     return runs.size();
   }
 
-  /** Threads that have ignored their interrupt and are still alive. */
-  public int abandoned() {
-    return Math.max(0, abandoned.get());
+  @Override
+  public int stuckThreads() {
+    return stuck.size();
   }
 
   @Override
@@ -194,7 +211,7 @@ public final class HandlerRunner implements JobRunner {
     if (runs.putIfAbsent(assignment, run) != null) {
       throw new IllegalStateException(assignment + " runs already");
     }
-    run.schedule(() -> stop(run, new RunResult.Failed(outOfTime(limit))), limit);
+    run.schedule(() -> timeOut(run, limit), limit);
     if (pausedFor().isPositive()) {
       // The run was awarded just before the pause.
       evict(run, config.stopGrace());
@@ -204,9 +221,14 @@ public final class HandlerRunner implements JobRunner {
     (needsNew ? threads : reusedThreads).execute(() -> carryOut(run));
   }
 
-  private static Failure outOfTime(Duration limit) {
-    return Failure.transientFailure(
-        FailureCode.DEADLINE_EXCEEDED, "the run did not finish within " + limit);
+  private void timeOut(HandlerRun run, Duration limit) {
+    if (run.timeOut(
+        new RunResult.Failed(
+            Failure.transientFailure(
+                FailureCode.DEADLINE_EXCEEDED, "the run did not finish within " + limit)))) {
+      run.schedule(run::reportIfOverdue, OVERDUE);
+      run.schedule(() -> countAsStuck(run), config.stopGrace());
+    }
   }
 
   private void carryOut(HandlerRun run) {
@@ -227,9 +249,7 @@ public final class HandlerRunner implements JobRunner {
 
       // Clear a late interrupt, so that it does not disturb the listener.
       Thread.interrupted();
-      if (!finish(run, ending)) {
-        abandoned.decrementAndGet();
-      }
+      finish(run, ending);
     }
   }
 
@@ -248,17 +268,19 @@ public final class HandlerRunner implements JobRunner {
     if (closed) {
       return Optional.of(SHUTTING_DOWN.detail());
     }
-    return enabled.contains(type) ? fault() : Optional.of(type + " is not done by this worker");
+    return concurrency.containsKey(type)
+        ? fault()
+        : Optional.of(type + " is not done by this worker");
   }
 
   private RunResult work(HandlerRun run, WorkHandler handler) {
-    return guarded(run, () -> result(new RunContext(run, config.spool()), handler));
+    return guarded(run, () -> result(run, handler));
   }
 
-  private WorkResult result(RunContext job, WorkHandler handler) throws InterruptedException {
+  private WorkResult result(HandlerRun run, WorkHandler handler) throws InterruptedException {
     Thread thread = Thread.currentThread();
     ClassLoader usual = thread.getContextClassLoader();
-    try (job) {
+    try (RunContext job = new RunContext(run, config.spool())) {
       List<PayloadError> errors =
           job.withMemory(() -> catalog.check(handler.type(), job.payload()));
       if (!errors.isEmpty()) {
@@ -270,6 +292,7 @@ public final class HandlerRunner implements JobRunner {
       // providers.
       thread.setContextClassLoader(handler.getClass().getClassLoader());
       WorkResult returned = new CurrentJob(handler, job).run();
+      run.returned();
       return new WorkResult(job.result(returned.content()));
     } catch (IOException full) {
       throw WorkException.retryable("the worker cannot keep the result: " + full.getMessage());
@@ -307,9 +330,10 @@ public final class HandlerRunner implements JobRunner {
     return new RunResult.Failed(Failure.transientFailure(FailureCode.WORK_FAILED, detail));
   }
 
-  private boolean finish(HandlerRun run, RunResult ending) {
+  private void finish(HandlerRun run, RunResult ending) {
     runs.remove(run.assignment(), run);
-    return run.end(ending);
+    stuck.remove(run);
+    var _ = run.end(ending);
   }
 
   @Override
@@ -322,23 +346,27 @@ public final class HandlerRunner implements JobRunner {
 
   private void stop(HandlerRun run, RunResult reason) {
     if (run.stop(reason)) {
-      run.schedule(() -> abandon(run), config.stopGrace());
+      run.schedule(() -> countAsStuck(run), config.stopGrace());
+    }
+  }
+
+  private void countAsStuck(HandlerRun run) {
+    stuck.add(run);
+    if (runs.get(run.assignment()) == run) {
+      LOG.warn(
+          "The handler of {} in {} has ignored its interrupt for {}, and keeps its slot. Give its"
+              + " calls a timeout.",
+          run.type(),
+          run.assignment(),
+          config.stopGrace(),
+          run.position());
+    } else {
+      stuck.remove(run);
     }
   }
 
   private void abandon(HandlerRun run) {
-    // Count the thread before reporting the end, so that the listener sees the new count.
-    int alive = abandoned.incrementAndGet();
-    if (finish(run, new RunResult.Failed(CANCELLED))) {
-      LOG.warn(
-          "The handler of {} ignored its interrupt for {}. Its thread is abandoned; {} such threads"
-              + " are alive",
-          run.assignment(),
-          config.stopGrace(),
-          alive);
-    } else {
-      abandoned.decrementAndGet();
-    }
+    finish(run, new RunResult.Failed(SHUTTING_DOWN));
   }
 
   @Override

@@ -16,6 +16,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -64,6 +65,11 @@ final class RunContext implements JobContext, AutoCloseable {
   @Override
   public Optional<Client> submitter() {
     return run.submitter();
+  }
+
+  @Override
+  public Map<String, String> labels() {
+    return run.labels();
   }
 
   @Override

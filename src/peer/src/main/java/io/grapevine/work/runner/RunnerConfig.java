@@ -7,20 +7,16 @@ import java.time.Duration;
  * Limits of the runner.
  *
  * @param spool takes large results
- * @param stopGrace how long an interrupted handler may take to return before its thread is
- *     abandoned
+ * @param stopGrace how long an interrupted handler may take to return before its thread counts as
+ *     stuck
  * @param progressInterval shortest time between two reports of progress of one run
- * @param maxAbandoned limit of abandoned threads; while they are alive, the worker is unable to
- *     work
+ * @param sharedSlots the slots of the types that have no concurrency of their own
  */
 public record RunnerConfig(
-    Spool spool, Duration stopGrace, Duration progressInterval, int maxAbandoned) {
+    Spool spool, Duration stopGrace, Duration progressInterval, int sharedSlots) {
 
-  /**
-   * Returns the defaults: a grace period of 5 s, 4 progress reports a second, and 16 abandoned
-   * threads.
-   */
-  public static RunnerConfig of(Spool spool) {
-    return new RunnerConfig(spool, Duration.ofSeconds(5), Duration.ofMillis(250), 16);
+  /** Returns the defaults: a grace period of 5 s, and 4 progress reports a second. */
+  public static RunnerConfig of(Spool spool, int sharedSlots) {
+    return new RunnerConfig(spool, Duration.ofSeconds(5), Duration.ofMillis(250), sharedSlots);
   }
 }

@@ -20,6 +20,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     its settings for storage, identity and network say
  * @param mapper name of the JsonMapper bean for the payloads of an application that embeds the
  *     peer; by default its primary one
+ * @param captureLogs whether the lines that an application logs within a handler are copied to the
+ *     log of the job
  */
 @ConfigurationProperties("grapevine")
 public record PeerProperties(
@@ -33,7 +35,8 @@ public record PeerProperties(
     @DefaultValue List<Path> workTypeJars,
     @DefaultValue("true") boolean enabled,
     @DefaultValue("false") boolean test,
-    @Nullable String mapper) {
+    @Nullable String mapper,
+    @DefaultValue("true") boolean captureLogs) {
 
   public PeerProperties {
     if (roles.isEmpty()) {
