@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -45,6 +46,8 @@ import org.springframework.util.FileSystemUtils;
 public final class CommandHandler implements ReadinessReporter {
   /** After a command could not be started, the worker takes no such job for this time. */
   private static final Duration FAULT_PAUSE = Duration.ofSeconds(5);
+
+  private static final String NO_PROGRAM = "the command cannot be started: its program was not found";
 
   /**
    * The time between SIGTERM and SIGKILL, which must be shorter than the grace of an interrupted
@@ -77,6 +80,8 @@ public final class CommandHandler implements ReadinessReporter {
   private final List<String> arguments;
   private final int concurrency;
   private final Path folder;
+  private final AtomicBoolean isSearching = new AtomicBoolean();
+  private volatile boolean isMissing;
   private volatile Fault fault = new Fault("", System.nanoTime());
 
   /** Why the command could not be started, and when to try again, by {@link System#nanoTime}. */
@@ -134,11 +139,25 @@ public final class CommandHandler implements ReadinessReporter {
 
   @Override
   public Readiness readiness(Requirements wanted) {
+if (isMissing) {
+searchProgram();
+return Readiness.unavailable(NO_PROGRAM);
+}
     Fault latest = fault;
     return System.nanoTime() - latest.until() < 0
         ? Readiness.unavailable(latest.reason())
         : Readiness.READY;
   }
+
+/** Looks for the missing program on another thread, because {@link #readiness} must not wait. */
+private void searchProgram() {
+if (isSearching.compareAndSet(false, true)) {
+Thread.startVirtualThread(() -> {
+isMissing = !isProgram(arguments.getFirst());
+isSearching.set(false);
+});
+}
+}
 
   @Override
   public WorkResult run(JobContext job) throws InterruptedException {
@@ -206,11 +225,11 @@ public final class CommandHandler implements ReadinessReporter {
     } else {
       command.redirectErrorStream(true);
     }
-    try {
-      if (!isProgram(arguments.getFirst())) {
-        throw new IOException("its program was not found");
-      }
-
+if (!isProgram(arguments.getFirst())) {
+isMissing = true;
+throw WorkException.deferred(NO_PROGRAM);
+}
+try {
       job.movePayload(input);
       return command.start();
     } catch (IOException failed) {

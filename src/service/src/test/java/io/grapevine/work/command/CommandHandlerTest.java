@@ -129,6 +129,9 @@ class CommandHandlerTest {
         .isEqualTo(Failure.transientFailure(FailureCode.DEFERRED, reason));
     assertThat(handler.readiness(Requirements.NONE)).isEqualTo(Readiness.unavailable(reason));
     assertThat(folder.resolve("type-test")).isEmptyDirectory();
+
+Files.createSymbolicLink(program, Path.of("/bin/sh"));
+await().until(() -> handler.readiness(Requirements.NONE).equals(Readiness.READY));
   }
 
   private CommandHandler handler(String... arguments) {
