@@ -240,6 +240,7 @@ class AsyncJob(Generic[R]):
             self._latest = state["retriedBy"]
 
     async def pipe(self, type: str | Declared, **options: Any) -> AsyncJob[Any]:
+        await self._state()
         return await self._client.submit(type, payload_from=self._latest, **options)
 
     async def result(
