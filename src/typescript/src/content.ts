@@ -4,9 +4,13 @@
  * A lone file is raw content, and a value without files is JSON. Any other value is multipart/form-data: the part `$`
  * has it as JSON with null in the place of each file, and each further part is a file that is named after its place,
  * such as `pages/0`.
+ *
+ * The peer joins the results of children into such a form. Their parts have the file name `result`, and may be forms
+ * themselves. The part `$arguments` is a form with further members of the value.
  */
 
 const BINARY = 'application/octet-stream';
+const MAX_DEPTH = 17;
 const HASHED_AT_ONCE = 4 << 20;
 
 /** Content that is not plain JSON. The media type is kept apart, because a `Blob` would change it to lower case. */
@@ -31,21 +35,35 @@ export async function encode(value: unknown): Promise<string | Raw> {
 }
 
 /** Reads a result: JSON as a value, a form as a value with a `File` in each place, and anything else as a `Blob`. */
-export async function decode(response: Response): Promise<unknown> {
+export async function decode(response: Response, depth = 0): Promise<unknown> {
   const type = response.headers.get('Content-Type') ?? '';
   if (/^application\/json\s*(;|$)/i.test(type)) return parse(await response.text());
   if (!/^multipart\/form-data/i.test(type)) return response.blob();
   const form = await response.formData();
   if (!form.has('$')) return form;
-  const value = parse(String(form.get('$')));
+  let value = parse(String(form.get('$')));
   form.delete('$');
-  form.forEach((file, name) => {
+  const parts: [string, File][] = [];
+  form.forEach((file, name) => parts.push([name, file as File]));
+  for (const [name, file] of parts) {
+    const content = file.name === 'result' && file.type.startsWith('multipart/form-data') ? await decodeNested(file, depth + 1) : file;
+    if (name === '$arguments') {
+      value = { ...content as object, ...value };
+      continue;
+    }
     const steps = name.split('/').map(decodeURIComponent);
     const own = (parent: any, step: string) => (Object.hasOwn(parent ?? {}, step) ? parent[step] : undefined);
     if (steps.reduce(own, value) !== null) throw new TypeError(`The file ${name} has no place in the result.`);
-    steps.slice(0, -1).reduce(own, value)[steps.at(-1)!] = file;
-  });
+    steps.slice(0, -1).reduce(own, value)[steps.at(-1)!] = content;
+  }
   return value;
+}
+
+/** The boundary is read from the content, because the type of a `File` is in lower case. */
+async function decodeNested(form: File, depth: number): Promise<unknown> {
+  if (depth > MAX_DEPTH) throw new TypeError(`The forms of a result may be nested ${MAX_DEPTH} times.`);
+  const boundary = /^--(.+)/m.exec(await form.slice(0, 1024).text())?.[1];
+  return decode(new Response(form, { headers: { 'Content-Type': `multipart/form-data;boundary="${boundary}"` } }), depth);
 }
 
 /** Whether parsing may have rounded a whole number in this value. */

@@ -49,6 +49,9 @@ export interface JobState {
   type: string;
   status: string;
   payloadFrom: string | null;
+  retriedBy: string | null;
+  parent: string | null;
+  children: { total: number; running: number; succeeded: number; failed: number; lastStep: string | null } | null;
   finishedAt: string | null;
   waitsFor: string | null;
   progress: Progress | null;
@@ -178,19 +181,24 @@ export class Client {
   }
 }
 
-/** A job that was submitted. */
+/** A job that was submitted. If it has been retried, its methods follow it to the latest retry. */
 export class Job<Result = unknown> {
   readonly #client: Client;
-  readonly #path: string;
+  /** The id of the latest retry that is known. */
+  #latest: string;
 
   /** @param duplicate Whether the job existed already: by its key, or because the client had to repeat the call. */
   constructor(client: Client, readonly id: string, readonly duplicate = false) {
     this.#client = client;
-    this.#path = `jobs/${encodeURIComponent(id)}`;
+    this.#latest = id;
+  }
+
+  get #path(): string {
+    return `jobs/${encodeURIComponent(this.#latest)}`;
   }
 
   async state(): Promise<JobState> {
-    return (await this.#client.request(this.#path)).json();
+    return this.#state();
   }
 
   /**
@@ -198,7 +206,8 @@ export class Job<Result = unknown> {
    * cancelled, and its `result` throws the error of this one.
    */
   async pipe<Next = unknown>(type: string, { idempotencyKey, ...rest }: SubmitOptions = {}): Promise<Job<Next>> {
-    const body = JSON.stringify({ type, payloadFrom: this.id, ...rest });
+    await this.#state();
+    const body = JSON.stringify({ type, payloadFrom: this.#latest, ...rest });
     const response = await this.#client.request('jobs', submission(body, idempotencyKey));
     return this.#client.job((await response.json()).id);
   }
@@ -218,11 +227,13 @@ export class Job<Result = unknown> {
 
   /** Returns the last 64 KiB of each attempt's log. */
   async log(): Promise<string> {
+    await this.#state();
     return (await this.#client.request(`${this.#path}/log`)).text();
   }
 
   /** Yields the log in pieces as it is written, until the job ends. */
   async *followLog(): AsyncGenerator<string> {
+    await this.#state();
     const response = await this.#client.request(`${this.#path}/log?follow=true`);
     const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
     try {
@@ -234,21 +245,23 @@ export class Job<Result = unknown> {
 
   /** Cancels the job. Returns false if it had ended already. */
   async cancel(): Promise<boolean> {
+    const asked = this.#latest;
     try {
       await (await this.#client.request(`${this.#path}/cancel`, { method: 'POST' })).text();
       return true;
     } catch (error) {
-      if (error instanceof GrapevineError && error.status === 409) return false;
-      throw error;
+      if (!(error instanceof GrapevineError && error.status === 409)) throw error;
+      await this.#state();
+      return this.#latest !== asked && this.cancel();
     }
   }
 
   async #awaitSuccess({ onProgress, signal }: WaitOptions): Promise<JobState> {
     const headers = { Prefer: `wait=${onProgress ? 1 : 20}` };
     for (let reported = ''; ; await sleep(50)) {
-      const state: JobState = await (await this.#client.request(this.#path, { headers, signal })).json();
+      const state = await this.#state({ headers, signal });
       if (state.status === 'SUCCEEDED') return state;
-      if (state.finishedAt) throw new JobFailed(await this.#firstFailure(state, signal));
+      if (state.finishedAt) throw new JobFailed(state);
       if (state.progress && JSON.stringify(state.progress) !== reported) {
         reported = JSON.stringify(state.progress);
         onProgress?.(state.progress);
@@ -256,13 +269,11 @@ export class Job<Result = unknown> {
     }
   }
 
-  /** Follows a chain of cancelled jobs back to the job that broke it, as far as the peer has them. */
-  async #firstFailure(state: JobState, signal?: AbortSignal): Promise<JobState> {
-    if (state.status !== 'CANCELLED' || !state.payloadFrom) return state;
-    const path = this.#client.job(state.payloadFrom).#path;
-    const source: JobState | null = await this.#client.request(path, { signal }).then(answer => answer.json()).catch(() => null);
-    // Of a deleted job, only its public outcome may remain, which has no detail.
-    return source?.failure?.detail ? this.#firstFailure(source, signal) : state;
+  async #state(init?: RequestInit): Promise<JobState> {
+    const state: JobState = await (await this.#client.request(this.#path, init)).json();
+    if (!state.retriedBy) return state;
+    this.#latest = state.retriedBy;
+    return this.#state(init);
   }
 }
 

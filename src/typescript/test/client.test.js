@@ -94,7 +94,7 @@ test('pipe passes the result on', async () => {
 test('pipe throws the error of the job that broke the chain', async () => {
   const broken = await client.submit('invert', 0, { maxAttempts: 1 });
   const last = await (await broken.pipe('mirror')).pipe('mirror');
-  await assert.rejects(last.result(), error => error.job.id === broken.id && /^ZeroDivisionError/.test(error.message));
+  await assert.rejects(last.result(), error => error.job.id === last.id && /^ZeroDivisionError/.test(error.message));
 });
 
 test('pipe throws its own error if its source has none', async () => {
@@ -107,19 +107,30 @@ test('pipe throws its own error if its source has none', async () => {
   await assert.rejects(piped.result(), error => error.job.id === piped.id);
 });
 
-test('a signal also ends the search for the job that broke the chain', async t => {
-  const broken = await client.submit('invert', -1);
-  const last = await broken.pipe('mirror');
-  const wait = new AbortController();
-  const realFetch = fetch;
-  let searches = 0;
-  t.mock.method(globalThis, 'fetch', async (url, init) => {
-    if (!String(url).includes(broken.id) || ++searches > 1) return realFetch(url, init);
-    wait.abort();
-    throw new TypeError('the peer is away');
-  });
-  await assert.rejects(last.result({ signal: wait.signal }), error => error.job.id === last.id);
-  assert.equal(searches, 1);
+test('an old id leads to the latest retry', async () => {
+  const { id } = await client.submit('invert', 4, { delay: '1h' });
+  await client.job(id).cancel();
+  await assert.rejects(client.job(id).result(), JobFailed);
+  const retry = await (await client.request(`jobs/${id}/retry`, { method: 'POST' })).json();
+  await client.request(`jobs/${retry.id}/run`, { method: 'POST' });
+  assert.equal(await client.job(id).result(), 0.25);
+  assert.equal(await (await client.job(id).pipe('mirror')).result(), 0.25);
+  assert.equal((await client.job(id).state()).id, retry.id);
+  assert.match(await client.job(id).log(), new RegExp(retry.id));
+});
+
+test('cancel reaches the retry', async () => {
+  const job = await client.submit('unserved');
+  await job.cancel();
+  await assert.rejects(job.result(), JobFailed);
+  await client.request(`jobs/${job.id}/retry`, { method: 'POST' });
+  assert.deepEqual([await job.cancel(), (await job.state()).retryOf], [true, job.id]);
+});
+
+test('the results of children are one list, with the files of nested forms', async () => {
+  const job = await client.submit('spread', { values: [1, Buffer.from('raw'), [{ page: new File(['text'], 'a.png') }]] });
+  const [number, raw, [{ page }]] = await job.result();
+  assert.deepEqual([number, await raw.text(), page.name, await page.text()], [1, 'raw', 'file.png', 'text']);
 });
 
 test('a failure has the remote trace', async () => {

@@ -10,6 +10,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
@@ -34,6 +35,11 @@ abstract class ChangeCommand implements Callable<Integer> {
     this.action = action;
   }
 
+  /** The options that the change gives to each job. */
+  List<String> options() {
+    return List.of();
+  }
+
   @Override
   public Integer call() throws IOException {
     List<String> query = filter.parameters();
@@ -41,6 +47,11 @@ abstract class ChangeCommand implements Callable<Integer> {
       terminal.note("Give either the ids of jobs or a filter, such as --type TYPE.");
       return ExitCode.USAGE;
     }
+    if (ids.isEmpty() && !options().isEmpty()) {
+      terminal.note("A filter cannot be combined with --option. Give the ids of the jobs.");
+      return ExitCode.USAGE;
+    }
+    String changes = options().isEmpty() ? "" : "?" + PeerClient.query(options());
     if (ids.isEmpty()) {
       peer.forEachPage("POST", "/jobs/" + action + "?" + String.join("&", query), this::report);
     }
@@ -49,7 +60,7 @@ abstract class ChangeCommand implements Callable<Integer> {
         JsonNode job =
             action.equals("delete")
                 ? peer.call("DELETE", "/jobs/" + id)
-                : peer.call("POST", "/jobs/" + id + "/" + action);
+                : peer.call("POST", "/jobs/" + peer.latestRetry(id) + "/" + action + changes);
         terminal.print(job.path("id").asString(id.toString()));
       } catch (IOException refused) {
         fail(id + ": " + refused.getMessage());
@@ -78,8 +89,16 @@ abstract class ChangeCommand implements Callable<Integer> {
 
   @Command(name = "retry", description = "Retry dead jobs, and print the ids of the new jobs.")
   static final class Retry extends ChangeCommand {
+    @Option(names = {"-o", "--option"}, paramLabel = "NAME=VALUE", description = "A new timeout, attemptTimeout, maxAttempts or backoff.")
+    List<String> options = new ArrayList<>();
+
     Retry(Terminal terminal, PeerClient peer) {
       super(terminal, peer, "retry");
+    }
+
+    @Override
+    List<String> options() {
+      return options;
     }
   }
 

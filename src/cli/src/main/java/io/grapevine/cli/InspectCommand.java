@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** The commands that read one job. */
+/** The commands that read one job, or its latest retry. */
 abstract class InspectCommand implements Callable<Integer> {
   final Terminal terminal;
   final PeerClient peer;
@@ -25,6 +25,10 @@ abstract class InspectCommand implements Callable<Integer> {
   InspectCommand(Terminal terminal, PeerClient peer) {
     this.terminal = terminal;
     this.peer = peer;
+  }
+
+  JobId latest() throws IOException {
+    return peer.latestRetry(Objects.requireNonNull(id));
   }
 
   /**
@@ -72,7 +76,7 @@ abstract class InspectCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-      JsonNode job = peer.call("GET", "/jobs/" + id);
+      JsonNode job = peer.call("GET", "/jobs/" + latest());
       if (json) {
         terminal.printJson(job);
         return ExitCode.OK;
@@ -87,7 +91,13 @@ abstract class InspectCommand implements Callable<Integer> {
       field("Finished", Terminal.localTime(job.path("finishedAt")));
       field("Input from", text(job, "payloadFrom"));
       field("Retry of", text(job, "retryOf"));
-      field("Retried by", text(job, "retriedBy"));
+      field("Parent", text(job, "parent"));
+      JsonNode children = job.path("children");
+      if (children.isObject()) {
+        field("Children", "%s, of which %s succeeded, %s failed, %s running".formatted(text(children, "total"), text(children, "succeeded"), text(children, "failed"), text(children, "running")));
+        field("", "To list them: grapevine jobs --parent " + text(job, "id"));
+        field("Last step", text(children, "lastStep"));
+      }
       job.path("labels")
           .forEachEntry((name, value) -> field("Label", name + "=" + value.asString("")));
       if (job.hasNonNull("result")) {
@@ -156,7 +166,7 @@ abstract class InspectCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-      Terminal.copyText(peer.open("/jobs/" + id + "/log?follow=" + follow), terminal.out());
+      Terminal.copyText(peer.open("/jobs/" + latest() + "/log?follow=" + follow), terminal.out());
       return ExitCode.OK;
     }
   }
@@ -169,7 +179,7 @@ abstract class InspectCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-      return printResult(Objects.requireNonNull(id), terminal, peer);
+      return printResult(latest(), terminal, peer);
     }
   }
 }

@@ -1,8 +1,10 @@
 package io.grapevine.cli;
 
+import io.grapevine.job.JobId;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -20,6 +22,9 @@ final class JobsCommand extends ListCommand {
       description = "List at most so many; 50 by default.")
   int limit = 50;
 
+  @Option(names = "--parent", paramLabel = "ID", description = "The children of this job or batch.")
+  @Nullable JobId parent;
+
   @Parameters(
       paramLabel = "WORDS",
       description = "Search in errors, payloads, labels and machines.")
@@ -33,6 +38,9 @@ final class JobsCommand extends ListCommand {
   List<JsonNode> items() throws IOException {
     List<String> query = filter.parameters();
     query.add("limit=200");
+    if (parent != null) {
+      query.add("parent=" + peer.latestRetry(parent));
+    }
     if (!words.isEmpty()) {
       query.add(PeerClient.parameter("search", String.join(" ", words)));
     }

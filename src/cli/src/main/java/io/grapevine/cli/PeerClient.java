@@ -1,5 +1,6 @@
 package io.grapevine.cli;
 
+import io.grapevine.job.JobId;
 import io.grapevine.coordination.machine.AddressFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -111,6 +112,21 @@ final class PeerClient {
           return true;
         });
     return items;
+  }
+
+  /** Returns the id of a job's latest retry, or its own id if it has none. */
+  JobId latestRetry(JobId id) throws IOException {
+    Optional<JobId> retry = JobId.parse(call("GET", "/jobs/" + id).path("retriedBy").asString(""));
+    if (retry.isEmpty()) {
+      return id;
+    }
+    terminal.note("Job %s was retried as %s.".formatted(id, retry.get()));
+    return latestRetry(retry.get());
+  }
+
+  /** Encodes options of the form NAME=VALUE. Only the first equals sign separates, as in label=team=search. */
+  static String query(List<String> options) {
+    return String.join("&", options.stream().map(it -> URLEncoder.encode(it, StandardCharsets.UTF_8).replaceFirst("%3D", "=")).toList());
   }
 
   static String parameter(String name, Object value) {

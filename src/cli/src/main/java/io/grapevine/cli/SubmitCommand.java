@@ -6,7 +6,6 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.data.JsonText;
 import java.io.IOException;
 import java.net.URLConnection;
-import java.net.URLEncoder;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -15,7 +14,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.StringJoiner;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -73,14 +71,9 @@ final class SubmitCommand implements Callable<Integer> {
     }
     var body = isFile ? BodyPublishers.ofFile(file()) : BodyPublishers.ofString(payload);
     String mediaType = isFile ? mediaTypeOfFile() : Content.JSON;
-    StringJoiner query = new StringJoiner("&");
-    for (String option : options) {
-      // Only the first equals sign separates, as in label=team=search.
-      query.add(URLEncoder.encode(option, StandardCharsets.UTF_8).replaceFirst("%3D", "="));
-    }
     JsonNode job =
         peer.call(
-            "/queues/" + type + "/jobs?" + query,
+            "/queues/" + type + "/jobs?" + PeerClient.query(options),
             request -> request.header("Content-Type", mediaType).POST(body));
     JobId id =
         JobId.parse(job.path("id").asString(""))

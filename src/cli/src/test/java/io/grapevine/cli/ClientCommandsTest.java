@@ -279,6 +279,7 @@ class ClientCommandsTest {
     "delete",
     "cancel ID --type x",
     "delete --dead --status succeeded",
+    "retry --dead -o maxAttempts=2",
     "show ../x",
     "submit X",
     "submit x text",
@@ -310,6 +311,34 @@ class ClientCommandsTest {
 
     assertThat(run("workers")).isZero();
     assertThat(user.out()).contains("echo (unable: its disk is full)");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "show ID, GET /api/v1/jobs/NEW",
+    "result ID, GET /api/v1/jobs/NEW/result",
+    "logs ID, GET /api/v1/jobs/NEW/log?follow=false",
+    "cancel ID, POST /api/v1/jobs/NEW/cancel",
+    "retry ID -o attemptTimeout=2h, POST /api/v1/jobs/NEW/retry?attemptTimeout=2h",
+    "jobs --parent ID, GET /api/v1/jobs?limit=200&parent=NEW",
+    "delete ID, DELETE /api/v1/jobs/ID"
+  })
+  void commandFollowsAnIdToItsRetryUnlessItDeletes(String command, String lastCall) {
+    String retry = JOB.replace("0001", "0002");
+    answer(200, Map.of());
+    answer("/api/v1/jobs/" + JOB, 200, _ -> Map.of("retriedBy", retry));
+
+    assertThat(run(command)).isZero();
+    assertThat(calls).endsWith(lastCall.replace("NEW", retry).replace("ID", JOB));
+  }
+
+  @Test
+  void showNamesTheParentAndCountsTheChildren() {
+    var children = Map.of("total", 9, "succeeded", 3, "failed", 2, "running", 1);
+    answer(200, Map.of("id", JOB, "parent", "root", "children", children));
+
+    assertThat(run("show ID")).isZero();
+    assertThat(user.out()).contains("Parent      root", "9, of which 3 succeeded, 2 failed, 1 running", "--parent " + JOB);
   }
 
   private int run(String command) {
