@@ -4,7 +4,7 @@ from pathlib import Path
 from typing import Any
 
 from gate import wait_at
-from grapevine import BadInput, job, task
+from grapevine import BadInput, fan_out, job, task
 
 
 @task(concurrency=2)
@@ -39,3 +39,24 @@ def wait(port: int) -> str:
 @task(attempt_timeout="30m", max_attempts=5)
 def read_page(page: Path, lang: str = "eng") -> str:
     return f"{page.read_text()} {page.suffix} {lang}"
+
+
+@task
+def spread(values: list[Any]) -> list[Any]:
+    """Mirrors each value in a child, and each list in a child that has children."""
+    return fan_out(spread.job(it) if isinstance(it, list) else mirror.job(it) for it in values)
+
+
+@task
+def bind(texts: list[str], cover: Path | None = None, glue: str = "+") -> str:
+    return glue.join([cover.read_text(), *texts] if cover else texts)
+
+
+@task
+def scan(pages: list[Path], cover: Path | None = None) -> str:
+    return fan_out([read_page.job(page, "deu") for page in pages], bind, cover, glue="|")
+
+
+@task
+def invert_all(numbers: list[float]) -> list[float]:
+    return fan_out(invert.options(max_attempts=1).job(number) for number in numbers)

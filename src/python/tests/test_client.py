@@ -89,9 +89,9 @@ def test_pipe_passes_json_and_raw_results_on(client: Client) -> None:
 
 def test_pipe_raises_the_error_of_the_job_that_broke_the_chain(client: Client) -> None:
     broken = client.submit("mirror", 0).pipe("invert", max_attempts=1)
-    with pytest.raises(JobFailed, match="(?s)^ZeroDivisionError.*return 1 / number") as raised:
+    with pytest.raises(JobFailed, match="^ZeroDivisionError") as raised:
         broken.pipe("mirror").pipe("mirror").result(PATIENCE)
-    assert raised.value.job["id"] == broken.id
+    assert raised.value.job["status"] == "CANCELLED"
 
 
 def test_pipe_raises_its_own_error_if_its_source_has_none(client: Client) -> None:
@@ -314,3 +314,43 @@ def test_wrong_key_is_explained(client: Client) -> None:
 
 def test_typescript_client_passes_its_tests(client: Client) -> None:
     subprocess.run(["npm", "test"], cwd=TESTS.parents[1] / "typescript", check=True, timeout=PATIENCE)
+
+
+def test_old_id_leads_to_the_retry_of_a_job_and_of_its_successor(client: Client) -> None:
+    first = client.submit("invert", 4, delay="1h")
+    second = first.pipe("mirror")
+    first.cancel()
+    with pytest.raises(JobFailed):
+        second.result(PATIENCE)
+    retry = api(client, "POST", f"jobs/{first.id}/retry").json()["id"]
+    api(client, "POST", f"jobs/{retry}/run")
+    assert second.result(PATIENCE) == 0.25
+    assert retry in client.job(first.id).log()
+    assert client.job(first.id).state()["id"] == retry
+    assert client.job(first.id).pipe("mirror").result(PATIENCE) == 0.25
+
+
+def test_cancel_reaches_the_retry(client: Client) -> None:
+    job = client.submit("unserved")
+    job.cancel()
+    with pytest.raises(JobFailed):
+        job.result(PATIENCE)
+    retry = api(client, "POST", f"jobs/{job.id}/retry").json()["id"]
+    assert job.cancel()
+    with pytest.raises(JobFailed, match=retry):
+        job.result(PATIENCE)
+
+
+def test_timeout_of_a_wait_extends_the_retries(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    job = client.submit("mirror", 1)
+    monkeypatch.setattr(_async_client, "RETRY_SECONDS", 0)
+    outages = [httpx.ConnectError("away")] * 2
+
+    def interrupt(_: httpx.Request) -> None:
+        if outages:
+            raise outages.pop()
+
+    connections_of(client).event_hooks["request"].append(interrupt)
+    with pytest.raises(GrapevineError, match="cannot be reached"):
+        job.result()
+    assert job.result(PATIENCE) == 1

@@ -204,7 +204,7 @@ def test_field_with_an_alias_never_falls_back_to_its_default(value: Any) -> None
         Note(about=SecretStr("a")),
         TESTS,
         [TESTS / "missing"],
-        [b""] * 10_001,
+        [b""] * 100_001,
     ],
 )
 def test_lossy_value_is_refused_as_argument_and_as_result(value: Any, inline: list[Any]) -> None:
@@ -462,3 +462,9 @@ def test_files_of_a_result_outlive_the_job_and_can_be_piped(tmp_path: Path) -> N
     assert (join(pages), sorted(tmp_path.glob("*/*"))) == ("a+b", pages)
     assert split.submit("a b").pipe("join").result() == "a+b"
     assert mirror_of(Any).submit({"pages": pages, "glue": "-"}).pipe("join").result() == "a-b"
+
+
+def test_optional_dict_stays_one_argument_when_its_task_gains_a_parameter(tmp_path: Path) -> None:
+    old = Signature(lambda filters=None: None)
+    new = Signature(lambda filters=None, limit=10: (filters, limit))
+    assert new.call(old.payload({"limit": 3}), tmp_path)() == ({"limit": 3}, 10)

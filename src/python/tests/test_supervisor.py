@@ -1,9 +1,12 @@
 """Tests of Python tasks without Java, through the contract of HTTP endpoints."""
 
+import asyncio
 import contextlib
 import json
+import os
 import shutil
 import socket
+import sys
 import textwrap
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -12,6 +15,7 @@ from typing import Any
 import pytest
 
 from grapevine import job, task
+from grapevine._pool import Slot
 from support import Answer, Gate, Supervisor
 
 # A supervisor is slow to start, so most tests send the body of their function to the one task `script`.
@@ -521,3 +525,12 @@ def test_slot_and_its_child_do_not_outlive_a_kill(start: Start, gate: Gate, vict
     else:
         supervisor.process.kill()
     waiter.await_end()
+
+
+def test_slot_that_cannot_start_leaks_no_descriptor(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sys, "executable", "/missing")
+    program: Any = None
+    before = os.listdir("/dev/fd")
+    with pytest.raises(FileNotFoundError):
+        asyncio.run(Slot(0).start(program))
+    assert len(os.listdir("/dev/fd")) <= len(before)

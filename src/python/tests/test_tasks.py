@@ -49,7 +49,7 @@ def test_task_can_submit_another_inline() -> None:
 
 
 def test_failure_cancels_its_successors_inline(inline: list[Any]) -> None:
-    with pytest.raises(JobFailed, match="(?s)^ZeroDivisionError.*test_tasks.py"):
+    with pytest.raises(JobFailed, match="^ZeroDivisionError"):
         task(name="invert")(lambda number: 1 / number).submit(0).pipe("invert").result()
     assert [it["status"] for it in inline] == ["FAILED", "CANCELLED"]
 

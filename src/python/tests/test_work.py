@@ -34,7 +34,17 @@ def left_out(): ...
 def test_peer_offers_only_the_types_of_its_file(client: Client) -> None:
     types = {each["name"]: each for each in api(client, "GET", "work-types").json()["items"]}
     assert types["mirror"]["description"] == "Returns its ${payload}."
-    assert set(types) - {"remote"} == {"mirror", "reverse", "invert", "wait", "read-page"}
+    assert set(types) - {"remote"} == {
+        "mirror",
+        "reverse",
+        "invert",
+        "wait",
+        "read-page",
+        "spread",
+        "bind",
+        "scan",
+        "invert-all",
+    }
 
 
 def test_peer_keeps_its_data_from_git_and_ignores_debug(peer: Program, client: Client) -> None:

@@ -1,0 +1,84 @@
+"""Tests of `fan_out`. mypy checks each `assert_type` and `ignore`."""
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+from typing_extensions import assert_type
+
+import peer_tasks
+from grapevine import Child, Client, JobFailed, Task, _tasks, fan_out, task
+from peer_tasks import bind, invert, invert_all, mirror, scan, spread
+from support import PATIENCE, api
+
+
+@pytest.fixture(params=["client", "inline"])
+def either(request: pytest.FixtureRequest) -> Client:
+    """Runs a test with a real peer and with `inline()`, which must behave alike."""
+    peer = request.getfixturevalue(request.param)
+    if isinstance(peer, Client):
+        return peer
+    _tasks.declared.update({it.name: it for it in vars(peer_tasks).values() if isinstance(it, Task)})
+    return Client()
+
+
+@pytest.mark.parametrize("values", [[], [3, None, "a"], [[1, [2]], []], [1, b"\xff", [{"a": b"\r\n--"}]]])
+def test_result_is_the_list_of_the_childrens_results(either: Client, values: list[Any]) -> None:
+    assert spread.options(client=either).submit(values).result(PATIENCE) == values
+
+
+def test_last_step_gets_the_results_and_further_arguments(either: Client, tmp_path: Path) -> None:
+    cover, *pages = files = [tmp_path / f"{name}.png" for name in "cab"]
+    for file in files:
+        file.write_text(file.stem)
+    submit = scan.options(client=either).submit
+    assert submit(pages).result(PATIENCE) == scan(pages) == "a .png deu|b .png deu"
+    assert submit(pages, cover).result(PATIENCE) == scan(pages, cover) == "c|a .png deu|b .png deu"
+
+
+def test_parent_fails_with_the_error_of_its_child(either: Client) -> None:
+    with pytest.raises(JobFailed, match="^ZeroDivisionError"):
+        either.submit(invert_all.name, [1, 0]).result(PATIENCE)
+
+
+def test_retry_reuses_the_successes_and_gives_the_others_its_options(client: Client) -> None:
+    job = client.submit(invert_all.name, [1, 0])
+
+    def children() -> dict[str, Any]:
+        with pytest.raises(JobFailed):
+            job.result(PATIENCE)
+        page = api(client, "GET", "jobs", params={"parent": job.state()["id"]}).json()
+        return {it["status"]: it for it in page["items"]}
+
+    before = children()
+    api(client, "POST", f"jobs/{job.id}/retry", params={"maxAttempts": 2})
+    after = children()
+    assert after["SUCCEEDED"]["id"] == before["SUCCEEDED"]["id"]
+    assert [len(it["FAILED"]["attempts"]) for it in (before, after)] == [1, 2]
+    assert job.state()["attempts"] == []
+
+
+def test_direct_call_runs_the_children_here_and_is_typed(inline: list[Any]) -> None:
+    @task
+    async def spell(number: int) -> str:
+        return str(number)
+
+    assert assert_type(fan_out([assert_type(invert.job(2), Child[float])]), list[float]) == [0.5]
+    assert assert_type(fan_out([spell.job(1), spell.job(2)], then=bind, glue="-"), str) == "1-2"
+    assert inline == []
+
+
+def test_wrong_calls_are_refused() -> None:
+    with pytest.raises(TypeError):
+        invert.job()  # type: ignore[call-arg]
+    with pytest.raises(TypeError):
+        fan_out([invert.job(1)], then=bind)  # type: ignore[call-overload]
+    with pytest.raises(TypeError, match="no results"):
+        fan_out([invert(1)])  # type: ignore[arg-type]
+    with pytest.raises(TypeError, match="A child cannot have concurrency_key"):
+        mirror.options(concurrency_key="a").job(1)
+
+
+def test_fan_out_within_another_value_fails_the_job(inline: list[Any]) -> None:
+    with pytest.raises(JobFailed, match="returned as it is"):
+        task(name="wrap")(lambda: [fan_out([])]).submit().result()
